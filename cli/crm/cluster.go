@@ -17,6 +17,15 @@ import (
 // unit is what starts and stops the whole stack on a node.
 const unit = "quorate.target"
 
+// operatingLevels returns the top-level commands that work on the machines of the cluster.
+func operatingLevels() []command {
+	return []command{
+		{name: "cluster", short: "the cluster's services on its nodes", level: clusterLevel},
+		{name: "corosync", short: "the ring: configuration and state", level: corosyncLevel},
+		{name: "report", usage: "[-f FROM] [-t TO] [DEST]", short: "collect what explains a trouble, from all nodes", run: passOn("crm_report")},
+	}
+}
+
 func clusterLevel() *level {
 	l := &level{name: "cluster", short: "the cluster's services on its nodes", commands: []command{
 		{name: "status", usage: "[NODE…|--all]", short: "show the state of the services", run: services("status", "--no-pager", "--lines=0")},

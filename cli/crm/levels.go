@@ -22,24 +22,21 @@ import (
 
 // top is the level at which the shell begins.
 func top() *level {
-	return &level{name: "", commands: []command{
+	return &level{name: "", commands: append([]command{
 		{name: "status", usage: "[bynode|inactive|full|brief|…]…", short: "show the state of the cluster", run: showStatus},
 		{name: "configure", short: "the configuration of the cluster", level: configureLevel},
 		{name: "resource", short: "resources: start, stop, move, clean up", level: resourceLevel},
 		{name: "node", short: "nodes: standby, maintenance, attributes, fencing", level: nodeLevel},
 		{name: "ra", short: "resource agents and their parameters", level: raLevel},
 		{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
-		{name: "cluster", short: "the cluster's services on its nodes", level: clusterLevel},
-		{name: "corosync", short: "the ring: configuration and state", level: corosyncLevel},
 		{name: "site", short: "tickets of a cluster that is one site of several", level: siteLevel},
 		{name: "maintenance", short: "have the cluster leave resources alone", level: maintenanceLevel},
 		{name: "assist", short: "make common arrangements in the configuration", level: assistAlone},
 		{name: "options", short: "how the shell behaves", level: optionsLevel},
-		{name: "report", usage: "[-f FROM] [-t TO] [DEST]", short: "collect what explains a trouble, from all nodes", run: passOn("crm_report")},
 		{name: "verify", short: "check the cluster's configuration", run: func(ctx context.Context, sh *shell, _ []string) error {
 			return sh.tool(ctx, "crm_verify", "-LV")
 		}},
-	}}
+	}, operatingLevels()...)}
 }
 
 // passOn makes a command that another tool carries out with the same words.
