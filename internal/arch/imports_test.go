@@ -105,7 +105,7 @@ func TestProtobufStopsAtServersAndClients(t *testing.T) {
 // out. Their subfolders are theirs to list.
 var cores = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg", "messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
-	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs", "cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice",
+	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs", "cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
 	"transition/graph", "transition/machine", "transition/throttle",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing",

@@ -1,0 +1,158 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package merge
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The flat form of a configuration has all resources side by side in a pool. A member
+// stands where each of them was, and comments are elements, so that one algorithm merges
+// content, membership and order.
+const (
+	tagPool    = "merge-pool"
+	tagMember  = "merge-member"
+	tagComment = "merge-comment"
+)
+
+func isResource(e *etree.Element) bool {
+	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Tag)
+}
+
+// flatten returns the flat form of a document's configuration.
+func flatten(root *etree.Element) *etree.Element {
+	var resources []*etree.Element
+	var flat func(e *etree.Element) *etree.Element
+	flat = func(e *etree.Element) *etree.Element {
+		out := bare(e)
+		for _, token := range e.Child {
+			switch c := token.(type) {
+			case *etree.Comment:
+				document.Add(out, tagComment, "id", c.Data)
+			case *etree.Element:
+				if inner := flat(c); isResource(c) {
+					document.Add(out, tagMember, "id", document.ID(c))
+					resources = append(resources, inner)
+				} else {
+					out.AddChild(inner)
+				}
+			}
+		}
+		return out
+	}
+	out := flat(cmp.Or(document.Child(root, "configuration"), document.New("configuration")))
+	slices.SortStableFunc(resources, func(a, b *etree.Element) int { return cmp.Compare(document.ID(a), document.ID(b)) })
+	pool := document.Add(out, tagPool)
+	for _, r := range resources {
+		pool.AddChild(r)
+	}
+	return out
+}
+
+// bare copies an element without its children.
+func bare(e *etree.Element) *etree.Element {
+	out := document.New(e.FullTag())
+	for _, a := range e.Attr {
+		document.Set(out, a.FullKey(), a.Value)
+	}
+	return out
+}
+
+// assemble turns the flat form into a configuration. A resource whose group is gone stands
+// alone.
+func (m *merger) assemble(flat *etree.Element) *etree.Element {
+	pool := slices.Collect(document.Children(document.Child(flat, tagPool), ""))
+	unplaced := map[string]*etree.Element{}
+	for _, r := range pool {
+		unplaced[document.ID(r)] = r
+	}
+	homes := m.homes(flat)
+	var fill func(e *etree.Element) *etree.Element
+	fill = func(e *etree.Element) *etree.Element {
+		out := bare(e)
+		for c := range document.Children(e, "") {
+			switch id := document.ID(c); c.Tag {
+			case tagPool:
+			case tagComment:
+				out.AddChild(etree.NewComment(id))
+			case tagMember:
+				if r := unplaced[id]; r != nil && homes[id] == c {
+					delete(unplaced, id)
+					out.AddChild(fill(r))
+				}
+			default:
+				out.AddChild(fill(c))
+			}
+		}
+		return out
+	}
+	out := fill(flat)
+	for _, r := range pool {
+		if section := document.Child(out, "resources"); section != nil && homes[document.ID(r)] == nil {
+			section.AddChild(fill(r))
+		}
+	}
+	for id := range homes {
+		if !slices.ContainsFunc(pool, func(r *etree.Element) bool { return document.ID(r) == id }) {
+			m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: true})
+		}
+	}
+	return out
+}
+
+// homes picks one place for each resource. Where the two sides put it into different
+// places, that of the change counts.
+func (m *merger) homes(flat *etree.Element) map[string]*etree.Element {
+	out := map[string]*etree.Element{}
+	for member := range document.All(flat, tagMember) {
+		id := document.ID(member)
+		if out[id] != nil {
+			m.conflicts = append(m.conflicts, Conflict{Object: id})
+		}
+		if out[id] == nil || m.brought[member] || m.brought[member.Parent()] {
+			out[id] = member
+		}
+	}
+	return out
+}
+
+// A key is what an element is known by among its siblings.
+type key struct {
+	tag, name string
+	nth       int
+}
+
+// siblings are the children of an element in their order.
+type siblings struct {
+	keys []key
+	at   map[key]*etree.Element
+}
+
+func childrenOf(e *etree.Element) siblings {
+	s := siblings{at: map[key]*etree.Element{}}
+	seen := map[key]int{}
+	for c := range document.Children(e, "") {
+		k := key{tag: c.Tag, name: cmp.Or(document.ID(c), document.Get(c, "id-ref"))}
+		switch {
+		case c.Tag == "nvpair":
+			k.name = cmp.Or(document.Get(c, "name"), k.name)
+		case e.Tag == tagPool: // a primitive and a group of one id are rivals
+			k.tag = ""
+		}
+		seen[k]++
+		k.nth = seen[k]
+		s.keys, s.at[k] = append(s.keys, k), c
+	}
+	return s
+}
+
+// shared returns the keys that both of the others have too, in this order.
+func (s siblings) shared(a, b siblings) []key {
+	return slices.DeleteFunc(slices.Clone(s.keys), func(k key) bool { return a.at[k] == nil || b.at[k] == nil })
+}

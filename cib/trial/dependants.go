@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package trial
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// references are the attributes that name another element, by the elements that have them.
+var references = map[string][]string{
+	"resource_ref": {"id"}, "obj_ref": {"id"}, "role": {"id"}, "primitive": {"template"}, "acl_permission": {"reference"},
+	"rsc_location": {"rsc"}, "rsc_ticket": {"rsc"}, "rsc_colocation": {"rsc", "with-rsc"}, "rsc_order": {"first", "then"},
+}
+
+// contents are the children without which an element is nothing.
+var contents = map[string][]string{
+	"group": {"primitive"}, "clone": {"primitive", "group"}, "master": {"primitive", "group"},
+	"tag": {"obj_ref"}, "resource_set": {"resource_ref"},
+	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
+}
+
+// dropDependants removes from next what cannot stand without the elements that root had
+// and next has not, and returns the ids. A resource that was moved during its own trial has
+// such a constraint.
+func dropDependants(root, next *etree.Element) (dropped []string) {
+	had := definitions(root)
+	for again := true; again; { // each round but the last removes an element
+		again = false
+		has := definitions(next)
+		for _, e := range slices.Collect(document.All(document.Child(next, "configuration"), "")) {
+			gone := func(attr string) bool { return had[document.Get(e, attr)] != nil && has[document.Get(e, attr)] == nil }
+			was := had[document.ID(e)]
+			emptied := was != nil && was.Tag == e.Tag && filled(was) && !filled(e)
+			if emptied || gone("id-ref") || slices.ContainsFunc(references[e.Tag], gone) {
+				dropped, again = append(dropped, cmp.Or(document.ID(e), document.ID(e.Parent()))), true
+				e.Parent().RemoveChild(e)
+			}
+		}
+	}
+	return dropped
+}
+
+// filled reports whether a group, set, tag or constraint is about any resource.
+func filled(e *etree.Element) bool {
+	return contents[e.Tag] == nil ||
+		slices.ContainsFunc(contents[e.Tag], func(tag string) bool { return document.Child(e, tag) != nil }) ||
+		cmp.Or(document.Get(e, "rsc"), document.Get(e, "rsc-pattern"), document.Get(e, "first")) != ""
+}
+
+// definitions returns the elements of the configuration by their own ids.
+func definitions(root *etree.Element) map[string]*etree.Element {
+	out := map[string]*etree.Element{}
+	for e := range document.All(document.Child(root, "configuration"), "") {
+		if id := document.ID(e); id != "" && !slices.Contains(references[e.Tag], "id") {
+			out[id] = e
+		}
+	}
+	return out
+}

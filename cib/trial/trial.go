@@ -1,0 +1,228 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package trial
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/schema"
+)
+
+// SetID is the id of the cluster_property_set that records a trial.
+const SetID = "unconfirmed-commit"
+
+// Client is the update-client of the write by which the cluster ends a trial.
+const Client = "unconfirmed-commit"
+
+// Shortest and Longest bound how long a trial lasts.
+const (
+	Shortest = time.Second
+	Longest  = 24 * time.Hour
+)
+
+const (
+	sealPrefix   = SetID + "-seal-"
+	nameDeadline = "unconfirmed-until"
+	nameSpan     = "unconfirmed-for"
+	nameEpoch    = "unconfirmed-epoch"
+	// The way back may hold old passwords, and tools blank the values of names like passw*.
+	nameUndo = "passw-unconfirmed-undo"
+)
+
+var (
+	// ErrNone is returned where no commit waits for confirmation.
+	ErrNone = errors.New("trial: no commit waits for confirmation")
+	// ErrPending is returned where another commit waits for confirmation.
+	ErrPending = errors.New("trial: another commit waits for confirmation")
+)
+
+// A Trial is a commit that waits for confirmation.
+type Trial struct {
+	ID       string    // differs from trial to trial
+	Deadline time.Time // by the clock of the committer
+	Span     time.Duration
+	Epoch    uint64 // of the configuration that the commit made
+
+	undo string
+}
+
+// Begin returns a copy of after with the record that leads back to before.
+func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
+	if _, ok := Pending(before); ok {
+		return nil, ErrPending
+	}
+	if span < Shortest || span > Longest {
+		return nil, fmt.Errorf("trial: the time to confirm is %v; it must be from %v to %v", span, Shortest, Longest)
+	}
+	next := document.Clone(Without(after))
+	properties := document.Section(next, "crm_config")
+	if properties == nil {
+		return nil, errors.New("trial: crm_config is missing, or this user may not read it")
+	}
+	_, epoch, _ := document.Versions(before)
+	undo := pack(merge.Diff(next, Without(before)))
+	set := document.Add(properties, "cluster_property_set", "id", SetID)
+	for _, p := range [][2]string{
+		{nameDeadline, now.Add(span).UTC().Format(time.RFC3339Nano)},
+		{nameSpan, span.String()},
+		{nameEpoch, strconv.FormatUint(epoch+1, 10)},
+		{nameUndo, undo},
+	} {
+		document.Add(set, "nvpair", "id", SetID+"-"+p[0], "name", p[0], "value", p[1])
+	}
+	acls := document.Section(next, "acls")
+	if acls == nil {
+		acls = document.Add(document.Child(next, "configuration"), "acls")
+	}
+	document.Add(acls, "acl_role", "id", sealID(set))
+	return next, nil
+}
+
+// Pending returns the trial that a document records, if it is whole and sealed.
+func Pending(root *etree.Element) (Trial, bool) {
+	set := record(root)
+	if set == nil {
+		return Trial{}, false
+	}
+	deadline, errDeadline := time.Parse(time.RFC3339Nano, field(set, nameDeadline))
+	span, errSpan := time.ParseDuration(field(set, nameSpan))
+	epoch, errEpoch := strconv.ParseUint(field(set, nameEpoch), 10, 64)
+	t := Trial{sealID(set), deadline, span, epoch, field(set, nameUndo)}
+	if errors.Join(errDeadline, errSpan, errEpoch) != nil || t.seal(root) == nil {
+		return Trial{}, false
+	}
+	return t, true
+}
+
+// Without returns the document without any record of a trial: a copy, or the document
+// itself where it has none.
+func Without(root *etree.Element) *etree.Element {
+	if len(traces(root)) == 0 {
+		return root
+	}
+	root = document.Clone(root)
+	for _, e := range traces(root) {
+		parent := e.Parent()
+		if parent.RemoveChild(e); parent.Tag == "acls" && len(parent.Child) == 0 {
+			parent.Parent().RemoveChild(parent)
+		}
+	}
+	return root
+}
+
+// Confirm returns the patchset that ends the trial and keeps its change.
+func Confirm(root *etree.Element) (*etree.Element, error) {
+	t, ok := Pending(root)
+	if !ok {
+		return nil, ErrNone
+	}
+	return t.end(root, Without(root)), nil
+}
+
+// TakeBack returns the patchset that ends the trial and undoes its change. Later changes
+// stay, but for those of the same values and those that need what the trial brought; lost
+// names them.
+func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err error) {
+	t, ok := Pending(root)
+	if !ok {
+		return nil, nil, ErrNone
+	}
+	undo, err := unpack(t.undo)
+	if err != nil {
+		return nil, nil, fmt.Errorf("trial: read the record: %w", err)
+	}
+	next, conflicts := undo.Apply(Without(root))
+	for _, c := range conflicts {
+		lost = append(lost, c.String())
+	}
+	lost = append(lost, dropDependants(root, next)...)
+	if faults := schema.Validate(next, nil); len(faults) > 0 {
+		return nil, nil, fmt.Errorf("trial: the configuration would not be valid without the commit: %s", faults[0])
+	}
+	return t.end(root, next), lost, nil
+}
+
+// end returns a patchset from root to next that fits only while this trial is recorded.
+// Naming a version would do that too, but would fail whenever the status changes. So it
+// begins by moving the seal to where it is.
+func (t Trial) end(root, next *etree.Element) *etree.Element {
+	diff := patch.Make(root, next)
+	patch.WithoutVersions(diff)
+	at := slices.Index(document.Section(root, "acls").Child, etree.Token(t.seal(root)))
+	diff.InsertChildAt(0, document.New("change", "operation", "move",
+		"path", "/cib/configuration/acls/acl_role[@id='"+t.ID+"']", "position", strconv.Itoa(at)))
+	return diff
+}
+
+func (t Trial) seal(root *etree.Element) *etree.Element {
+	return document.ChildWith(document.Section(root, "acls"), "acl_role", "id", t.ID)
+}
+
+func record(root *etree.Element) *etree.Element {
+	return document.ChildWith(document.Section(root, "crm_config"), "cluster_property_set", "id", SetID)
+}
+
+// traces returns the record and all seals, whether they belong together or not.
+func traces(root *etree.Element) []*etree.Element {
+	var out []*etree.Element
+	if set := record(root); set != nil {
+		out = append(out, set)
+	}
+	for role := range document.Children(document.Section(root, "acls"), "acl_role") {
+		if strings.HasPrefix(document.ID(role), sealPrefix) {
+			out = append(out, role)
+		}
+	}
+	return out
+}
+
+func field(set *etree.Element, name string) string {
+	return document.Get(document.ChildWith(set, "nvpair", "name", name), "value")
+}
+
+func sealID(set *etree.Element) string {
+	sum := sha256.New()
+	for _, name := range []string{nameDeadline, nameSpan, nameEpoch, nameUndo} {
+		fmt.Fprintf(sum, "%q", field(set, name))
+	}
+	return fmt.Sprintf("%s%x", sealPrefix, sum.Sum(nil)[:16])
+}
+
+func pack(c merge.Change) string {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, _ = w.Write(c.Bytes()) // a buffer takes everything
+	_ = w.Close()
+	return base64.StdEncoding.EncodeToString(b.Bytes())
+}
+
+// maxUndo bounds the unpacked way back, in bytes.
+const maxUndo = 64 << 20
+
+func unpack(text string) (merge.Change, error) {
+	r, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(text)))
+	if err != nil {
+		return merge.Change{}, err
+	}
+	data, err := io.ReadAll(io.LimitReader(r, maxUndo))
+	if err != nil {
+		return merge.Change{}, err
+	}
+	return merge.Parse(data)
+}
