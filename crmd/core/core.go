@@ -28,6 +28,7 @@ type Core struct {
 	unfenced bool // two_node without fencing: it was warned of
 	unfit    bool // this DC cannot store the CIB: others were asked to take over
 	dcSays   wire.DCState
+	trial    trialWatch
 }
 
 // New begins the life of a controller.

@@ -84,6 +84,7 @@ func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
 	c.warnUnfenced()
+	c.watchTrial(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	if !first && c.dc != nil {
 		c.dc.CIBReplaced(configured, diffs)
@@ -98,6 +99,7 @@ func (c *Core) cibChanged(ev step.CIBChanged) {
 	if scope.Config {
 		v.ReadOptions()
 		c.warnUnfenced()
+		c.watchTrial(true)
 	}
 	if c.dc != nil {
 		c.dc.CIBChanged(scope, diffs)
@@ -111,6 +113,8 @@ func (c *Core) timer(name string) {
 		c.electionTimedOut()
 	case timerGrace:
 		c.graceOver()
+	case timerTrial:
+		c.trialOver()
 	case timerDoubt:
 		c.settleDoubts()
 	default:

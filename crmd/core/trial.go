@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+const timerTrial = "trial"
+
+const (
+	// trialStandIn is how long the other controllers leave a trial to the DC, which may be of
+	// a release that knows none.
+	trialStandIn = 3 * time.Second
+	// trialRetry is the first pause between two attempts, trialRetryMost the longest.
+	trialRetry     = time.Second
+	trialRetryMost = time.Minute
+)
+
+// A trialWatch is the countdown of a commit that waits for confirmation (package cib/trial).
+// Each controller has its own, so that it survives the loss of any node.
+type trialWatch struct {
+	id       string // "" while there is no trial
+	due      time.Duration
+	pause    time.Duration
+	restored bool // the record came back with an old copy of the configuration
+}
+
+// watchTrial follows a new configuration. Witnessed reports whether this controller saw the
+// write that made it: the countdown then depends on nobody's wall clock.
+func (c *Core) watchTrial(witnessed bool) {
+	v := c.view
+	t, pending := trial.Pending(v.Root)
+	if t.ID == c.trial.id {
+		return
+	}
+	c.trial = trialWatch{id: t.ID, pause: trialRetry}
+	if !pending {
+		v.Emit(step.StopTimer{Name: timerTrial})
+		return
+	}
+	left := max(0, min(t.Deadline.Sub(v.Now.Wall), t.Span))
+	if witnessed && t.Epoch == v.Version.Epoch {
+		left = t.Span
+	}
+	c.trial.due, c.trial.restored = v.Now.Mono+left, witnessed && left == 0
+	v.Log(step.Info, "a commit waits for confirmation", "epoch", t.Epoch, "left", left.String())
+	v.Emit(step.SetTimer{Name: timerTrial, At: c.trial.due})
+}
+
+// trialOver takes the commit back, and tries again until the record is gone.
+func (c *Core) trialOver() {
+	v, w := c.view, &c.trial
+	if w.id == "" {
+		return
+	}
+	if !c.mayEndTrial() {
+		v.Emit(step.SetTimer{Name: timerTrial, At: v.Now.Mono + trialRetry})
+		return
+	}
+	v.Emit(step.SetTimer{Name: timerTrial, At: v.Now.Mono + w.pause})
+	w.pause = min(2*w.pause, trialRetryMost)
+	diff, err := c.trialEnd()
+	if err != nil {
+		v.Log(step.Error, "an unconfirmed commit cannot be taken back; correct it by hand, then run crm configure confirm", "error", err.Error())
+		return
+	}
+	v.Emit(step.Write{Token: v.NextToken(), Req: cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: trial.Client}})
+}
+
+func (c *Core) trialEnd() (*etree.Element, error) {
+	if c.trial.restored { // whoever restores a backup wants it as it is
+		return trial.Confirm(c.view.Root)
+	}
+	diff, lost, err := trial.TakeBack(c.view.Root)
+	if err == nil {
+		c.view.Log(step.Warn, "taking back a commit that was not confirmed", "later_changes_lost", strings.Join(lost, " "))
+	}
+	return diff, err
+}
+
+// mayEndTrial reports whether it is this controller's turn, and its CIB the one that counts.
+// A node without quorum may have missed the confirmation.
+func (c *Core) mayEndTrial() bool {
+	v := c.view
+	counts := v.Quorum.Quorate || strings.EqualFold(v.Options.Text("no-quorum-policy"), "ignore")
+	if v.Stale || !counts || v.Now.Mono < v.RingSince+trialRetry {
+		return false
+	}
+	if c.dc != nil {
+		return v.Now.Mono >= c.trial.due
+	}
+	return v.Now.Mono >= c.trial.due+trialStandIn
+}
