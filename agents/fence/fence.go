@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -81,7 +82,13 @@ type Call struct {
 
 // Find returns the path of an agent.
 func (c *Class) Find(agent string) (string, error) {
-	if agents.ValidName(agent) && strings.HasPrefix(agent, "fence_") {
+	if isPlugin(agent) {
+		if p, ok := c.plugins()[agent]; ok {
+			return p, nil
+		}
+		return "", fmt.Errorf("%w: %s (not a fence_* program, nor an installed plugin of cluster-glue)", ErrNotFound, agent)
+	}
+	if agents.ValidName(agent) {
 		p, err := exec.Find(c.cfg.Dirs, agent)
 		if err == nil {
 			return p, nil
@@ -109,29 +116,19 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	secrets := secret.Among(call.Params, params)
 	call.Params = params
-	// Faulty options are reported where the device is registered; here the rest
-	// of them has to do.
-	opts, _ := ParseOptions(call.Params)
-	var info Info
-	if call.Target != "" && opts.HostArgument == "" {
-		if info, err = c.Info(ctx, call.Agent); err != nil {
-			info.Undescribed = true
-		}
-	}
-	input, err := Input(call, opts, info)
+	cmd, err := c.command(ctx, path, call)
 	if err != nil {
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid, "%v", err)
 	}
-	o := c.cfg.Exec.Run(ctx, exec.Command{
-		Path: path, Env: c.env(call.Env), Dir: "/", Stdin: input, Timeout: call.Timeout, Started: call.Started,
-		Keep: 1 << 20, // a device may list thousands of nodes
-	})
+	cmd.Timeout, cmd.Started = call.Timeout, call.Started
+	cmd.Keep = 1 << 20 // a device may list thousands of nodes
+	o := c.cfg.Exec.Run(ctx, cmd)
 	o.Stderr = secrets.Blank(o.Stderr)
 	if call.Action != "list" { // a list is read, and a node may be called like a password
 		o.Stdout = secrets.Blank(o.Stdout)
 	}
 	r := o.Result("Fence agent", path, call.Timeout, func(code int) agents.ExitCode {
-		if code == 2 && call.Action == "status" {
+		if code == 2 && call.Action == "status" && !isPlugin(call.Agent) {
 			return agents.InvalidParam
 		}
 		if code != 0 {
@@ -143,6 +140,25 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 		r.Reason = complaint(o.Stderr)
 	}
 	return r
+}
+
+// command returns the program that carries out a call, with its input.
+func (c *Class) command(ctx context.Context, path string, call Call) (exec.Command, error) {
+	// Faulty options are reported where the device is registered; here the rest
+	// of them has to do.
+	opts, _ := ParseOptions(call.Params)
+	if isPlugin(call.Agent) {
+		return c.pluginCommand(call, opts)
+	}
+	var info Info
+	if call.Target != "" && opts.HostArgument == "" {
+		var err error
+		if info, err = c.Info(ctx, call.Agent); err != nil {
+			info.Undescribed = true
+		}
+	}
+	input, err := Input(call, opts, info)
+	return exec.Command{Path: path, Env: c.env(call.Env), Stdin: input}, err
 }
 
 func (c *Class) env(more []string) []string {
@@ -199,14 +215,22 @@ func (c *Class) metadata(ctx context.Context, agent string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) { return c.describe(ctx, path) })
+	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) {
+		if !isPlugin(agent) {
+			return c.describe(ctx, path, exec.Command{Path: path, Stdin: []byte("action=metadata\n")})
+		}
+		runner, err := exec.Find(c.cfg.Dirs, pluginRunner)
+		if err != nil {
+			return "", fmt.Errorf("fence: metadata of %s: %w", agent, err)
+		}
+		text, err := c.describe(ctx, path, exec.Command{Path: runner, Args: []string{"-t", agent, "-m"}})
+		return withPluginActions(text), err
+	})
 }
 
-func (c *Class) describe(ctx context.Context, path string) (string, error) {
-	o := c.cfg.Exec.Run(ctx, exec.Command{
-		Path: path, Env: c.env(nil), Dir: "/", Stdin: []byte("action=metadata\n"),
-		Timeout: MetadataTimeout, Keep: metadata.MaxSize + 1,
-	})
+func (c *Class) describe(ctx context.Context, path string, cmd exec.Command) (string, error) {
+	cmd.Env, cmd.Timeout, cmd.Keep = c.env(nil), MetadataTimeout, metadata.MaxSize+1
+	o := c.cfg.Exec.Run(ctx, cmd)
 	r := o.Result("Fence agent", path, MetadataTimeout, func(code int) agents.ExitCode { return agents.ExitCode(code).Known() })
 	if r.Status != agents.StatusDone || r.Exit != agents.OK {
 		return "", fmt.Errorf("fence: metadata of %s: %s %s", path, r.Exit.Word(), r.Reason)
@@ -219,7 +243,7 @@ func (c *Class) describe(ctx context.Context, path string) (string, error) {
 
 // List returns the agents that there are, sorted.
 func (c *Class) List(context.Context, string) ([]string, error) {
-	var names []string
+	names := slices.Collect(maps.Keys(c.plugins()))
 	for _, d := range c.cfg.Dirs {
 		found, err := filepath.Glob(filepath.Join(d, "fence_*"))
 		if err != nil {

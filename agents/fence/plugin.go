@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fence
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/internal/value"
+)
+
+// pluginRunner is cluster-glue's program that loads a plugin and runs one action.
+const pluginRunner = "stonith"
+
+// isPlugin reports whether an agent's name stands for a plugin of cluster-glue.
+func isPlugin(agent string) bool { return !strings.HasPrefix(agent, "fence_") }
+
+// plugins returns the files of the installed plugins by their names.
+func (c *Class) plugins() map[string]string {
+	runner, err := exec.Find(c.cfg.Dirs, pluginRunner)
+	if err != nil {
+		return nil
+	}
+	found := map[string]string{}
+	for prefix, pattern := range map[string]string{"": "stonith2/*.so", "external/": "external/*"} {
+		files, _ := filepath.Glob(filepath.Join(runner, "../../lib*/stonith/plugins", pattern)) // fails only for a bad pattern
+		for _, f := range files {
+			if name := strings.TrimSuffix(filepath.Base(f), ".so"); value.PlainName(name) {
+				found[prefix+name] = f
+			}
+		}
+	}
+	// These two load other plugins and are no devices themselves.
+	delete(found, "external")
+	delete(found, "rhcs")
+	return found
+}
+
+// pluginCommand returns the command for an action of a plugin. The parameters go into
+// the environment, since every user can read the arguments of a process.
+func (c *Class) pluginCommand(call Call, o Options) (exec.Command, error) {
+	action, err := pluginAction(o.Verb(call.Action), o.Port(call.Target))
+	if err != nil {
+		return exec.Command{}, fmt.Errorf("fence: %s: %w", call.Agent, err)
+	}
+	cmd := exec.Command{Args: append([]string{"-t", call.Agent, "-E"}, action...)}
+	for _, name := range slices.Sorted(maps.Keys(call.Params)) {
+		if !internalParam(name) {
+			cmd.Env = append(cmd.Env, name+"="+call.Params[name])
+		}
+	}
+	cmd.Env = append(cmd.Env, c.env(call.Env)...)
+	cmd.Path, err = exec.Find(c.cfg.Dirs, pluginRunner)
+	return cmd, err
+}
+
+// pluginAction translates a fence agent's verb into the runner's options.
+func pluginAction(verb, target string) ([]string, error) {
+	switch verb {
+	case "monitor", "status":
+		return []string{"-S"}, nil
+	case "list":
+		return []string{"-l"}, nil
+	case "reboot", "reset":
+		verb = "reset"
+	case "on", "off", "poweron", "poweroff":
+		verb = strings.TrimPrefix(verb, "power")
+	default:
+		return nil, fmt.Errorf("no action %q: there are reboot, off, on, list, status and monitor", verb)
+	}
+	if target == "" || strings.HasPrefix(target, "-") {
+		return nil, errors.New(verb + " needs the name of a node")
+	}
+	return []string{"-T", verb, target}, nil
+}
+
+// withPluginActions adds the actions that every plugin has and its metadata leave out.
+// Without list, a device would count as able to fence any node.
+func withPluginActions(text string) string {
+	const actions = `<action name="list"/><action name="on"/><action name="off"/><action name="reboot"/>`
+	return strings.Replace(text, "</actions>", actions+"\n</actions>", 1)
+}
