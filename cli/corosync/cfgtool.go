@@ -236,7 +236,9 @@ func (c *cfgtool) reload(ctx context.Context) int {
 		for r := range strings.Lines(reasons) {
 			c.io.Printf("ERROR from reload: %s - see syslog for more information\n", strings.TrimSpace(r))
 		}
-		c.io.Errorf("Nothing was changed on any node: mend corosync.conf where it says so, then reload again\n")
+		// crmsh drops standard output, where corosync's tool has the reasons.
+		first, _, _ := strings.Cut(reasons, "\n")
+		c.io.Errorf("Nothing was changed on any node: mend corosync.conf, then reload again (%s)\n", strings.TrimSpace(first))
 		return exitError
 	}
 	if err != nil {
