@@ -125,7 +125,10 @@ func (e *Engine) check(d *Draft) (out []string) {
 			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
 		}
 	}
-	if want := c.Quorum.ExpectedVotes; want > e.votes.Result().ExpectedVotes {
+	// A single node that is to get its partner keeps quorum through the draft's two_node.
+	next, _ := c.Quorum.Normalize()
+	pair := next.TwoNode && next.ExpectedVotes == 2
+	if want := next.ExpectedVotes; want > e.votes.Result().ExpectedVotes && !pair {
 		if err := e.votes.CheckExpected(want); err != nil {
 			out = append(out, fmt.Sprintf("%s: start the missing nodes first", err))
 		}

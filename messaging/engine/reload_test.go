@@ -34,6 +34,7 @@ type file struct {
 	token time.Duration
 	net   byte // nodes are at 127.0.net.id
 	key   byte
+	pair  bool   // two_node
 	fault string // the file is broken
 }
 
@@ -56,6 +57,7 @@ func (f file) put(t testing.TB, c *engine.Config) {
 	c.Totem.Token = f.token
 	c.Link = link.DefaultConfig(f.token)
 	c.Quorum.ExpectedVotes = uint32(len(f.nodes))
+	c.Quorum.TwoNode, c.Quorum.WaitForAll = f.pair, f.pair
 	c.Key = conformance.TestKey(t, f.key)
 	c.Digest = sha256.Sum256(f.text())
 }
@@ -206,6 +208,29 @@ func TestReloadAddsANode(t *testing.T) {
 		if s := l.get(1, "config.reload_status") + l.get(3, "config.reload_in_progress"); s != "10" {
 			t.Errorf("status and progress are %q", s)
 		}
+	})
+}
+
+func TestReloadGivesASingleNodeItsPartner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := three()
+		f.nodes = f.nodes[:1]
+		l := newFileLab(t, f, 1)
+		defer l.StopAll()
+		awaitAll(l, 1)
+		f.nodes = append(f.nodes, 2)
+		l.write(f, 1, 2)
+		if err := l.reload(1); !errors.Is(err, messaging.ErrRefused) {
+			t.Fatalf("without two_node: %v", err)
+		}
+		f.pair = true
+		l.write(f, 1, 2)
+		if err := l.reload(1); err != nil {
+			t.Fatal(err)
+		}
+		l.expected(2, 1)
+		l.Start(2)
+		awaitAll(l, 1, 2)
 	})
 }
 
