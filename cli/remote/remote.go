@@ -1,8 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package remote runs commands on the other machines of a cluster, by ssh or what the
-// user has in its place.
 package remote
 
 import (
@@ -26,6 +24,8 @@ const Default = "ssh -T -o BatchMode=yes -o ConnectTimeout=10"
 type Shell struct {
 	Command string // with options, parted by blanks; "" is Default
 	User    string // "" is the caller's
+	// Stderr also gets what commands write to their standard error; it may be nil.
+	Stderr io.Writer
 }
 
 // maxComplaint bounds what is kept of a command's complaints.
@@ -48,13 +48,25 @@ func (s Shell) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 		words[i] = quote.Shell(a)
 	}
 	cmd := exec.CommandContext(ctx, command[0], append(command[1:], node, "--", strings.Join(words, " "))...) //nolint:gosec // the user's own command
+	return s.finish(cmd, node, in, out)
+}
+
+// finish runs a prepared command on behalf of a node.
+func (s Shell) finish(cmd *exec.Cmd, node string, in io.Reader, out io.Writer) error {
 	cmd.WaitDelay = time.Second
 	var complaint tail
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, &complaint
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%s: %w", node, errors.Join(complaint.err(), err))
+	if s.Stderr != nil {
+		cmd.Stderr = io.MultiWriter(&complaint, s.Stderr)
 	}
-	return nil
+	err := cmd.Run()
+	if err == nil {
+		return nil
+	}
+	if said := complaint.err(); said != nil {
+		return fmt.Errorf("%s: %w (%w)", node, said, err)
+	}
+	return fmt.Errorf("%s: %w", node, err)
 }
 
 // tail keeps the end of what is written to it.

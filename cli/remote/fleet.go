@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package remote
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// patience bounds a command whose caller has set no deadline.
+	patience = 2 * time.Minute
+	// maxOutput bounds the output that is held in memory, in bytes.
+	maxOutput = 64 << 20
+	// atOnce bounds the nodes that work at the same time.
+	atOnce = 32
+
+	exitNoFile      = 66
+	exitUnreachable = 255 // ssh's own failures
+)
+
+// A Fleet runs commands and handles files on all nodes alike, on its own one without
+// ssh. Paths of files are relative to each node's QUORATE_ROOT.
+type Fleet struct {
+	Shell Shell
+	Self  string // this node's name
+	Root  string // this node's QUORATE_ROOT
+}
+
+// Run runs a command on a node.
+func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer, argv ...string) error {
+	if _, ok := ctx.Deadline(); !ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, patience)
+		defer cancel()
+	}
+	var err error
+	if node == f.Self {
+		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // what the administrator asks for
+		cmd.Env = append(os.Environ(), "QUORATE_ROOT="+f.Root)
+		err = f.Shell.finish(cmd, node, in, out)
+	} else if err = f.Shell.Run(ctx, node, in, out, argv...); exitCode(err) == exitUnreachable {
+		return fmt.Errorf("%w; \"ssh %s\" must work without a question, see ssh-copy-id(1)", err, node)
+	}
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%s: %s: %w", node, argv[0], ctx.Err())
+	}
+	return err
+}
+
+// Output returns what a command prints on a node, also when it fails.
+func (f Fleet) Output(ctx context.Context, node string, argv ...string) (string, error) {
+	var out bounded
+	err := f.Run(ctx, node, nil, &out, argv...)
+	if out.full {
+		err = fmt.Errorf("%s: more than %d MiB of output", node, maxOutput>>20)
+	}
+	return out.text.String(), err
+}
+
+// Script returns the command that runs a shell script. The arguments reach it as $1 and
+// so on, and are never read as code.
+func Script(text string, args ...string) []string {
+	return append([]string{"sh", "-ec", text, "sh"}, args...)
+}
+
+// ReadFile returns a file of a node. The error for a missing one is [fs.ErrNotExist].
+func (f Fleet) ReadFile(ctx context.Context, node, path string) (string, error) {
+	text, err := f.Output(ctx, node, Script(`f=$QUORATE_ROOT$1; [ -e "$f" ] || exit "$2"; cat "$f"`, path, fmt.Sprint(exitNoFile))...)
+	if exitCode(err) == exitNoFile {
+		return "", fmt.Errorf("%s: %s: %w", node, path, fs.ErrNotExist)
+	}
+	return text, err
+}
+
+// writeScript checks the size because a lost connection looks like the end of the input.
+const writeScript = `f=$(realpath -m "$QUORATE_ROOT$1")
+mkdir -p "${f%/*}/"
+t=$(mktemp "$f.XXXXXX")
+trap 'rm -f "$t"' EXIT
+cat >"$t"
+[ "$(wc -c <"$t")" -eq "$3" ] || { echo "$1 arrived incomplete" >&2; exit 1; }
+[ ! -e "$f" ] || chown --reference="$f" "$t"
+chmod "$2" "$t"
+sync "$t"
+mv -fT "$t" "$f"`
+
+// WriteFile replaces a file of a node in one step. A file that exists keeps its owner.
+func (f Fleet) WriteFile(ctx context.Context, node, path, text string, mode fs.FileMode) error {
+	return f.Run(ctx, node, strings.NewReader(text), nil, Script(writeScript, path, fmt.Sprintf("%o", mode.Perm()), fmt.Sprint(len(text)))...)
+}
+
+// Each calls do for all nodes concurrently, and returns their errors in the nodes' order.
+func Each(nodes []string, do func(i int, node string) error) error {
+	var g errgroup.Group
+	g.SetLimit(atOnce)
+	errs := make([]error, len(nodes))
+	for i, node := range nodes {
+		g.Go(func() error {
+			errs[i] = do(i, node)
+			return nil
+		})
+	}
+	_ = g.Wait() // the errors are in errs
+	return errors.Join(errs...)
+}
+
+func exitCode(err error) int {
+	if e, ok := errors.AsType[*exec.ExitError](err); ok {
+		return e.ExitCode()
+	}
+	return 0
+}
+
+// bounded is a buffer that takes no more than maxOutput.
+type bounded struct {
+	text bytes.Buffer
+	full bool
+}
+
+func (b *bounded) Write(p []byte) (int, error) {
+	if b.text.Len()+len(p) > maxOutput {
+		b.full = true
+		return 0, bytes.ErrTooLarge
+	}
+	return b.text.Write(p)
+}
