@@ -36,6 +36,7 @@ type request struct {
 	secrets []string // patterns of names
 	logs    []string // files beside those that are found
 	search  bool     // look for logs
+	quick   bool     // leave out the present state, and the logs of other programs
 }
 
 // collector writes what one node knows into an archive.
@@ -56,8 +57,11 @@ func collect(ctx context.Context, sys *cli.IO, req request, now time.Time, to io
 	if c.mask, err = newMask(req.secrets, sys.Paths, live); err != nil {
 		return err
 	}
-	c.state(ctx, live)
-	c.files()
+	if !c.quick {
+		c.state(ctx, live)
+	}
+	c.changes()
+	c.files(live)
 	c.journals(ctx)
 	return errors.Join(c.err, c.to.Close())
 }
@@ -136,14 +140,12 @@ func output(ctx context.Context, program string, argv ...string) ([]byte, error)
 func (c *collector) state(ctx context.Context, live *etree.Element) {
 	if live != nil {
 		c.raw("RUNNING", []byte("\n"), c.now)
-		c.put("cib.xml", document.Format(live), c.now)
 		c.tool(ctx, "crm_mon.txt", "crm_mon", "-1rfA")
 		c.tool(ctx, "members.txt", "crm_node", "-p")
 		c.tool(ctx, "fencing.txt", "stonith_admin", "--history", "*")
 		c.tool(ctx, "crm_verify.txt", "crm_verify", "-LV")
 	} else {
 		c.raw("STOPPED", []byte("\n"), c.now)
-		c.file("cib.xml", filepath.Join(c.io.Paths.CIBDir(), "cib.xml"), false)
 	}
 	c.tool(ctx, "quorum.txt", "corosync-quorumtool", "-s")
 	c.tool(ctx, "links.txt", "corosync-cfgtool", "-s")
@@ -161,8 +163,13 @@ func (c *collector) state(ctx context.Context, live *etree.Element) {
 }
 
 // files adds the configuration files, and what was stored in the span of time.
-func (c *collector) files() {
+func (c *collector) files(live *etree.Element) {
 	p := c.io.Paths
+	if live != nil {
+		c.put("cib.xml", document.Format(live), c.now)
+	} else {
+		c.file("cib.xml", filepath.Join(p.CIBDir(), "cib.xml"), false)
+	}
 	c.file("corosync.conf", p.CorosyncConf(), false)
 	c.file("default-quorate", p.Abs("/etc/default/quorate"), false)
 	for _, group := range []struct{ to, pattern string }{

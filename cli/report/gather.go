@@ -91,7 +91,10 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 			w.CloseWithError(collect(ctx, c.io, c.request, c.now, w))
 			return
 		}
-		argv := []string{"crm_report", "--collect", fmt.Sprintf("--from=@%d", c.span.from.Unix()), fmt.Sprintf("--to=@%d", c.span.to.Unix())}
+		argv := []string{"crm_report", "--collect", fmt.Sprintf("--from=@%d", c.span.from.Unix()), fmt.Sprintf("--to=@%d", c.span.to.Unix()+1)}
+		if c.quick {
+			argv = append(argv, "--quick")
+		}
 		if c.noSearch {
 			argv = append(argv, "--no-search")
 		}
@@ -106,6 +109,23 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 	err := unpack(io.LimitReader(r, maxNode), dir)
 	_ = r.CloseWithError(errors.New("no more is read")) // ends the sender where this side failed
 	return err
+}
+
+// Extract unpacks the archive of a report into a folder.
+func Extract(archive, dir string) error {
+	f, err := os.Open(archive)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	z, err := gzip.NewReader(f)
+	if err == nil {
+		err = unpack(io.LimitReader(z, maxNode), dir)
+	}
+	if err != nil {
+		return fmt.Errorf("unpack the report %s: %w", archive, err)
+	}
+	return nil
 }
 
 // unpack writes the files of an archive below a folder, and nothing anywhere else.
@@ -126,6 +146,9 @@ func unpack(r io.Reader, dir string) error {
 		}
 		if err != nil {
 			return err
+		}
+		if head.Typeflag == tar.TypeDir {
+			continue
 		}
 		if head.Typeflag != tar.TypeReg {
 			return fmt.Errorf("%q is no plain file", head.Name)

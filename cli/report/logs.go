@@ -4,6 +4,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -14,12 +15,20 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cib/history"
+	"github.com/quorate/quorate/cib/operation"
 )
 
 // journals adds the logs of the span.
 func (c *collector) journals(ctx context.Context) {
 	since, until := fmt.Sprintf("--since=@%d", c.span.from.Unix()), fmt.Sprintf("--until=@%d", c.span.to.Unix()+1)
-	c.run(ctx, "journal.log", "journalctl", "--no-pager", "--quiet", "--output=short-iso-precise", since, until)
+	argv := []string{"journalctl", "--no-pager", "--quiet", "--output=short-iso-precise", since, until}
+	if c.quick {
+		argv = append(argv, "--unit=quorate-*")
+	}
+	c.run(ctx, "journal.log", argv...)
 	files := slices.Clone(c.logs)
 	if c.search {
 		files = append(files, c.logFiles()...)
@@ -34,6 +43,29 @@ func (c *collector) journals(ctx context.Context) {
 		}
 		c.put(name, within(text, c.span), c.now)
 	}
+}
+
+// changes adds the changes of the configuration in the span as lines like the journal's,
+// so that both can be read as one log.
+func (c *collector) changes() {
+	var lines []string
+	for ch, err := range disk.Changes(c.io.Paths.CIBDir()) {
+		if err != nil {
+			c.put("changes.log.missing", []byte(err.Error()+"\n"), c.now)
+			break
+		}
+		by := history.AuthorOf(ch)
+		at, err := time.ParseInLocation(operation.WrittenLayout, by.When, c.now.Location())
+		if err != nil || !c.span.has(at) {
+			continue
+		}
+		_, version := history.Versions(ch)
+		what := strings.Join(history.Words(ch), "; ")
+		lines = append(lines, fmt.Sprintf("%s %s cib: configuration %s by %s with %s: %s\n",
+			at.Format(time.RFC3339), cmp.Or(by.Node, "-"), version, cmp.Or(by.User, "-"), cmp.Or(by.Tool, "-"), what))
+	}
+	slices.Reverse(lines)
+	c.put("changes.log", []byte(strings.Join(lines, "")), c.now)
 }
 
 // logFiles are the log files that the configuration names, and Pacemaker's usual ones.

@@ -6,6 +6,7 @@ package report
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -21,9 +22,18 @@ var (
 	today = []string{"15:04:05", "15:04"}
 )
 
-// parseTime reads a time as users give it; without a date it is today's.
-func parseTime(text string, now time.Time) (time.Time, error) {
+// ago is a time before now, as in 12H or -30M; the units are those of crmsh.
+var ago = regexp.MustCompile(`^-?(\d{1,5})([YmdHhM])$`)
+
+// ParseTime reads a time as users give it; without a date it is today's.
+func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
+	if m := ago.FindStringSubmatch(text); m != nil {
+		n, _ := strconv.Atoi(m[1]) // five digits at most
+		back := map[string]int{m[2]: -n}
+		minutes := 60*(back["H"]+back["h"]) + back["M"]
+		return now.AddDate(back["Y"], back["m"], back["d"]).Add(time.Duration(minutes) * time.Minute), nil
+	}
 	if seconds, ok := strings.CutPrefix(text, "@"); ok {
 		if n, err := strconv.ParseInt(seconds, 10, 64); err == nil {
 			return time.Unix(n, 0), nil
@@ -43,7 +53,7 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	if text == "now" {
 		return now, nil
 	}
-	return time.Time{}, fmt.Errorf(`%q is no time such as "2026-12-24 13:05:00", 2026-12-24 or 13:05`, text)
+	return time.Time{}, fmt.Errorf(`%q is no time such as "2026-12-24 13:05:00", 2026-12-24, 13:05 or 2H (two hours ago)`, text)
 }
 
 // stamps are the beginnings of lines in log files, as syslog, corosync and pacemaker

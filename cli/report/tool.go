@@ -59,11 +59,12 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (c *call) flags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVarP(&c.from, "from", "f", "", `The time before the trouble began, as "2026-12-24 13:05:00", 2026-12-24 or 13:05 (required)`)
+	fs.StringVarP(&c.from, "from", "f", "", `The time before the trouble began, as "2026-12-24 13:05:00", 2026-12-24, 13:05, or 30M, 2H, 3d ago (required)`)
 	fs.StringVarP(&c.to, "to", "t", "now", "The time when it was over")
 	fs.StringArrayVarP(&c.nodes, "nodes", "n", nil, "The `nodes` to ask, if the cluster does not run here; may be repeated")
 	fs.StringArrayVar(&c.nodes, "node", nil, "Another name of --nodes")
 	fs.BoolVarP(&c.single, "single-node", "S", false, "Ask this node only")
+	fs.BoolVarP(&c.quick, "quick", "Q", false, "Collect only the cluster's own log, configuration and policy inputs")
 	fs.BoolVarP(&c.noSearch, "no-search", "M", false, "Do not look for log files")
 	fs.StringArrayVarP(&c.logs, "logfile", "l", nil, "A log `file` to collect beside those that are found; may be repeated")
 	fs.StringArrayVarP(&c.secrets, "sanitize", "p", nil, "Another regular `expression` for names of variables whose values are left out, beside passw.*; may be repeated")
@@ -91,8 +92,8 @@ func (c *call) run(ctx context.Context) error {
 		return exit.Errorf(exit.Error, "ERROR: Not sure what to do, no time range to extract: say --from TIME")
 	}
 	var err1, err2 error
-	c.span.from, err1 = parseTime(c.from, c.now)
-	c.span.to, err2 = parseTime(c.to, c.now)
+	c.span.from, err1 = ParseTime(c.from, c.now)
+	c.span.to, err2 = ParseTime(c.to, c.now)
 	if err := errors.Join(err1, err2); err != nil {
 		return exit.Errorf(exit.Usage, "crm_report: %w", err)
 	}
