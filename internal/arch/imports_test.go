@@ -110,6 +110,7 @@ var cores = []string{
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing",
 	"lrmd/queue",
+	"cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
 }
 
 // impure are imports that a core has no use for. A generator of math/rand/v2 that

@@ -1,0 +1,135 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package health
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// Script prints the facts of a node, one in a line, each behind its name.
+const Script = `cd "$QUORATE_ROOT/"
+echo clock $(date +%s)
+echo release $(quorate crm --version)
+echo corosync.conf $(sha256sum <etc/corosync/corosync.conf)
+echo authkey $(sha256sum <etc/corosync/authkey)
+echo stopped $(for d in messagingd cibd lrmd pengined transitiond crmd; do systemctl is-active --quiet quorate-$d || echo $d; done)
+echo boot $(systemctl is-enabled quorate.target pacemaker.service)
+echo disk $(df --output=pcent var/lib/pacemaker | tr -cd 0-9)
+echo links $(corosync-cfgtool -s | grep -c disconnected)`
+
+const (
+	maxSkew  = 2 * time.Second // Script's clock has whole seconds
+	fullDisk = 95              // percent
+)
+
+// An Answer is what [Script] printed on a node, and when by the caller's clock.
+type Answer struct {
+	Node, Text      string
+	Err             error
+	Asked, Answered time.Time
+}
+
+func (a Answer) fact(name string) string {
+	for line := range strings.Lines(a.Text) {
+		if value, ok := strings.CutPrefix(line, name+" "); ok {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
+}
+
+// number returns a fact that is a number, 0 if it is missing.
+func (a Answer) number(name string) int64 {
+	n, _ := strconv.ParseInt(a.fact(name), 10, 64)
+	return n
+}
+
+// Findings are sentences that say what is wrong and what to do.
+type Findings struct{ Errors, Warnings []string }
+
+func (f *Findings) fail(format string, args ...any) {
+	f.Errors = append(f.Errors, fmt.Sprintf(format, args...))
+}
+
+func (f *Findings) warn(format string, args ...any) {
+	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
+}
+
+// OfMachines judges each node, and compares it with the first that answered.
+func OfMachines(answers []Answer) Findings {
+	var f Findings
+	var first *Answer
+	for _, a := range answers {
+		if a.Err != nil {
+			f.fail("%v", a.Err)
+			continue
+		}
+		if first == nil {
+			first = &a
+		}
+		f.addMachine(a)
+		f.addDifferences(*first, a)
+	}
+	return f
+}
+
+func (f *Findings) addMachine(a Answer) {
+	if stopped := a.fact("stopped"); stopped != "" {
+		f.fail("%s: not running: %s; crm cluster start %[1]s", a.Node, stopped)
+	}
+	if n := a.number("links"); n > 0 {
+		f.fail("%s: links down: %d; see crm corosync status there", a.Node, n)
+	}
+	if used := a.number("disk"); used >= fullDisk {
+		f.fail("%s: the disk of /var/lib/pacemaker is %d%% full; make room for the CIB", a.Node, used)
+	}
+	if !strings.Contains(a.fact("boot"), "enabled") {
+		f.warn("%s: the cluster does not start at boot; crm cluster enable %[1]s", a.Node)
+	}
+	clock := time.Unix(a.number("clock"), 0)
+	if skew := max(a.Asked.Sub(clock), clock.Sub(a.Answered)); skew > maxSkew {
+		f.warn("%s: the clock is %s off this machine's; run a time service on all nodes", a.Node, skew.Round(time.Second))
+	}
+}
+
+func (f *Findings) addDifferences(first, a Answer) {
+	if a.fact("authkey") != first.fact("authkey") {
+		f.fail("%s: the authkey differs from that of %s; crm cluster copy /etc/corosync/authkey where it is right", a.Node, first.Node)
+	}
+	if a.fact("corosync.conf") != first.fact("corosync.conf") {
+		f.warn("%s: corosync.conf differs from that of %s; see crm corosync diff", a.Node, first.Node)
+	}
+	if a.fact("release") != first.fact("release") {
+		f.warn("%s has %q, %s has %q; finish the upgrade", a.Node, a.fact("release"), first.Node, first.fact("release"))
+	}
+}
+
+// AddCluster judges the state of the cluster.
+func (f *Findings) AddCluster(c *status.Cluster) {
+	if !c.Quorate {
+		f.fail("there is no quorum; see crm corosync status quorum")
+	}
+	for _, n := range c.Nodes {
+		switch {
+		case n.Unclean:
+			f.fail("%s is unclean: it has to be fenced; see crm history node %[1]s", n.Name)
+		case !n.Online:
+			f.fail("%s is offline; see crm history node %[1]s", n.Name)
+		case n.Standby || n.Maintenance:
+			f.warn("%s is in standby or maintenance, and takes nothing over", n.Name)
+		}
+	}
+	f.Errors = append(f.Errors, c.Errors...)
+	if len(c.Failed) > 0 {
+		f.fail("failed resource actions: %d; see crm status, then crm resource cleanup", len(c.Failed))
+	}
+	if !c.Options.FencingEnabled || !c.HaveFencing {
+		f.warn("there is no fencing, so a node that hangs may run a resource twice; add a device and set stonith-enabled=true")
+	}
+}

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package recipe
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// Form returns a text to fill in: the recipe's name, then a line NAME=VALUE for each
+// parameter, with the values that are known.
+func (r Recipe) Form(values map[string]string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "# %s\n# The nodes need %s.\nservice=%s\n", r.Short, r.Needs, r.Name)
+	for _, p := range r.Params() {
+		if p.Required {
+			p.Short += " (required)"
+		}
+		fmt.Fprintf(&b, "\n# %s\n%s=%s\n", p.Short, p.Name, cmp.Or(values[p.Name], p.Default))
+	}
+	return b.String()
+}
+
+// RenderForm returns the configuration that a filled-in form stands for.
+func RenderForm(text string) (string, error) {
+	var lines []string
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			lines = append(lines, line)
+		}
+	}
+	name, ok := strings.CutPrefix(cmp.Or(lines...), "service=")
+	if !ok {
+		return "", errors.New("the form must begin with a line service=NAME")
+	}
+	return Render(name, lines[1:])
+}

@@ -1,0 +1,204 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package recipe
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/internal/nearest"
+	"github.com/quorate/quorate/internal/quote"
+)
+
+// A Recipe makes one kind of service.
+type Recipe struct {
+	Name, Short string
+	Needs       string // what has to be on the nodes beforehand
+	parts       []part // the service itself, then those that help it
+	// tie writes the groups, clones and constraints; nil for a single resource.
+	tie func(*builder)
+}
+
+// A part is one primitive.
+type part struct {
+	name     string // before its parameters; "" for the service itself
+	suffix   string // of its id, behind the service's
+	optional bool   // it is left out unless one of its parameters is given
+	agent    string
+	params   []Param
+	derived  func(*builder) []string // more parameters, as name=value
+	ops      string
+}
+
+// A Param is something that a recipe asks for.
+type Param struct {
+	Name, Short, Default string
+	Required             bool
+}
+
+// Find returns the recipe of a name.
+func Find(name string) (Recipe, error) {
+	var names []string
+	for _, r := range All() {
+		if r.Name == name {
+			return r, nil
+		}
+		names = append(names, r.Name)
+	}
+	return Recipe{}, unknown("service", name, names)
+}
+
+func unknown(kind, name string, known []string) error {
+	if near := nearest.Word(name, known); near != "" {
+		return fmt.Errorf("there is no %s %s; did you mean %s?", kind, name, near)
+	}
+	return fmt.Errorf("there is no %s %s; there are %s", kind, name, strings.Join(known, ", "))
+}
+
+func (p part) key(param string) string { return strings.TrimPrefix(p.name+":"+param, ":") }
+
+// Params returns the parameters under their full names.
+func (r Recipe) Params() []Param {
+	var list []Param
+	for _, p := range r.parts {
+		id := Param{Name: p.key("id"), Short: "the name of the resource", Required: p.name == ""}
+		if p.name != "" {
+			id.Short += ", if not ID-" + p.suffix
+		}
+		list = append(list, id)
+		for _, param := range p.params {
+			param.Name = p.key(param.Name)
+			if p.optional && param.Required {
+				param.Required, param.Short = false, param.Short+"; needed for a "+p.name
+			}
+			list = append(list, param)
+		}
+	}
+	return list
+}
+
+// Values reads words NAME=VALUE, and returns the values by the parameters' full names.
+func (r Recipe) Values(args []string) (map[string]string, error) {
+	var names []string
+	for _, p := range r.Params() {
+		names = append(names, p.Name)
+	}
+	values := map[string]string{}
+	for _, a := range args {
+		name, value, ok := strings.Cut(a, "=")
+		if !ok || !quote.Plain(a) {
+			return nil, fmt.Errorf("%s: expected NAME=VALUE in one line, not %q", r.Name, a)
+		}
+		name = strings.TrimPrefix(name, r.Name+":")
+		i := slices.IndexFunc(names, func(n string) bool { return n == name || strings.HasSuffix(n, ":"+name) })
+		if i < 0 {
+			return nil, fmt.Errorf("%s: %w", r.Name, unknown("parameter", name, names))
+		}
+		values[names[i]] = value
+	}
+	return values, nil
+}
+
+// Render returns the configuration that a recipe makes of words NAME=VALUE.
+func Render(name string, args []string) (string, error) {
+	r, err := Find(name)
+	if err != nil {
+		return "", err
+	}
+	b := &builder{ids: map[string]string{}}
+	if b.values, err = r.Values(args); err != nil {
+		return "", err
+	}
+	var wrong []error
+	for _, p := range r.parts {
+		if !p.optional || slices.ContainsFunc(p.params, func(param Param) bool { return b.values[p.key(param.Name)] != "" }) {
+			wrong = append(wrong, b.primitive(p))
+		}
+	}
+	if err := errors.Join(wrong...); err != nil {
+		return "", err
+	}
+	if r.tie != nil {
+		r.tie(b)
+	}
+	return b.text.String(), nil
+}
+
+type builder struct {
+	values map[string]string
+	ids    map[string]string // of the parts that are made, by their names
+	text   strings.Builder
+}
+
+func (b *builder) line(format string, args ...any) { fmt.Fprintf(&b.text, format+"\n", args...) }
+
+func (b *builder) primitive(p part) error {
+	id := Param{Name: "id", Short: "the name of the resource", Required: p.name == ""}
+	wrong := []error{check(p, id, b.values[p.key("id")])}
+	b.ids[p.name] = cmp.Or(b.values[p.key("id")], b.ids[""]+"-"+p.suffix)
+	var pairs []string
+	for _, param := range p.params {
+		value := cmp.Or(b.values[p.key(param.Name)], param.Default)
+		wrong = append(wrong, check(p, param, value))
+		if value != "" {
+			pairs = append(pairs, param.Name+"="+words.Quote(value))
+		}
+	}
+	if p.derived != nil {
+		pairs = append(pairs, p.derived(b)...)
+	}
+	if len(pairs) > 0 {
+		pairs = slices.Insert(pairs, 0, "params")
+	}
+	b.line("primitive %s %s %s", b.ids[p.name], p.agent, strings.Join(append(pairs, p.ops), " "))
+	return errors.Join(wrong...)
+}
+
+var validID = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+
+func check(p part, param Param, value string) error {
+	_, noAddress := netip.ParseAddr(value)
+	switch name := p.key(param.Name); {
+	case value == "" && param.Required:
+		return fmt.Errorf("%s is missing: %s", name, param.Short)
+	case value == "":
+	case param.Name == "id" && !validID.MatchString(value):
+		return fmt.Errorf("%s: %q is no id: expected a letter, then letters, digits and _.-", name, value)
+	case param.Name == "ip" && noAddress != nil:
+		return fmt.Errorf("%s: %q is no IP address; the length of the prefix goes into cidr_netmask", name, value)
+	case param.Name == "directory" && !strings.HasPrefix(value, "/"):
+		return fmt.Errorf("%s: %q is no absolute path", name, value)
+	}
+	return nil
+}
+
+// grouped returns a tie that starts the named parts in their order, on one node.
+func grouped(parts ...string) func(*builder) {
+	return func(b *builder) {
+		var members []string
+		for _, p := range parts {
+			if id := b.ids[p]; id != "" {
+				members = append(members, id)
+			}
+		}
+		b.line("group g-%s %s", b.ids[""], strings.Join(members, " "))
+	}
+}
+
+// promoted returns a tie that clones the service and has a part follow its promoted instance.
+func promoted(meta, follower string) func(*builder) {
+	return func(b *builder) {
+		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
+		if id := b.ids[follower]; id != "" {
+			b.line("colocation %s-with-promoted inf: %[1]s %s-clone:Promoted", id, b.ids[""])
+			b.line("order %s-after-promote Mandatory: %s-clone:promote %[1]s:start", id, b.ids[""])
+		}
+	}
+}

@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package recipe
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/cli/crm/words"
+)
+
+// Names of the parts that several services have.
+const (
+	itself = ""
+	vip    = "virtual-ip"
+	fs     = "filesystem"
+	export = "exportfs"
+)
+
+// All returns the recipes.
+func All() []Recipe {
+	const shared = "storage that all nodes reach, and no entry for it in /etc/fstab"
+	ip, disk := address().as(vip, "ip"), filesystem().as(fs, "fs")
+	return []Recipe{
+		{Name: vip, Short: "an address that moves between nodes", Needs: "a network that the address belongs to", parts: []part{address()}},
+		{Name: fs, Short: "a file system that one node mounts at a time", Needs: shared, parts: []part{filesystem()}},
+		{
+			Name: "apache", Short: "the Apache web server with its address", Needs: "Apache with mod_status, its own unit disabled",
+			parts: []part{webServer("apache", "/etc/apache2/apache2.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
+		},
+		{
+			Name: "nginx", Short: "the nginx web server with its address", Needs: "nginx, its own unit disabled",
+			parts: []part{webServer("nginx", "/etc/nginx/nginx.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
+		},
+		{
+			// The address comes last, so that no client meets a server without its export.
+			Name: "nfsserver", Short: "an NFS server with an export and its address", Needs: "the kernel's NFS server, its own unit disabled; " + shared,
+			parts: []part{nfsServer(), nfsExport().as(export, "export"), ip, disk.ifAsked()}, tie: grouped(fs, itself, export, vip),
+		},
+		{Name: export, Short: "one more NFS export", Needs: "an NFS server; add the export to its group with configure modgroup", parts: []part{nfsExport()}},
+		{
+			Name: "postgresql", Short: "a replicated database with an address on the promoted node",
+			Needs: "PostgreSQL, its own unit disabled; one node's data copied to the others by pg_basebackup; pg_hba.conf that allows replication",
+			parts: []part{postgres(), ip}, tie: promoted("promoted-max=1", vip),
+		},
+		{
+			Name: "drbd", Short: "a disk that two nodes mirror, mounted on the promoted one", Needs: "drbd-utils, and a DRBD resource that has been synchronised once",
+			parts: []part{drbd(), disk.ifAsked()}, tie: promoted("promoted-max=1 clone-max=2", fs),
+		},
+	}
+}
+
+func (p part) as(name, suffix string) part {
+	p.name, p.suffix = name, suffix
+	return p
+}
+
+func (p part) ifAsked() part {
+	p.optional = true
+	return p
+}
+
+// ops returns the usual operations with timeouts in seconds.
+func ops(start, stop, monitor int) string {
+	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
+}
+
+// roleOps follows ops for a resource that is promoted. The two monitors must differ in their intervals.
+const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
+
+func address() part {
+	return part{agent: "ocf:heartbeat:IPaddr2", ops: ops(20, 20, 20), params: []Param{
+		{Name: "ip", Short: "the address that clients use", Required: true},
+		{Name: "cidr_netmask", Short: "the length of its prefix, if not the network's"},
+		{Name: "nic", Short: "the interface, if not the network's"},
+		{Name: "broadcast", Short: "the broadcast address, if not the network's"},
+	}}
+}
+
+func filesystem() part {
+	return part{agent: "ocf:heartbeat:Filesystem", ops: ops(60, 60, 40), params: []Param{
+		{Name: "device", Short: "what to mount", Required: true},
+		{Name: "directory", Short: "where to mount it", Required: true},
+		{Name: "fstype", Short: "its type, such as ext4", Required: true},
+		{Name: "options", Short: "options for mount"},
+	}}
+}
+
+func webServer(agent, config string) part {
+	return part{agent: "ocf:heartbeat:" + agent, ops: ops(60, 60, 30), params: []Param{
+		{Name: "configfile", Short: "the server's configuration", Default: config},
+	}}
+}
+
+func nfsServer() part {
+	return part{agent: "ocf:heartbeat:nfsserver", ops: ops(60, 60, 30), params: []Param{
+		{Name: "nfs_shared_infodir", Short: "a folder on the shared storage for the clients' locks", Required: true},
+	}}
+}
+
+func nfsExport() part {
+	return part{agent: "ocf:heartbeat:exportfs", ops: ops(40, 120, 20), params: []Param{
+		{Name: "directory", Short: "the folder to export", Required: true},
+		{Name: "clientspec", Short: "who may mount it, such as 192.0.2.0/24", Required: true},
+		{Name: "fsid", Short: "a number that no other export has", Required: true},
+		{Name: "options", Short: "options as in exports(5)", Default: "rw,sync"},
+	}}
+}
+
+func postgres() part {
+	return part{
+		agent: "ocf:heartbeat:pgsql", ops: ops(120, 120, 30) + roleOps,
+		params: []Param{
+			{Name: "node_list", Short: "the nodes that have a copy, with blanks between them", Required: true},
+			{Name: "pgdata", Short: "the folder of the data", Required: true},
+			{Name: "pgctl", Short: "the program pg_ctl, such as /usr/lib/postgresql/15/bin/pg_ctl", Required: true},
+			{Name: "config", Short: "postgresql.conf, if it is not with the data"},
+			{Name: "pgport", Short: "the port, if not 5432"},
+			{Name: "repuser", Short: "the user for replication, if not postgres"},
+			{Name: "rep_mode", Short: "sync or async", Default: "sync"},
+			{Name: "tmpdir", Short: "the folder of the agent's lock file", Default: "/var/lib/postgresql/tmp"},
+		},
+		derived: func(b *builder) []string { return []string{"master_ip=" + words.Quote(b.values[vip+":ip"])} },
+	}
+}
+
+func drbd() part {
+	return part{agent: "ocf:linbit:drbd", ops: ops(240, 100, 30) + roleOps, params: []Param{
+		{Name: "drbd_resource", Short: "the name of the resource in DRBD's configuration", Required: true},
+		{Name: "drbdconf", Short: "that configuration, if not /etc/drbd.conf"},
+	}}
+}

@@ -1,0 +1,217 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package ringconf
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/messaging/conf"
+)
+
+// Path is where a node has the file.
+const Path = "/etc/corosync/corosync.conf"
+
+// A File is corosync.conf while it is edited. After an edit has failed, later ones do
+// nothing and [File.Text] returns the error.
+type File struct {
+	lines []string
+	root  *conf.Section
+	err   error
+}
+
+// Edit begins to edit a text.
+func Edit(text string) *File {
+	f := &File{root: &conf.Section{}}
+	f.splice(0, 0, strings.Split(strings.TrimSuffix(text, "\n"), "\n")...)
+	return f
+}
+
+// Text returns the edited text if messagingd would accept it.
+func (f *File) Text() (string, error) {
+	if f.err != nil {
+		return "", f.err
+	}
+	_, err := conf.Build(Path, f.root)
+	return strings.Join(f.lines, "\n") + "\n", err
+}
+
+// Err returns the first error of parsing or editing.
+func (f *File) Err() error { return f.err }
+
+// Get returns the values at a path, one for each section that has the key.
+func (f *File) Get(path string) []string {
+	parents, name := split(path)
+	var values []string
+	for _, s := range f.sections(parents) {
+		if k, ok := keyOf(s, name); ok {
+			values = append(values, k.Value)
+		}
+	}
+	return values
+}
+
+var validPath = regexp.MustCompile(`^\w+(\.\w+)+$`)
+
+// Set gives a key a value, and makes the sections that are missing.
+func (f *File) Set(path, value string) {
+	if !validPath.MatchString(path) {
+		f.fail("%q is no path such as totem.token", path)
+	}
+	if strings.TrimSpace(value) == "" || !quote.Plain(value) || strings.ContainsAny(value, "{}") {
+		f.fail("%s: %q is no value: expected one line without braces", path, value)
+	}
+	parents, name := split(path)
+	s := f.ensure(parents)
+	if s == nil {
+		return
+	}
+	if k, ok := keyOf(s, name); ok {
+		f.splice(k.Line-1, k.Line, f.indent(k.Line)+name+": "+value)
+		return
+	}
+	f.add(s, name+": "+value)
+}
+
+// Delete removes the keys or sections at a path.
+func (f *File) Delete(path string) {
+	for f.err == nil {
+		from, to := f.extent(path)
+		if from == to {
+			return
+		}
+		f.splice(from, to)
+		if _, last := split(path); isPosition(last) {
+			return // the next section has that position now
+		}
+	}
+}
+
+// extent returns the range of lines of the first key or section at a path.
+func (f *File) extent(path string) (from, to int) {
+	parents, name := split(path)
+	for _, s := range f.sections(parents) {
+		if k, ok := keyOf(s, name); ok {
+			return k.Line - 1, k.Line
+		}
+	}
+	if found := f.sections(append(parents, name)); len(found) > 0 && found[0] != f.root {
+		return found[0].Line - 1, f.end(found[0]) + 1
+	}
+	return 0, 0
+}
+
+func (f *File) fail(format string, args ...any) {
+	if f.err == nil {
+		f.err = fmt.Errorf(format, args...)
+	}
+}
+
+// splice replaces a range of lines and parses the result.
+func (f *File) splice(from, to int, with ...string) {
+	if f.err != nil {
+		return
+	}
+	lines := slices.Concat(f.lines[:from], with, f.lines[to:])
+	root, err := conf.Parse(Path, []byte(strings.Join(lines, "\n")))
+	if f.err = err; err == nil {
+		f.lines, f.root = lines, root
+	}
+}
+
+func (f *File) sections(steps []string) []*conf.Section {
+	found := []*conf.Section{f.root}
+	for _, step := range steps {
+		var next []*conf.Section
+		for i, s := range found {
+			if step == strconv.Itoa(i) {
+				next = append(next, s)
+			}
+			for _, sub := range s.Subs {
+				if sub.Name == step {
+					next = append(next, sub)
+				}
+			}
+		}
+		found = next
+	}
+	return found
+}
+
+// ensure returns the one section at a path, which it makes if need be; nil after an error.
+func (f *File) ensure(steps []string) *conf.Section {
+	found, path := f.sections(steps), strings.Join(steps, ".")
+	switch {
+	case f.err != nil:
+	case len(found) == 1:
+		return found[0]
+	case len(found) > 1:
+		f.fail("there are %d sections %s: choose one by its position, as in %[2]s.0", len(found), path)
+	case isPosition(steps[len(steps)-1]):
+		f.fail("there is no section %s", path)
+	default:
+		if parent := f.ensure(steps[:len(steps)-1]); parent != nil {
+			f.add(parent, steps[len(steps)-1]+" {", "}")
+			return f.ensure(steps)
+		}
+	}
+	return nil
+}
+
+// add appends lines to a section, indented like those that it has.
+func (f *File) add(s *conf.Section, lines ...string) {
+	if s == f.root {
+		f.splice(len(f.lines), len(f.lines), append([]string{""}, lines...)...)
+		return
+	}
+	indent := f.indent(s.Line) + "\t"
+	if len(s.Keys) > 0 {
+		indent = f.indent(s.Keys[0].Line)
+	} else if len(s.Subs) > 0 {
+		indent = f.indent(s.Subs[0].Line)
+	}
+	for i := range lines {
+		lines[i] = indent + lines[i]
+	}
+	f.splice(f.end(s), f.end(s), lines...)
+}
+
+// end returns the index of a section's closing line.
+func (f *File) end(s *conf.Section) int {
+	at := s.Line
+	if n := len(s.Keys); n > 0 {
+		at = s.Keys[n-1].Line
+	}
+	if n := len(s.Subs); n > 0 {
+		at = max(at, f.end(s.Subs[n-1])+1)
+	}
+	// Only comments and blank lines are left before it.
+	return at + slices.IndexFunc(f.lines[at:], func(l string) bool { return strings.Contains(l, "}") && !strings.Contains(l, "#") })
+}
+
+func (f *File) indent(line int) string {
+	text := f.lines[line-1]
+	return text[:len(text)-len(strings.TrimLeft(text, " \t"))]
+}
+
+func split(path string) (parents []string, name string) {
+	steps := strings.Split(path, ".")
+	return steps[:len(steps)-1], steps[len(steps)-1]
+}
+
+func isPosition(step string) bool { return strings.Trim(step, "0123456789") == "" }
+
+// keyOf returns the last key of a name, which is the one that counts.
+func keyOf(s *conf.Section, name string) (conf.Key, bool) {
+	for _, k := range slices.Backward(s.Keys) {
+		if k.Name == name {
+			return k, true
+		}
+	}
+	return conf.Key{}, false
+}

@@ -1,0 +1,148 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/cli/remote"
+)
+
+// Remove plans to take a node out of the cluster. It takes force to remove the last node,
+// one that cannot be reached, or one that the majority depends on.
+func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, error) {
+	f, err := c.conf(ctx, c.Fleet.Self)
+	if err != nil {
+		return nil, err
+	}
+	if i := f.Index(name); i >= 0 {
+		name = f.Names()[i]
+	}
+	if f.RemoveNode(name); f.Err() != nil {
+		return nil, f.Err()
+	}
+	var stop, tidy Plan
+	host, running := []string{name}, false
+	if found, err := c.probe(ctx, host); err == nil {
+		stop = Plan{{what: "move the resources away and stop the cluster, also at boot", nodes: host, do: c.switchOff}}
+		if running = found[0].running; running {
+			stop[0].undo = c.switchOn
+		}
+		tidy = Plan{c.clear(host)}
+	} else if !force {
+		return nil, fmt.Errorf("%w\nif %s is switched off for good, remove it with --force", err, name)
+	}
+	if len(f.Names()) == 0 {
+		if !force {
+			return nil, fmt.Errorf("%s is the last node: --force ends the cluster", name)
+		}
+		return append(stop, tidy...), nil
+	}
+	r, via, err := c.members(ctx, f.Names())
+	if err != nil {
+		return nil, err
+	}
+	if left := len(r.hosts) - len(r.stopped); running && len(r.stopped) > 0 && 2*left <= len(r.hosts)+1 && !force {
+		return nil, fmt.Errorf("without %s no majority would run: start %s first, or use --force", name, strings.Join(r.stopped, ", "))
+	}
+	drop, err := c.rewrite(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
+	forget := Step{what: "remove " + name + " from the CIB", nodes: []string{via}, final: true, do: c.command("crm_node", "--force", "--remove", name)}
+	return slices.Concat(stop, Plan{drop, forget}, tidy), err
+}
+
+// members returns the files of hosts, and one of them on which the cluster runs.
+func (c Cluster) members(ctx context.Context, hosts []string) (r *ring, via string, err error) {
+	machines, err := c.probe(ctx, hosts)
+	if err != nil {
+		return nil, "", err
+	}
+	i := slices.IndexFunc(machines, func(m machine) bool { return m.running })
+	if i < 0 {
+		return nil, "", fmt.Errorf("the cluster does not run on %s: start it first", strings.Join(hosts, ", "))
+	}
+	r, err = c.readRing(ctx, hosts)
+	for _, m := range machines {
+		if !m.running {
+			r.stopped = append(r.stopped, m.host)
+		}
+	}
+	return r, hosts[i], err
+}
+
+// Rename plans to give the cluster another name. Packets are sealed with a key that
+// depends on the name, so all nodes restart together.
+func (c Cluster) Rename(ctx context.Context, name string) (Plan, error) {
+	f, err := c.conf(ctx, c.Fleet.Self)
+	if err != nil || f.Value("totem.cluster_name") == name {
+		return nil, err
+	}
+	if f.Value("quorum.device.model") != "" {
+		return nil, errors.New("the quorum device knows the cluster by its name: crm cluster remove --qdevice first")
+	}
+	r, via, err := c.members(ctx, f.Names())
+	if err != nil {
+		return nil, err
+	}
+	write, err := c.rewrite(r, "", "set the name "+name, func(f *ringconf.File) { f.Set("totem.cluster_name", name) })
+	return Plan{
+		write,
+		{what: "set the property cluster-name", nodes: []string{via}, do: c.command("crm_attribute", "--type", "crm_config", "--name", "cluster-name", "--update", name)},
+		{what: "stop all nodes, and all resources", nodes: []string{c.Fleet.Self}, final: true, do: func(ctx context.Context, _ string) error { return c.Stop(ctx, r.hosts...) }},
+		{what: "start the cluster", nodes: r.hosts, do: c.command("systemctl", "start", Unit)},
+		c.await(via, r.hosts),
+	}, err
+}
+
+// SetArbiter plans to have the cluster use an arbitration server, or none if a has no host.
+func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, error) {
+	f, err := c.conf(ctx, c.Fleet.Self)
+	if err != nil {
+		return nil, err
+	}
+	if f.Index(a.Host) >= 0 {
+		return nil, fmt.Errorf("%s is a node of the cluster: the arbitration server must be another machine", a.Host)
+	}
+	r, via, err := c.members(ctx, f.Names())
+	if err != nil {
+		return nil, err
+	}
+	before, what := r.texts, "set the quorum device"
+	if a.Host == "" {
+		what = "remove the quorum device"
+	}
+	write, err := c.rewrite(r, via, what, func(f *ringconf.File) { f.SetArbiter(a) })
+	if err != nil || slices.Equal(before, r.texts) {
+		return nil, err
+	}
+	if a.Host == "" {
+		return Plan{write}, nil
+	}
+	if err := c.command("systemctl", "cat", "corosync-qnetd")(ctx, a.Host); err != nil {
+		return nil, err
+	}
+	var plan Plan
+	if a.Host != f.Value("quorum.device.net.host") {
+		plan = c.certify(f.Value("totem.cluster_name"), a.Host, r.hosts)
+	}
+	serve := Step{what: "start the arbitration server, now and at boot", nodes: []string{a.Host}, do: c.command("systemctl", "enable", "--now", "corosync-qnetd")}
+	return append(plan, serve, write), nil
+}
+
+// certify has a server sign a certificate for the nodes.
+func (c Cluster) certify(cluster, server string, hosts []string) Plan {
+	const dir = `d=$QUORATE_ROOT/etc/corosync/qdevice/net/nssdb; `
+	return Plan{{
+		what: "move any arbitration certificates aside", nodes: hosts,
+		do:   c.command(remote.Script(dir+`[ ! -e "$d" ] || mv -T "$d" "$d.$1"`, c.stamp())...),
+		undo: c.command(remote.Script(dir+`[ ! -e "$d.$1" ] || { rm -rf "$d"; mv -T "$d.$1" "$d"; }`, c.stamp())...),
+	}, {
+		what: "make certificates for " + server + " and all nodes", nodes: []string{c.Fleet.Self},
+		do: c.command(append([]string{"corosync-qdevice-net-certutil", "-Q", "-n", cluster, server}, hosts...)...),
+	}}
+}

@@ -1,0 +1,217 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/messaging/conf"
+)
+
+// DefaultName is the name of a cluster that was given none.
+const DefaultName = "hacluster"
+
+// Options say what cluster to make.
+type Options struct {
+	Name       string
+	Hosts      []string // the nodes besides this one
+	Interfaces []string // this machine's interface or address for each link
+	IPv6       bool
+	Multicast  bool
+}
+
+// Init plans a cluster of this machine and others. If one runs here already, the plan adds
+// the hosts that it lacks.
+func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
+	machines, err := c.selfAnd(ctx, o.Hosts)
+	if err != nil {
+		return nil, err
+	}
+	if machines[0].running {
+		return c.grow(ctx, machines[0], machines[1:], o)
+	}
+	// A stopped node of a cluster must not be founded over by a repeated provisioning run.
+	if f, err := c.conf(ctx, c.Fleet.Self); err == nil && f.Index(c.Fleet.Self) >= 0 {
+		if _, err := c.Fleet.ReadFile(ctx, c.Fleet.Self, "/var/lib/pacemaker/cib/cib.xml"); err == nil {
+			return nil, fmt.Errorf("%s is a node of the cluster %q: start it with crm cluster start, or move %s away to begin again",
+				c.Fleet.Self, f.Value("totem.cluster_name"), ringconf.Path)
+		}
+	}
+	return c.found(machines, o)
+}
+
+// Join plans to add this machine to the cluster that runs on a host.
+func (c Cluster) Join(ctx context.Context, host string, o Options) (Plan, error) {
+	both, err := c.probe(ctx, []string{host, c.Fleet.Self})
+	if err != nil {
+		return nil, err
+	}
+	return c.grow(ctx, both[0], both[1:], o)
+}
+
+// Add plans to add hosts to the cluster that runs on this machine.
+func (c Cluster) Add(ctx context.Context, hosts []string) (Plan, error) {
+	machines, err := c.selfAnd(ctx, hosts)
+	if err != nil {
+		return nil, err
+	}
+	return c.grow(ctx, machines[0], machines[1:], Options{})
+}
+
+// selfAnd returns this machine and others, each once however often it is named.
+func (c Cluster) selfAnd(ctx context.Context, hosts []string) ([]machine, error) {
+	all, err := c.probe(ctx, append([]string{c.Fleet.Self}, hosts...))
+	if err != nil {
+		return nil, err
+	}
+	var machines []machine
+	for _, m := range all {
+		i := slices.IndexFunc(machines, func(o machine) bool { return o.name == m.name })
+		if i < 0 {
+			machines = append(machines, m)
+		} else if !slices.Equal(machines[i].addrs, m.addrs) {
+			return nil, fmt.Errorf("%s and %s both have the host name %s: change one", machines[i].host, m.host, m.name)
+		}
+	}
+	return machines, nil
+}
+
+func (c Cluster) conf(ctx context.Context, host string) (*ringconf.File, error) {
+	text, err := c.Fleet.ReadFile(ctx, host, ringconf.Path)
+	f := ringconf.Edit(text)
+	return f, errors.Join(err, f.Err())
+}
+
+// entry returns what the node list of f is to say of a new machine.
+func (c Cluster) entry(f *ringconf.File, m machine, o Options) (ringconf.Node, error) {
+	if m.running {
+		return ringconf.Node{}, fmt.Errorf("%s runs another cluster: crm cluster stop there first", m.host)
+	}
+	var wanted, peer []string
+	if m.host == c.Fleet.Self {
+		wanted = o.Interfaces
+	}
+	if nodes := f.Nodes(); len(nodes) > 0 {
+		peer = nodes[0].Addrs
+	}
+	addrs, err := m.links(wanted, peer, o.IPv6)
+	return ringconf.Node{Name: m.name, Addrs: addrs}, err
+}
+
+func (c Cluster) found(machines []machine, o Options) (Plan, error) {
+	transport := conf.Knet
+	if o.Multicast {
+		transport = conf.UDP
+	}
+	f := ringconf.New(cmp.Or(o.Name, DefaultName), transport)
+	var hosts []string
+	for _, m := range machines {
+		n, err := c.entry(f, m, o)
+		if err != nil {
+			return nil, err
+		}
+		f.AddNode(n)
+		hosts = append(hosts, m.host)
+	}
+	text, err := f.Text()
+	if err != nil {
+		return nil, err
+	}
+	plan := Plan{c.clear(hosts), c.configure(hosts, text), {what: "make a key", nodes: hosts[:1], do: c.command("corosync-keygen")}}
+	if len(hosts) > 1 {
+		plan = append(plan, c.copySecrets(hosts[0], authkey, hosts[1:]))
+	}
+	return append(plan, c.start(hosts), c.await(hosts[0], f.Names()), Step{
+		what: "set stonith-enabled=false; set it to true once there is a fence device", nodes: hosts[:1],
+		do: c.command("crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false"),
+	}), nil
+}
+
+func (c Cluster) configure(hosts []string, text string) Step {
+	what := []string{"write corosync.conf for"}
+	for _, n := range ringconf.Edit(text).Nodes() {
+		what = append(what, n.Name, fmt.Sprint(n.Addrs))
+	}
+	return Step{what: strings.Join(what, " "), nodes: hosts, do: func(ctx context.Context, host string) error { return c.WriteConf(ctx, host, text) }}
+}
+
+func (c Cluster) start(hosts []string) Step {
+	return Step{what: "start the cluster, now and at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
+}
+
+// grow adds machines to the cluster of a member one at a time, so that it keeps its quorum.
+func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
+	if !member.running {
+		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start there", member.host)
+	}
+	f, err := c.conf(ctx, member.host)
+	if err != nil {
+		return nil, err
+	}
+	if name := f.Value("totem.cluster_name"); o.Name != "" && o.Name != name {
+		return nil, fmt.Errorf("the cluster %q runs on %s; crm cluster rename gives it another name", name, member.host)
+	}
+	machines = slices.DeleteFunc(machines, func(m machine) bool { return m.running && f.Index(m.name) >= 0 })
+	if len(machines) == 0 {
+		return nil, nil
+	}
+	hosts := f.Names()
+	if len(hosts) == 0 {
+		return nil, fmt.Errorf("%s: %s has no node list to add to", member.host, ringconf.Path)
+	}
+	if i := f.Index(member.name); i >= 0 {
+		hosts[i] = member.host
+	}
+	r, err := c.readRing(ctx, slices.DeleteFunc(hosts, func(h string) bool {
+		return slices.ContainsFunc(machines, func(m machine) bool { return m.name == h })
+	}))
+	if err != nil {
+		return nil, err
+	}
+	var plan Plan
+	for _, m := range machines {
+		steps, err := c.admit(r, f, member.host, m, o)
+		if err != nil {
+			return nil, err
+		}
+		plan = append(plan, steps...)
+	}
+	return plan, nil
+}
+
+// admit adds one machine, and notes it in r and f. One that is listed already, as after a
+// reinstallation, keeps its entry.
+func (c Cluster) admit(r *ring, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
+	var announce Plan
+	if i := f.Index(m.name); i >= 0 {
+		if addr := cmp.Or(f.Nodes()[i].Addrs...); m.lacks(addr) {
+			return nil, fmt.Errorf("the cluster has another %s, at %s: remove that node, or change the host name of this one", m.name, addr)
+		}
+	} else {
+		n, err := c.entry(f, m, o)
+		if err != nil {
+			return nil, err
+		}
+		f.AddNode(n)
+		step, err := c.rewrite(r, via, "add "+m.name, func(f *ringconf.File) { f.AddNode(n) })
+		if err != nil {
+			return nil, err
+		}
+		announce = Plan{step}
+	}
+	text, err := f.Text()
+	r.hosts, r.texts = append(slices.Clip(r.hosts), m.host), append(slices.Clip(r.texts), text)
+	host := []string{m.host}
+	return slices.Concat(
+		Plan{c.clear(host), c.configure(host, text), c.copySecrets(via, cmp.Or(f.Value("totem.keyfile"), authkey), host)},
+		announce,
+		Plan{c.start(host), c.await(via, []string{m.name})},
+	), err
+}

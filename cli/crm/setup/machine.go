@@ -1,0 +1,118 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/remote"
+)
+
+// A machine is what is known of a host before it is changed.
+type machine struct {
+	host    string // as it is reached
+	name    string // as it calls itself
+	running bool
+	gateway string // the interface of the default route
+	addrs   []address
+}
+
+type address struct {
+	device string
+	prefix netip.Prefix
+}
+
+const probeScript = `command -v quorate >/dev/null || { echo "Quorate is not installed" >&2; exit 1; }
+[ -w "$QUORATE_ROOT/etc" ] || { echo "only root can do this" >&2; exit 1; }
+echo "name $(uname -n)"
+if systemctl is-active --quiet quorate-messagingd quorate-cibd; then echo "running yes"; fi
+ip -o route show default
+ip -o addr show scope global`
+
+func (c Cluster) probe(ctx context.Context, hosts []string) ([]machine, error) {
+	found := make([]machine, len(hosts))
+	return found, remote.Each(hosts, func(i int, host string) error {
+		out, err := c.Fleet.Output(ctx, host, remote.Script(probeScript)...)
+		found[i] = parseMachine(host, out)
+		return err
+	})
+}
+
+func parseMachine(host, text string) machine {
+	m := machine{host: host}
+	for line := range strings.Lines(text) {
+		switch f := strings.Fields(line); {
+		case len(f) < 2:
+		case f[0] == "name":
+			m.name = f[1]
+		case f[0] == "running":
+			m.running = true
+		case f[0] == "default":
+			if i := slices.Index(f[:len(f)-1], "dev"); i >= 0 && m.gateway == "" {
+				m.gateway = f[i+1]
+			}
+		case len(f) > 3 && !slices.Contains(f, "temporary"):
+			if p, err := netip.ParsePrefix(f[3]); err == nil {
+				m.addrs = append(m.addrs, address{f[1], p})
+			}
+		}
+	}
+	return m
+}
+
+// lacks reports whether addr is an IP address, and none of the machine's.
+func (m machine) lacks(addr string) bool {
+	ip, err := netip.ParseAddr(addr)
+	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
+}
+
+// pick chooses the machine's address for one link. wanted is an interface or an address
+// that the user named, peer is what another node has on that link; either may be empty.
+func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
+	other, err := netip.ParseAddr(peer)
+	if err == nil {
+		ipv6 = other.Is6()
+	}
+	usable := slices.DeleteFunc(slices.Clone(m.addrs), func(a address) bool {
+		return a.prefix.Addr().String() != wanted && (a.prefix.Addr().Is6() != ipv6 || wanted != "" && a.device != wanted)
+	})
+	for _, fits := range []func(address) bool{
+		func(a address) bool { return a.prefix.Contains(other) },
+		func(a address) bool { return a.device == m.gateway },
+		func(a address) bool { return a.device == usable[0].device && a.device == usable[len(usable)-1].device },
+	} {
+		if i := slices.IndexFunc(usable, fits); i >= 0 {
+			return usable[i].prefix.Addr().String(), nil
+		}
+	}
+	var has []string
+	for _, a := range m.addrs {
+		has = append(has, a.device+" "+a.prefix.String())
+	}
+	return "", fmt.Errorf("%s: choose an interface or address with -i; it has [%s]", m.host, strings.Join(has, ", "))
+}
+
+// links chooses the machine's addresses, to go with those of a peer if there is one.
+func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
+	if len(peer) > 0 && len(wanted) > len(peer) {
+		return nil, fmt.Errorf("%s: %d interfaces are named for the cluster's %d", m.host, len(wanted), len(peer))
+	}
+	addrs := make([]string, max(1, len(wanted), len(peer)))
+	wanted, peer = slices.Concat(wanted, addrs), slices.Concat(peer, addrs) // padded
+	for i := range addrs {
+		a, err := m.pick(wanted[i], peer[i], ipv6)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(addrs, a) {
+			return nil, fmt.Errorf("%s: link %d needs an address of its own, %s is taken; choose one with -i", m.host, i, a)
+		}
+		addrs[i] = a
+	}
+	return addrs, nil
+}

@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package timeline
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/quote"
+)
+
+// An Entry is one line of a node's log.
+type Entry struct {
+	At            time.Time
+	Node, Program string
+	Text          string
+}
+
+// String returns the entry as one line.
+func (e Entry) String() string {
+	return quote.Line(e.At.Format("Jan 02 15:04:05.000") + " " + e.Node + " " + e.Program + ": " + e.Text)
+}
+
+// parseEntry reads a line of journalctl's short-iso-precise.
+func parseEntry(line string) (Entry, bool) {
+	f := strings.SplitN(strings.TrimRight(line, "\n"), " ", 4)
+	if len(f) < 4 {
+		return Entry{}, false
+	}
+	at, err := time.Parse(time.RFC3339, f[0])
+	if err != nil { // older releases of systemd have no colon in the zone
+		at, err = time.Parse("2006-01-02T15:04:05-0700", f[0])
+	}
+	program, _, _ := strings.Cut(strings.TrimSuffix(f[2], ":"), "[")
+	text := strings.TrimPrefix(f[3], "msg=")
+	if quoted, err := strconv.QuotedPrefix(text); err == nil {
+		message, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
+		text = message + text[len(quoted):]
+	}
+	return Entry{At: at, Node: f[1], Program: program, Text: text}, err == nil
+}
+
+// nameProbes rewords the results of probes. The log has them as monitors, for which
+// "not running" would be a failure.
+func nameProbes(log []Entry) {
+	asked := map[string]bool{} // RESOURCE on NODE
+	for i, e := range log {
+		if rest, ok := strings.CutPrefix(e.Text, "Initiating monitor operation "); ok {
+			what, _, _ := strings.Cut(rest, " action=")
+			asked[strings.Replace(what, "_monitor_0 ", " ", 1)] = true
+		} else if rest, ok := strings.CutPrefix(e.Text, "Result of monitor operation for "); ok {
+			if what, _, _ := strings.Cut(rest, ": "); asked[what] {
+				delete(asked, what)
+				log[i].Text = "Result of probe operation for " + rest
+			}
+		}
+	}
+}
+
+// Events returns the entries that tell of a change: of the configuration, of members,
+// quorum and DC, by fencing, or of the state of a resource.
+func Events(log []Entry) []Entry {
+	return matching(log, `^(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
+		`Requesting fencing|Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+
+		`Result of (start|stop|promote|demote|migrate|reload)|Result of monitor [^=]*: ([1-79]|\d\d+) |Result of probe [^=]*: [^7])`)
+}
+
+// About returns the entries whose text names one of some resources or nodes.
+func About(log []Entry, names []string) []Entry {
+	var quoted []string
+	for _, n := range names {
+		quoted = append(quoted, regexp.QuoteMeta(strings.ToValidUTF8(n, "")))
+	}
+	// The name may be the beginning of an operation's key.
+	return matching(log, `(^|[^\w.-])(`+strings.Join(quoted, "|")+`)(_(start|stop|monitor|promote|demote|migrate_to|migrate_from)_\d+)?($|[^\w.-])`)
+}
+
+func matching(log []Entry, pattern string) []Entry {
+	re := regexp.MustCompile(pattern)
+	return slices.DeleteFunc(slices.Clone(log), func(e Entry) bool { return !re.MatchString(e.Text) })
+}

@@ -1,0 +1,150 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package timeline
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A Timeline is what a report holds, oldest first.
+type Timeline struct {
+	Nodes       []string
+	Log         []Entry
+	Transitions []*Transition
+	Unreadable  []error // files that are left out
+}
+
+// Read reads a report.
+func Read(report fs.FS) (*Timeline, error) {
+	t := &Timeline{}
+	changes := map[string]bool{} // every node has each of them
+	err := fs.WalkDir(report, ".", func(file string, d fs.DirEntry, err error) error {
+		dir, name := path.Dir(file), path.Base(file)
+		isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
+		if err != nil || !d.Type().IsRegular() || !isInput && name != "journal.log" && name != "changes.log" {
+			return err
+		}
+		data, err := fs.ReadFile(report, file)
+		if err == nil && isInput {
+			dir = path.Dir(dir)
+			err = t.addInput(path.Base(dir), name, data)
+		} else if err == nil {
+			t.addLog(string(data), changes)
+		}
+		if err != nil {
+			t.Unreadable = append(t.Unreadable, fmt.Errorf("%s: %w", file, err))
+		}
+		t.Nodes = append(t.Nodes, path.Base(dir))
+		return nil
+	})
+	t.Nodes = slices.Compact(t.Nodes)
+	slices.SortStableFunc(t.Log, func(a, b Entry) int { return a.At.Compare(b.At) })
+	nameProbes(t.Log)
+	t.link()
+	slices.SortStableFunc(t.Transitions, func(a, b *Transition) int { return cmp.Or(a.At.Compare(b.At), a.number()-b.number()) })
+	return t, err
+}
+
+func (t *Timeline) addLog(text string, changes map[string]bool) {
+	for line := range strings.Lines(text) {
+		if e, ok := parseEntry(line); ok && !changes[line] {
+			t.Log = append(t.Log, e)
+			if e.Program == "cib" {
+				changes[line] = true
+			}
+		}
+	}
+}
+
+// link takes the exact beginning and the end of each transition from the log.
+func (t *Timeline) link() {
+	byName := map[string][]*Transition{}
+	for _, tr := range t.Transitions {
+		byName[tr.Name] = append(byName[tr.Name], tr)
+	}
+	for _, e := range t.Log {
+		before, _, ok := strings.Cut(e.Text, ".bz2")
+		if !ok {
+			continue
+		}
+		for _, tr := range byName[path.Base(before)] {
+			// Names come round again, and each node counts for itself.
+			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
+				continue
+			}
+			if strings.HasPrefix(e.Text, "transition computed") {
+				tr.At = e.At
+			} else if strings.HasPrefix(e.Text, "Transition ") {
+				tr.End = e.At
+			}
+		}
+	}
+}
+
+func sameHost(a, b string) bool {
+	a, _, _ = strings.Cut(a, ".")
+	b, _, _ = strings.Cut(b, ".")
+	return strings.EqualFold(a, b)
+}
+
+// Within returns the part of the timeline in a span; a zero time leaves that end open.
+func (t *Timeline) Within(from, to time.Time) *Timeline {
+	outside := func(at time.Time) bool { return at.Before(from) || !to.IsZero() && at.After(to) }
+	return &Timeline{
+		Nodes:       t.Nodes,
+		Log:         slices.DeleteFunc(slices.Clone(t.Log), func(e Entry) bool { return outside(e.At) }),
+		Transitions: slices.DeleteFunc(slices.Clone(t.Transitions), func(tr *Transition) bool { return outside(tr.At) }),
+	}
+}
+
+// Find returns a transition by its input's number or name, with or without NODE/ before it,
+// or by a negative index: -1 is the last. Of several that fit it is the latest.
+func (t *Timeline) Find(name string) (*Transition, error) {
+	n, err := strconv.Atoi(name)
+	name = strings.TrimSuffix(name, ".bz2")
+	for i, tr := range slices.Backward(t.Transitions) {
+		if err == nil && (n == tr.number() || n == i-len(t.Transitions)) || name == tr.Name || name == tr.String() {
+			return tr, nil
+		}
+	}
+	return nil, fmt.Errorf("there is no transition %s in this period; history peinputs lists them, history limit sets the period", name)
+}
+
+// Latest returns the last transition that had something to do; if resources are named, to one of them.
+func (t *Timeline) Latest(resources ...string) (*Transition, error) {
+	for _, tr := range slices.Backward(t.Transitions) {
+		if lines, err := tr.Decisions(resources...); err == nil && len(lines) > 0 {
+			return tr, nil
+		}
+	}
+	return nil, errors.New("no such transition in this period; history limit sets a longer one")
+}
+
+// Around returns the log from the transition before tr up to tr, which holds its causes,
+// and the log while it ran.
+func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
+	i := slices.Index(t.Transitions, tr)
+	var since time.Time
+	if i > 0 {
+		since = t.Transitions[i-1].At
+		if end := t.Transitions[i-1].End; !end.IsZero() && tr.At.Sub(end) > time.Second {
+			since = end // it was over, so none of its results is the cause
+		}
+	}
+	end := tr.End
+	if end.IsZero() && i+1 < len(t.Transitions) {
+		end = t.Transitions[i+1].At
+	}
+	// Changes of the configuration are dated in whole seconds.
+	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool { return e.At.Before(since) && e.Program != "cib" })
+	return before, t.Within(tr.At.Add(1), end).Log
+}
