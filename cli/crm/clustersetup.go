@@ -1,0 +1,155 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/cli/crm/setup"
+)
+
+const initUsage = `[-y] [-n NAME] [-N HOST]… [-i INTERFACE]… [-I] [-U] [-A ADDRESS]
+       [--qnetd-hostname HOST [--qdevice-{port|algo|tie-breaker|tls} VALUE]…] [admin|qdevice]`
+
+// carryOut shows a plan, asks, and runs it. Its parameters take what a planner returns.
+func (e *errand) carryOut(ctx context.Context, plan setup.Plan, err error) error {
+	if err != nil {
+		return err
+	}
+	if len(plan) == 0 {
+		e.sh.info("the machines are set up as asked for already")
+		return nil
+	}
+	if !e.yes {
+		for i, s := range plan {
+			e.sh.io.Printf("%2d. %s\n", i+1, s)
+		}
+	}
+	if err := e.agree("Carry out these steps", false); err != nil {
+		return err
+	}
+	return plan.Run(ctx, func(s setup.Step) {
+		if !e.flags.Changed("quiet") {
+			e.sh.info("%s", s)
+		}
+	})
+}
+
+// setupFlags declares the options that init and join share.
+func (e *errand) setupFlags() *setup.Options {
+	o := &setup.Options{}
+	e.flags.StringArrayVarP(&o.Interfaces, "interface", "i", nil, "")
+	e.flags.BoolP("quiet", "q", false, "")
+	return o
+}
+
+func (e *errand) arbiterFlags() *ringconf.Arbiter {
+	a := &ringconf.Arbiter{}
+	e.flags.StringVar(&a.Host, "qnetd-hostname", "", "")
+	e.flags.StringVar(&a.Port, "qdevice-port", "", "")
+	e.flags.StringVar(&a.Algorithm, "qdevice-algo", "ffsplit", "")
+	e.flags.StringVar(&a.TieBreaker, "qdevice-tie-breaker", "", "")
+	e.flags.StringVar(&a.TLS, "qdevice-tls", "required", "")
+	return a
+}
+
+// found is cluster init.
+func (e *errand) found(ctx context.Context, args []string) error {
+	o, arbiter := e.setupFlags(), e.arbiterFlags()
+	e.flags.StringVarP(&o.Name, "name", "n", "", "")
+	e.flags.StringSliceVarP(&o.Hosts, "node", "N", nil, "")
+	e.flags.BoolVarP(&o.IPv6, "ipv6", "I", false, "")
+	e.flags.BoolVarP(&o.Multicast, "multicast", "U", false, "")
+	e.flags.BoolP("unicast", "u", true, "")
+	address := e.flags.StringP("admin-ip", "A", "", "")
+	args, err := e.parse(args)
+	if err != nil {
+		return err
+	}
+	o.Hosts = strings.Fields(strings.Join(o.Hosts, " "))
+	var admin string
+	if *address != "" {
+		if admin, err = recipe.Render("virtual-ip", []string{"id=admin-ip", "ip=" + *address}); err != nil {
+			return err
+		}
+	}
+	switch stage := strings.Join(args, " "); {
+	case stage == "":
+		plan, err := e.Init(ctx, *o)
+		if err := e.carryOut(ctx, plan, err); err != nil {
+			return err
+		}
+	case stage == "admin" && admin != "", stage == "qdevice" && arbiter.Host != "":
+	default:
+		return fmt.Errorf("cluster.init: expected no stage, admin with -A, or qdevice with --qnetd-hostname, not %s", stage)
+	}
+	if arbiter.Host != "" {
+		plan, err := e.SetArbiter(ctx, *arbiter)
+		if err := e.carryOut(ctx, plan, err); err != nil {
+			return err
+		}
+	}
+	if admin == "" {
+		return nil
+	}
+	return e.sh.addService(ctx, admin, e.sh.force)
+}
+
+func (e *errand) join(ctx context.Context, args []string) error {
+	o := e.setupFlags()
+	host := e.flags.StringP("cluster-node", "c", "", "")
+	if args, err := e.parse(args); err != nil || len(args) > 0 || *host == "" {
+		return errors.Join(err, errors.New("cluster.join: expected a node of the cluster: join -c HOST"))
+	}
+	plan, err := e.Join(ctx, *host, *o)
+	return e.carryOut(ctx, plan, err)
+}
+
+func (e *errand) add(ctx context.Context, args []string) error {
+	hosts, err := e.parse(args)
+	if err != nil || len(hosts) == 0 {
+		return errors.Join(err, errors.New("cluster.add: expected machines: add HOST…"))
+	}
+	plan, err := e.Add(ctx, hosts)
+	return e.carryOut(ctx, plan, err)
+}
+
+func (e *errand) remove(ctx context.Context, args []string) error {
+	named := e.flags.StringArrayP("cluster-node", "c", nil, "")
+	force := e.flags.BoolP("force", "F", e.sh.force, "")
+	device := e.flags.Bool("qdevice", false, "")
+	e.flags.BoolP("quiet", "q", false, "")
+	nodes, err := e.parse(args)
+	if nodes = append(nodes, *named...); err != nil || *device == (len(nodes) > 0) {
+		return errors.Join(err, errors.New("cluster.remove: expected either nodes or --qdevice"))
+	}
+	if *device {
+		plan, err := e.SetArbiter(ctx, ringconf.Arbiter{})
+		return e.carryOut(ctx, plan, err)
+	}
+	if others := e.others(nodes); len(others) < len(nodes) {
+		nodes = append(others, e.Fleet.Self) // last, since its file tells of the others
+	}
+	for _, n := range nodes {
+		plan, err := e.Remove(ctx, n, *force)
+		if err := e.carryOut(ctx, plan, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *errand) rename(ctx context.Context, args []string) error {
+	args, err := e.parse(args)
+	if err != nil || len(args) != 1 {
+		return errors.Join(err, errors.New("cluster.rename: expected the new name: rename NAME"))
+	}
+	plan, err := e.Rename(ctx, args[0])
+	return e.carryOut(ctx, plan, err)
+}

@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/messaging/conf"
+)
+
+func corosyncLevel() *level {
+	return &level{name: "corosync", short: "the ring: configuration and state", commands: []command{
+		{name: "status", usage: "[ring|quorum|qdevice|qnetd]", short: "show the links, the votes or the arbitrator", run: onMachines((*errand).ringStatus)},
+		{name: "show", short: "show corosync.conf", run: func(_ context.Context, sh *shell, _ []string) error {
+			text, err := sh.ringText()
+			sh.io.Printf("%s", text)
+			return err
+		}},
+		{name: "get", usage: "PATH", short: "show a value of the file, such as totem.token, else the one in effect", run: ringValue},
+		{name: "set", usage: "PATH VALUE", short: "change a value in this node's file", run: ringEdit("set PATH VALUE", 2, 2, func(f *ringconf.File, args []string) {
+			f.Set(args[0], args[1])
+		})},
+		{name: "add-node", usage: "ADDRESS[,ADDRESS…] [NAME]", short: "add a node to this node's file", run: ringEdit("add-node ADDRESS [NAME]", 1, 2, func(f *ringconf.File, args []string) {
+			f.AddNode(ringconf.Node{Name: strings.Join(args[1:], ""), Addrs: strings.Split(args[0], ",")})
+		})},
+		{name: "del-node", usage: "NAME|ADDRESS", short: "remove a node from this node's file", run: ringEdit("del-node NAME", 1, 1, func(f *ringconf.File, args []string) {
+			f.RemoveNode(args[0])
+		})},
+		{name: "edit", short: "change this node's file in an editor", run: onMachines((*errand).editRing)},
+		{name: "diff", usage: "[--checksum] [NODE…]", short: "compare the file between nodes", run: onMachines(func(e *errand, ctx context.Context, args []string) error {
+			return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
+		})},
+		{name: "push", usage: "[-y] [NODE…]", short: "copy the file to the other nodes", run: onMachines((*errand).pushRing)},
+		{name: "pull", usage: "NODE", short: "replace this node's file with that of another", run: onMachines((*errand).pullRing)},
+		{name: "reload", short: "read corosync.conf again on all nodes", run: passOn("corosync-cfgtool", "-R")},
+		{name: "log", short: "show the ring's log on this node", run: onMachines(func(e *errand, ctx context.Context, _ []string) error {
+			return e.inTurn(ctx, []string{e.Fleet.Self}, "journalctl", "--no-pager", "--unit=quorate-messagingd")
+		})},
+	}}
+}
+
+func (sh *shell) ringText() (string, error) {
+	text, err := os.ReadFile(sh.io.Paths.CorosyncConf())
+	if err != nil {
+		return "", fmt.Errorf("%s: %s", sh.io.Paths.CorosyncConf(), exit.Reason(err))
+	}
+	return string(text), nil
+}
+
+func ringValue(ctx context.Context, sh *shell, args []string) error {
+	if len(args) != 1 {
+		return errors.New("corosync.get: expected a key, such as totem.token")
+	}
+	key := args[0]
+	text, _ := sh.ringText() // then the daemon is asked
+	if values := ringconf.Edit(text).Get(key); len(values) > 0 {
+		sh.io.Printf("%s\n", strings.Join(values, "\n"))
+		return nil
+	}
+	if strings.HasPrefix(key, "totem.") { // where what is in effect stands, set or not
+		key = "runtime.config." + key
+	}
+	return sh.tool(ctx, "corosync-cmapctl", "-g", key)
+}
+
+// ringEdit makes a command of an edit that takes least to most words.
+func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
+	return onMachines(func(e *errand, ctx context.Context, args []string) error {
+		if len(args) < least || len(args) > most {
+			return errors.New("corosync: expected " + usage)
+		}
+		before, err := e.sh.ringText()
+		if err != nil {
+			return err
+		}
+		f := ringconf.Edit(before)
+		edit(f, args)
+		after, err := f.Text()
+		if err != nil {
+			return fmt.Errorf("%w\ncorosync.conf is not changed", err)
+		}
+		return e.saveRing(ctx, before, after)
+	})
+}
+
+// saveRing replaces this node's file with a valid text, and shows the warnings that are new.
+func (e *errand) saveRing(ctx context.Context, before, after string) error {
+	if after == before {
+		return nil
+	}
+	now, err := conf.Read(ringconf.Path, []byte(after))
+	if err != nil {
+		return fmt.Errorf("%w\ncorosync.conf is not changed", err)
+	}
+	was, err := conf.Read(ringconf.Path, []byte(before))
+	for _, w := range now.Warnings {
+		if err != nil || !slices.ContainsFunc(was.Warnings, func(old conf.Warning) bool { return old.Text == w.Text }) {
+			e.sh.warn("%s", w)
+		}
+	}
+	if err := e.WriteConf(ctx, e.Fleet.Self, after); err != nil {
+		return err
+	}
+	e.sh.info("changed on this node only; crm corosync push, then crm corosync reload, put it into effect")
+	return nil
+}
+
+func (e *errand) editRing(ctx context.Context, _ []string) error {
+	before, err := e.sh.ringText()
+	if err != nil {
+		return err
+	}
+	f, err := os.CreateTemp("", "corosync-*.conf")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(f.Name()) }()
+	_, err = f.WriteString(before)
+	if err := errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	for {
+		if err := e.sh.editor(ctx, f.Name()); err != nil {
+			return err
+		}
+		after, err := os.ReadFile(f.Name())
+		if err == nil {
+			err = e.saveRing(ctx, before, string(after))
+		}
+		if err == nil {
+			return nil
+		}
+		if e.sh.complain(err); e.sh.force || e.agree("Edit again (no discards the changes)", false) != nil {
+			return nil
+		}
+	}
+}
+
+func (e *errand) pushRing(ctx context.Context, args []string) error {
+	if _, err := conf.Load(e.sh.io.Paths.CorosyncConf()); err != nil {
+		return fmt.Errorf("%w\nnothing was copied", err)
+	}
+	return e.copyFile(ctx, append([]string{ringconf.Path}, args...))
+}
+
+func (e *errand) pullRing(ctx context.Context, args []string) error {
+	if len(args) != 1 {
+		return errors.New("corosync.pull: expected a node: pull NODE")
+	}
+	theirs, err := e.Fleet.ReadFile(ctx, args[0], ringconf.Path)
+	if err != nil {
+		return err
+	}
+	own, _ := e.sh.ringText() // a node may have none yet
+	return e.saveRing(ctx, own, theirs)
+}
+
+func (e *errand) ringStatus(ctx context.Context, args []string) error {
+	switch strings.Join(args, " ") {
+	case "", "ring":
+		return e.sh.tool(ctx, "corosync-cfgtool", "-s")
+	case "quorum":
+		return e.sh.tool(ctx, "corosync-quorumtool", "-s")
+	case "qdevice":
+		return e.sh.tool(ctx, "corosync-qdevice-tool", "-s")
+	case "qnetd":
+		text, err := e.sh.ringText()
+		f := ringconf.Edit(text)
+		host := f.Value("quorum.device.net.host")
+		if host == "" {
+			return errors.Join(err, errors.New("corosync.conf names no arbitration server"))
+		}
+		return e.inTurn(ctx, []string{host}, "corosync-qnetd-tool", "-lv", "-c", f.Value("totem.cluster_name"))
+	}
+	return errors.New("corosync.status: expected ring, quorum, qdevice or qnetd")
+}

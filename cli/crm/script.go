@@ -1,0 +1,121 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/internal/value"
+)
+
+func scriptLevel() *level {
+	return &level{name: "script", short: "configure a usual service in one command", commands: []command{
+		{name: "list", usage: "[names]", short: "list the services", run: listRecipes},
+		{name: "show", aliases: []string{"describe"}, usage: "SERVICE", short: "show what a service needs, and its parameters", run: showRecipe},
+		{name: "verify", usage: "SERVICE NAME=VALUE…", short: "check the parameters and show the configuration", run: func(ctx context.Context, sh *shell, args []string) error {
+			return runRecipe(ctx, sh, append(slices.Clone(args), "dry_run=yes"))
+		}},
+		{name: "run", usage: "SERVICE NAME=VALUE… [dry_run=yes]", short: "add the service to the cluster", run: runRecipe},
+	}}
+}
+
+func listRecipes(_ context.Context, sh *shell, args []string) error {
+	for _, r := range recipe.All() {
+		if slices.Contains(args, "names") {
+			sh.io.Printf("%s\n", r.Name)
+		} else {
+			sh.io.Printf("%-12s %s\n", r.Name, r.Short)
+		}
+	}
+	return nil
+}
+
+func showRecipe(_ context.Context, sh *shell, args []string) error {
+	if len(args) != 1 {
+		return errors.New("script.show: expected a service; script list names them")
+	}
+	r, err := recipe.Find(args[0])
+	if err != nil {
+		return err
+	}
+	sh.io.Printf("%s: %s\nThe nodes need %s.\n\nParameters (*: required, []: default):\n", r.Name, r.Short, r.Needs)
+	for _, p := range r.Params() {
+		if p.Required {
+			p.Name += "*"
+		}
+		if p.Default != "" {
+			p.Short += " [" + p.Default + "]"
+		}
+		sh.io.Printf("  %-24s %s\n", p.Name, p.Short)
+	}
+	return nil
+}
+
+func runRecipe(ctx context.Context, sh *shell, args []string) error {
+	var rest []string
+	dry := false
+	for _, a := range args {
+		if v, ok := strings.CutPrefix(a, "dry_run="); !ok {
+			rest = append(rest, a)
+		} else if dry, ok = value.Bool(v); !ok {
+			return fmt.Errorf("script: dry_run is yes or no, not %q", v)
+		}
+	}
+	if len(rest) == 0 {
+		return errors.New("script: expected a service; script list names them")
+	}
+	text, err := recipe.Render(rest[0], rest[1:])
+	if err != nil {
+		return err
+	}
+	if dry {
+		sh.io.Printf("%s", text)
+		return nil
+	}
+	return sh.addService(ctx, text, sh.force)
+}
+
+// addService adds objects to the configuration and commits them; within the configure
+// level they stay pending.
+func (sh *shell) addService(ctx context.Context, text string, overwrite bool) error {
+	if sh.session != nil {
+		return addObjects(sh.session.conf, text, overwrite)
+	}
+	depth := len(sh.levels)
+	if err := sh.enter(ctx, configureLevel()); err != nil {
+		return err
+	}
+	err := addObjects(sh.session.conf, text, overwrite)
+	if err == nil {
+		err = sh.do(ctx, []string{"commit"})
+	}
+	return sh.back(ctx, depth, err)
+}
+
+// addObjects changes objects that exist only if it may overwrite them.
+func addObjects(conf *config.Config, text string, overwrite bool) error {
+	list, err := conf.ReadText(strings.NewReader(text))
+	if err != nil {
+		return err
+	}
+	shown := func(id string) string {
+		if o, ok := conf.Find(id); ok {
+			return conf.Text([]grammar.Object{o}, grammar.Style{})
+		}
+		return ""
+	}
+	for _, o := range list {
+		if old := shown(o.ID); old != "" && !overwrite && old != conf.Text([]grammar.Object{o}, grammar.Style{}) {
+			return fmt.Errorf("%s exists with other settings: choose another id, or replace it with crm -F", o.ID)
+		}
+	}
+	return conf.Update(list)
+}

@@ -1,0 +1,201 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+	"github.com/rogpeppe/go-internal/diff"
+
+	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/crm/timeline"
+)
+
+const transitionUsage = "[TRANSITION] [scores] [utilization] | log [TRANSITION] | {save|showdot} TRANSITION FILE"
+
+func (r retrospect) inputs(context.Context, []string) error {
+	for _, tr := range r.Transitions {
+		r.sh.io.Printf("%s  %s\n", wallTime(tr.At), tr)
+	}
+	return nil
+}
+
+func (r retrospect) transitions(ctx context.Context, _ []string) error {
+	for _, tr := range r.Transitions {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if lines, err := tr.Decisions(); err != nil {
+			r.sh.warn("%v", err)
+		} else if len(lines) > 0 {
+			r.sh.io.Printf("%s  %s\n  %s\n", wallTime(tr.At), tr, strings.Join(lines, "\n  "))
+		}
+	}
+	return nil
+}
+
+// pick returns the named transition, or else the last that did something to the resources.
+func (r retrospect) pick(names []string, resources ...string) (*timeline.Transition, error) {
+	if len(names) == 0 {
+		return r.Latest(resources...)
+	}
+	return r.Find(strings.Join(names, " "))
+}
+
+func (r retrospect) transition(ctx context.Context, args []string) error {
+	if len(args) > 0 && (args[0] == "save" || args[0] == "showdot") {
+		return r.export(ctx, args)
+	}
+	var names, flags []string
+	for _, a := range args {
+		switch a {
+		case "scores", "utilization":
+			flags = append(flags, "--show-"+a)
+		case "log", "nograph", "actions":
+		default:
+			names = append(names, a)
+		}
+	}
+	tr, err := r.pick(names)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(args, "log") {
+		_, during := r.Around(tr)
+		r.print("", during)
+		return nil
+	}
+	if err := r.narrate(tr); err != nil || flags == nil {
+		return err
+	}
+	return r.replay(ctx, tr, append(flags, "--run")...)
+}
+
+// narrate shows what led to a transition, what it decided, and what came of it.
+func (r retrospect) narrate(tr *timeline.Transition) error {
+	decisions, err := tr.Decisions()
+	if err != nil {
+		return err
+	}
+	if len(decisions) == 0 {
+		decisions = []string{"to leave everything where it is"}
+	}
+	before, during := r.Around(tr)
+	r.sh.io.Printf("Transition %s at %s\nBefore it:\n", tr, wallTime(tr.At))
+	r.print("  ", timeline.Events(before))
+	r.sh.io.Printf("Decided:\n  %s\nThen:\n", strings.Join(decisions, "\n  "))
+	r.print("  ", timeline.Events(during))
+	return nil
+}
+
+func (r retrospect) export(ctx context.Context, args []string) error {
+	if len(args) != 3 {
+		return errors.New("history.transition: expected " + args[0] + " TRANSITION FILE")
+	}
+	tr, err := r.Find(args[1])
+	if err != nil {
+		return err
+	}
+	if args[0] == "showdot" {
+		return r.replay(ctx, tr, "--quiet", "--run", "--save-dotfile", args[2])
+	}
+	root, err := tr.Input()
+	if err != nil {
+		return err
+	}
+	return writeFile(args[2], string(document.Format(root)))
+}
+
+func (r retrospect) why(ctx context.Context, args []string) error {
+	if len(args) == 0 {
+		return errors.New("history.why: expected a resource: why RESOURCE[@NODE] [TRANSITION]")
+	}
+	id, _, _ := strings.Cut(args[0], "@")
+	tr, err := r.pick(args[1:], r.Members([]string{id})...)
+	if err != nil {
+		return err
+	}
+	if err := r.narrate(tr); err != nil {
+		return err
+	}
+	r.sh.io.Printf("\n")
+	return r.replay(ctx, tr, "--why", args[0])
+}
+
+// replay prints what crm_simulate makes of a transition's input.
+func (r retrospect) replay(ctx context.Context, tr *timeline.Transition, flags ...string) error {
+	root, err := tr.Input()
+	if err != nil {
+		return err
+	}
+	text, err := r.simulated(ctx, root, flags...)
+	r.sh.io.Printf("%s", text)
+	return err
+}
+
+func (r retrospect) simulated(ctx context.Context, root *etree.Element, flags ...string) (string, error) {
+	fed := &shell{io: as(r.sh.io, "crm"), find: r.sh.find}
+	fed.io.Stdin = bytes.NewReader(document.Format(root))
+	return fed.printedBy(ctx, "crm_simulate", append([]string{"--xml-pipe"}, flags...)...)
+}
+
+// cibAt returns the input of a transition, or the present CIB for the name live.
+func (r retrospect) cibAt(ctx context.Context, name string) (*etree.Element, error) {
+	if name == "live" {
+		return cibsource.Load(ctx, as(r.sh.io, "crm"))
+	}
+	tr, err := r.Find(name)
+	if err != nil {
+		return nil, err
+	}
+	return tr.Input()
+}
+
+// textAt returns the configuration or the state at a transition.
+func (r retrospect) textAt(ctx context.Context, name string, state bool) (string, error) {
+	root, err := r.cibAt(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	if state {
+		return r.simulated(ctx, root)
+	}
+	conf := config.New(root, nil)
+	list := slices.Clone(conf.Objects())
+	config.Sort(list)
+	return conf.Text(list, grammar.Style{Hide: secret.Named}), nil
+}
+
+func (r retrospect) show(ctx context.Context, args []string) error {
+	state := len(args) == 2 && args[1] == "status"
+	if len(args) != 1 && !state {
+		return errors.New("history.show: expected show TRANSITION [status]")
+	}
+	text, err := r.textAt(ctx, args[0], state)
+	r.sh.io.Printf("%s", text)
+	return err
+}
+
+func (r retrospect) compare(ctx context.Context, args []string) error {
+	state := len(args) == 3 && args[2] == "status"
+	if len(args) != 2 && !state {
+		return errors.New("history.diff: expected diff TRANSITION TRANSITION [status]")
+	}
+	a, errA := r.textAt(ctx, args[0], state)
+	b, errB := r.textAt(ctx, args[1], state)
+	if err := errors.Join(errA, errB); err != nil {
+		return err
+	}
+	r.sh.io.Printf("%s", diff.Diff(args[0], []byte(a), args[1], []byte(b)))
+	return nil
+}
