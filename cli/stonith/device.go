@@ -64,13 +64,9 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	if o.agent == "" {
 		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to validate using, --agent")
 	}
-	params := map[string]string{}
-	for _, p := range o.params {
-		name, value, ok := strings.Cut(p, "=")
-		if !ok {
-			return exit.Errorf(exit.Usage, "stonith_admin: --option %s: it is name=value", p)
-		}
-		params[name] = value
+	params, err := o.parameters(io)
+	if err != nil {
+		return err
 	}
 	res := agentsHere(io).Call(ctx, fence.Call{
 		Agent: o.agent, Params: params, Action: "validate-all", Timeout: time.Duration(o.timeout) * time.Second,
@@ -92,4 +88,22 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 		return exit.Silent(exit.Error)
 	}
 	return nil
+}
+
+// parameters returns what --option and --env-option say.
+func (o *options) parameters(io *cli.IO) (map[string]string, error) {
+	params := map[string]string{}
+	for _, p := range o.params {
+		name, value, ok := strings.Cut(p, "=")
+		if !ok || name == "" {
+			return nil, exit.Errorf(exit.Usage, "stonith_admin: --option %s: it is name=value", p)
+		}
+		params[name] = value
+	}
+	for _, name := range o.fromEnv {
+		if params[name] = io.Env("OCF_RESKEY_" + name); params[name] == "" {
+			return nil, exit.Errorf(exit.Usage, "stonith_admin: --env-option %s: OCF_RESKEY_%[1]s is not set", name)
+		}
+	}
+	return params, nil
 }

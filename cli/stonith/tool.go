@@ -42,6 +42,9 @@ type options struct {
 	timeout, delay, tolerance int
 	quiet, cleanup            bool
 	params                    []string // name=value
+	fromEnv                   []string // names
+	members                   []string // devices of a level
+	index                     int
 	verbose                   int
 	request                   []string
 	body                      []*etree.Element
@@ -75,19 +78,19 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	with("query", "Q", "check that a `device` is registered")
 	do("metadata", "M", "show the metadata of --agent")
 	do("validate", "K", "check the configuration of --agent")
-	for _, name := range []string{"register", "deregister", "register-level", "deregister-level"} {
-		with(name, map[string]string{"register": "R", "deregister": "D", "register-level": "r", "deregister-level": "d"}[name],
-			"not supported: configure stonith resources and fencing-topology in the CIB")
-	}
+	with("register", "R", "add a `device` with --agent and its --option to the configuration")
+	with("deregister", "D", "remove a `device` that was registered")
+	with("register-level", "r", "add each --device to level --index of a `target`: node, @pattern or attribute=value")
+	with("deregister-level", "d", "remove level --index of a `target`, or all its levels")
 	fs.StringVarP(&o.agent, "agent", "a", "", "fence `agent`")
 	fs.IntVarP(&o.timeout, "timeout", "t", 120, "`seconds` that fencing may take")
 	fs.IntVarP(&o.delay, "delay", "y", 0, "`seconds` to wait before fencing")
 	fs.IntVar(&o.tolerance, "tolerance", 0, "do nothing if the node was fenced within this many `seconds`")
 	fs.StringArrayVarP(&o.params, "option", "o", nil, "`name=value` parameters of the agent")
-	fs.StringArrayP("env-option", "e", nil, "parameters from the environment")
+	fs.StringArrayVarP(&o.fromEnv, "env-option", "e", nil, "`name` of a parameter whose value is in OCF_RESKEY_name")
 	fs.StringP("tag", "T", "", "accepted for compatibility")
-	fs.StringArrayP("device", "v", nil, "device of a level")
-	fs.IntP("index", "i", 0, "number of a level")
+	fs.StringArrayVarP(&o.members, "device", "v", nil, "a `device` of the level")
+	fs.IntVarP(&o.index, "index", "i", 0, "`number` of the level")
 	fs.BoolP("as-node-id", "n", false, "accepted for compatibility")
 	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history: forget it, on all nodes")
 	fs.BoolP("broadcast", "b", false, "accepted for compatibility")
@@ -124,8 +127,14 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 		return o.validate(ctx, io)
 	case "list-targets":
 		return o.targets(ctx, io)
-	case "register", "deregister", "register-level", "deregister-level":
-		return exit.Errorf(exit.UnimplementFeature, "stonith_admin: --%s is not supported: configure stonith resources in the CIB", o.verb)
+	case "register":
+		return configure(ctx, io, func(root *etree.Element) error { return o.register(io, root) })
+	case "deregister":
+		return configure(ctx, io, o.deregister)
+	case "register-level":
+		return configure(ctx, io, o.registerLevel)
+	case "deregister-level":
+		return configure(ctx, io, o.deregisterLevel)
 	}
 	c, err := cibsource.Controller(io)
 	if err != nil {

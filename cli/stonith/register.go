@@ -1,0 +1,168 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stonith
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+// registered is the description of the devices that this tool made. It replaces and
+// deletes no others: with Pacemaker the same commands leave the configuration alone.
+const registered = "registered by stonith_admin"
+
+// lastLevel is the highest index of a fencing level.
+const lastLevel = 9
+
+// configure has edit change a copy of the CIB, and writes the difference.
+func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) error) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	store, err := cibsource.Open(io)
+	if err != nil {
+		return cibsource.Failed("stonith_admin: Could not connect to the CIB", err)
+	}
+	defer func() { _ = store.Close() }()
+	root, err := cibsource.Read(ctx, store)
+	if err != nil {
+		return cibsource.Failed("stonith_admin: Could not read the CIB", err)
+	}
+	if document.Section(root, "resources") == nil {
+		return exit.Errorf(exit.InsufficientPriv, "stonith_admin: the CIB shows no resources to this user")
+	}
+	next := document.Clone(root)
+	if err := edit(next); err != nil {
+		return err
+	}
+	diff := patch.Make(root, next)
+	if diff == nil {
+		return nil
+	}
+	patch.WithoutVersions(diff)
+	if _, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: "stonith_admin"}); err != nil {
+		return cibsource.Failed("stonith_admin: Could not change the CIB", err)
+	}
+	return nil
+}
+
+// register adds a device, or replaces one that was registered.
+func (o *options) register(io *cli.IO, root *etree.Element) error {
+	if o.agent == "" {
+		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to register using, --agent")
+	}
+	params, err := o.parameters(io)
+	if err != nil {
+		return err
+	}
+	if err := o.deregister(root); err != nil {
+		return err
+	}
+	device := document.Add(document.Section(root, "resources"), "primitive",
+		"id", o.arg, "class", "stonith", "type", o.agent, "description", registered)
+	set := document.Add(device, "instance_attributes", "id", freeID(root, o.arg+"-instance_attributes"))
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		document.Add(set, "nvpair", "id", freeID(root, document.ID(set)+"-"+name), "name", name, "value", params[name])
+	}
+	return nil
+}
+
+// deregister removes a device that was registered. One that is not there is no fault.
+func (o *options) deregister(root *etree.Element) error {
+	device := document.ByID(document.Section(root, "resources"), "primitive", o.arg)
+	switch {
+	case device == nil:
+		return nil
+	case document.Get(device, "description") != registered:
+		return exit.Errorf(exit.Exists, "stonith_admin: %s is a resource of the configuration: change or delete it with crm configure", o.arg)
+	}
+	device.Parent().RemoveChildAt(device.Index())
+	return nil
+}
+
+// registerLevel adds devices to a level of a target.
+func (o *options) registerLevel(root *etree.Element) error {
+	if o.index < 1 || o.index > lastLevel || len(o.members) == 0 {
+		return exit.Errorf(exit.Usage, "stonith_admin: a level needs an --index from 1 to %d and at least one --device", lastLevel)
+	}
+	var level *etree.Element
+	if found := o.levels(root); len(found) > 0 {
+		level = found[0]
+	} else {
+		topology := document.Section(root, "fencing-topology")
+		if topology == nil {
+			topology = document.Add(document.Child(root, "configuration"), "fencing-topology")
+		}
+		index := strconv.Itoa(o.index)
+		level = document.Add(topology, "fencing-level",
+			append([]string{"id", freeID(root, "fl-"+o.arg+"-"+index), "index", index}, target(o.arg)...)...)
+	}
+	devices := strings.FieldsFunc(document.Get(level, "devices"), func(r rune) bool { return r == ',' })
+	for _, d := range o.members {
+		if !slices.Contains(devices, d) {
+			devices = append(devices, d)
+		}
+	}
+	document.Set(level, "devices", strings.Join(devices, ","))
+	return nil
+}
+
+// deregisterLevel removes a level of a target, or all of them without an index.
+func (o *options) deregisterLevel(root *etree.Element) error {
+	if o.index < 0 || o.index > lastLevel {
+		return exit.Errorf(exit.Usage, "stonith_admin: --index is 1 to %d, or 0 for all levels", lastLevel)
+	}
+	for _, level := range o.levels(root) {
+		level.Parent().RemoveChildAt(level.Index())
+	}
+	return nil
+}
+
+// levels returns the levels that the command line means.
+func (o *options) levels(root *etree.Element) []*etree.Element {
+	var found []*etree.Element
+	for level := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
+		meant := o.index == 0 || document.Get(level, "index") == strconv.Itoa(o.index)
+		for pair := range slices.Chunk(target(o.arg), 2) {
+			meant = meant && document.Get(level, pair[0]) == pair[1]
+		}
+		if meant {
+			found = append(found, level)
+		}
+	}
+	return found
+}
+
+// target returns the attributes of a level for NODE, @PATTERN or ATTRIBUTE=VALUE.
+func target(text string) []string {
+	if pattern, ok := strings.CutPrefix(text, "@"); ok {
+		return []string{"target-pattern", pattern}
+	}
+	if name, value, ok := strings.Cut(text, "="); ok {
+		return []string{"target-attribute", name, "target-value", value}
+	}
+	return []string{"target", text}
+}
+
+// freeID returns an id like the text that no element has.
+func freeID(root *etree.Element, text string) string {
+	stem := attrs.SanitizeID(text)
+	id := stem
+	for n := 1; document.ByID(root, "", id) != nil; n++ {
+		id = stem + "-" + strconv.Itoa(n)
+	}
+	return id
+}
