@@ -5,8 +5,8 @@ package ipc
 
 import (
 	"fmt"
+	"log/slog"
 	"net"
-	"os"
 	"sync"
 )
 
@@ -14,30 +14,55 @@ import (
 // out. Root and the daemons' own user are not bounded.
 const maxPerUser = 256
 
-// callers counts connections by user.
+// callers is a listener that counts connections by user, from the moment when they are
+// accepted: silent ones and direct streams count as well.
 type callers struct {
-	mu     sync.Mutex
-	open   map[uint32]int
-	exempt func(uid uint32) bool
+	net.Listener
+	log    *slog.Logger
+	exempt func(Cred) bool
+
+	mu      sync.Mutex
+	open    map[uint32]int  // guarded by mu
+	refused map[uint32]bool // guarded by mu; logged since the user last had none open
 }
 
-func newCallers() *callers {
-	own := uint32(os.Geteuid())
-	return &callers{open: map[uint32]int{}, exempt: func(uid uint32) bool { return uid == 0 || uid == own }}
+func newCallers(lis net.Listener, log *slog.Logger, exempt func(Cred) bool) *callers {
+	return &callers{Listener: lis, log: log, exempt: exempt, open: map[uint32]int{}, refused: map[uint32]bool{}}
 }
 
-// admit counts a connection until it is closed.
-func (l *callers) admit(c net.Conn, uid uint32) (net.Conn, error) {
-	if l == nil || l.exempt(uid) {
-		return c, nil
+// Accept returns the next connection of a user who may have one more.
+func (l *callers) Accept() (net.Conn, error) {
+	for {
+		c, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		info, err := readCred(c)
+		socket, ok := c.(*net.UnixConn)
+		switch {
+		case err != nil || !ok:
+		case l.exempt(info.Cred):
+			return c, nil
+		case l.admit(info.UID):
+			return &countedConn{UnixConn: socket, leave: sync.OnceFunc(func() { l.leave(info.UID) })}, nil
+		}
+		_ = c.Close() // that is the answer
 	}
+}
+
+// admit reports whether a user may have one more connection, and counts it.
+func (l *callers) admit(uid uint32) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.open[uid] >= maxPerUser {
-		return nil, fmt.Errorf("ipc: user %d has %d connections open", uid, l.open[uid])
+	if l.open[uid] < maxPerUser {
+		l.open[uid]++
+		return true
 	}
-	l.open[uid]++
-	return &countedConn{Conn: c, leave: sync.OnceFunc(func() { l.leave(uid) })}, nil
+	if !l.refused[uid] {
+		l.refused[uid] = true
+		l.log.Warn("connection refused", "why", fmt.Sprintf("user %d has %d connections open", uid, maxPerUser))
+	}
+	return false
 }
 
 func (l *callers) leave(uid uint32) {
@@ -45,15 +70,25 @@ func (l *callers) leave(uid uint32) {
 	defer l.mu.Unlock()
 	if l.open[uid]--; l.open[uid] == 0 {
 		delete(l.open, uid)
+		delete(l.refused, uid)
 	}
 }
 
 type countedConn struct {
-	net.Conn
+	*net.UnixConn
 	leave func()
 }
 
 func (c *countedConn) Close() error {
 	c.leave()
-	return c.Conn.Close()
+	return c.UnixConn.Close()
+}
+
+// socketOf returns the Unix socket that a connection is.
+func socketOf(c net.Conn) (*net.UnixConn, bool) {
+	if counted, ok := c.(*countedConn); ok {
+		return counted.UnixConn, true
+	}
+	socket, ok := c.(*net.UnixConn)
+	return socket, ok
 }

@@ -4,53 +4,59 @@
 package ipc
 
 import (
+	"io"
+	"log/slog"
 	"net"
-	"path/filepath"
+	"sync/atomic"
 	"testing"
+
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 )
 
 func TestOneUserDoesNotLockTheOthersOut(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "x.sock")
-	lis, err := Listen(path)
-	if err != nil {
-		t.Fatal(err)
+	for name, first := range map[string][]byte{"silent": nil, "direct": greet(echoMethod), "gRPC": []byte("PRI")} {
+		t.Run(name, func(t *testing.T) {
+			var another atomic.Bool
+			path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite}, func(s *Server) {
+				s.unbounded = func(Cred) bool { return another.Load() }
+			})
+			dial := func(text []byte) net.Conn {
+				c, err := net.Dial("unix", path)
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { _ = c.Close() })
+				_, _ = c.Write(text) // it may be closed already
+				return c
+			}
+			for range maxPerUser {
+				dial(first)
+			}
+			if answer, _ := io.ReadAll(dial(greet("/no/such"))); len(answer) > 0 {
+				t.Errorf("one more was answered: %q", answer)
+			}
+			another.Store(true)
+			s := open(t, path)
+			if err := s.SendMsg(say("hello")); err != nil {
+				t.Fatal(err)
+			}
+			if err := s.RecvMsg(&healthpb.HealthCheckRequest{}); err != nil {
+				t.Errorf("another user: %v", err)
+			}
+		})
 	}
-	defer func() { _ = lis.Close() }()
-	server := peerTransport{callers: newCallers()}
-	server.callers.exempt = func(uint32) bool { return false }
-	open := func() (net.Conn, error) {
-		c, err := net.Dial("unix", path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = c.Close() })
-		raw, err := lis.Accept()
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = raw.Close() })
-		s, _, err := server.ServerHandshake(raw)
-		return s, err
-	}
-	var last net.Conn
+}
+
+func TestAConnectionThatEndsMakesRoomForOne(t *testing.T) {
+	l := newCallers(nil, slog.New(slog.DiscardHandler), nil)
 	for range maxPerUser {
-		if last, err = open(); err != nil {
-			t.Fatal(err)
-		}
+		l.admit(1000)
 	}
-	if _, err := open(); err == nil {
-		t.Fatal("one more was taken")
+	if l.admit(1000) || !l.admit(1001) {
+		t.Fatal("users are not counted each by himself")
 	}
-	if _, err := server.callers.admit(last, 4711); err != nil {
-		t.Errorf("another user is refused: %v", err)
-	}
-	for range 2 {
-		_ = last.Close() // gRPC may close twice
-	}
-	if _, err := open(); err != nil {
-		t.Errorf("after one was closed: %v", err)
-	}
-	if _, err := open(); err == nil {
-		t.Error("a connection that was closed twice counts twice")
+	l.leave(1000)
+	if !l.admit(1000) || l.admit(1000) {
+		t.Error("there is not room for exactly one")
 	}
 }

@@ -48,7 +48,7 @@ func (authInfo) AuthType() string { return "unix-peercred" }
 
 // readCred asks the kernel about the peer of c, which must be a Unix socket.
 func readCred(c net.Conn) (authInfo, error) {
-	u, ok := c.(*net.UnixConn)
+	u, ok := socketOf(c)
 	if !ok {
 		return authInfo{}, errors.New("ipc: not a unix socket")
 	}
@@ -100,16 +100,10 @@ func peerGroups(fd uintptr) ([]uint32, error) {
 type peerTransport struct {
 	// trusted tells a client whether a server may run as uid; nil on a server.
 	trusted func(uid uint32) bool
-	// callers bounds what one user opens at a server; nil on a client.
-	callers *callers
 }
 
 func (t peerTransport) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	info, err := readCred(c)
-	if err != nil {
-		return nil, nil, err
-	}
-	c, err = t.callers.admit(c, info.UID)
 	return c, info, err
 }
 

@@ -24,7 +24,6 @@ import (
 const (
 	// greetPatience bounds the wait for the first bytes of a connection.
 	greetPatience = 5 * time.Second
-	maxGreeting   = 256  // connections that have not said what they are
 	maxDirectIn   = 2048 // direct connections
 	acceptPause   = 50 * time.Millisecond
 )
@@ -37,6 +36,8 @@ type Server struct {
 	guard   *guard
 	errs    ErrorTable
 	streams map[string]directMethod
+	// unbounded reports whether a caller may have any number of connections.
+	unbounded func(Cred) bool
 
 	mu    sync.Mutex
 	conns map[net.Conn]bool // guarded by mu; direct ones
@@ -64,13 +65,12 @@ type door struct {
 	net.Listener
 	srv     *Server
 	forGRPC chan net.Conn
-	fresh   chan struct{} // a token for each connection that is being sorted
 	closed  chan struct{}
 	once    sync.Once
 }
 
 func (s *Server) openDoor(lis net.Listener) *door {
-	d := &door{Listener: lis, srv: s, forGRPC: make(chan net.Conn), fresh: make(chan struct{}, maxGreeting), closed: make(chan struct{})}
+	d := &door{Listener: lis, srv: s, forGRPC: make(chan net.Conn), closed: make(chan struct{})}
 	go d.accept()
 	return d
 }
@@ -93,17 +93,11 @@ func (d *door) Close() error {
 
 func (d *door) accept() {
 	for {
-		select {
-		case d.fresh <- struct{}{}:
-		case <-d.closed:
-			return
-		}
 		c, err := d.Listener.Accept()
 		if err == nil {
 			go d.sort(c)
 			continue
 		}
-		<-d.fresh
 		// What is not the end, such as too many descriptors, passes.
 		select {
 		case <-d.closed:
@@ -116,7 +110,6 @@ func (d *door) accept() {
 // sort looks at the first byte of a connection without taking it.
 func (d *door) sort(c net.Conn) {
 	first, err := peek(c)
-	<-d.fresh
 	switch {
 	case err != nil:
 		_ = c.Close() // it said nothing
@@ -132,7 +125,7 @@ func (d *door) sort(c net.Conn) {
 }
 
 func peek(c net.Conn) (byte, error) {
-	u, ok := c.(*net.UnixConn)
+	u, ok := socketOf(c)
 	if !ok {
 		return 0, errors.New("ipc: not a unix socket")
 	}

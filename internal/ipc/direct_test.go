@@ -54,7 +54,7 @@ var echo = grpc.ServiceDesc{
 	}}},
 }
 
-func serveEcho(t *testing.T, methods MethodTable) (path string, stop func()) {
+func serveEcho(t *testing.T, methods MethodTable, tune ...func(*Server)) (path string, stop func()) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "x.sock")
 	lis, err := Listen(path)
@@ -62,6 +62,9 @@ func serveEcho(t *testing.T, methods MethodTable) (path string, stop func()) {
 		t.Fatal(err)
 	}
 	srv := NewServer(methods, testErrors, slog.New(slog.DiscardHandler))
+	for _, f := range tune {
+		f(srv)
+	}
 	srv.RegisterService(&echo, nil)
 	healthpb.RegisterHealthServer(srv, &healthServer{})
 	ctx, cancel := context.WithCancel(context.Background())

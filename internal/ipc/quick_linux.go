@@ -39,7 +39,7 @@ type transfer struct {
 }
 
 func newQuickConn(c net.Conn) (*quickConn, error) {
-	u, ok := c.(*net.UnixConn)
+	u, ok := socketOf(c)
 	if !ok {
 		return nil, errors.New("ipc: not a unix socket")
 	}

@@ -42,7 +42,7 @@ func NewServer(methods MethodTable, errs ErrorTable, log *slog.Logger, options .
 		o(g)
 	}
 	s := grpc.NewServer(
-		grpc.Creds(peerTransport{callers: newCallers()}),
+		grpc.Creds(peerTransport{}),
 		grpc.ChainUnaryInterceptor(g.unary, errs.unary),
 		grpc.ChainStreamInterceptor(g.stream, errs.stream),
 		grpc.MaxRecvMsgSize(MaxMessage),
@@ -58,7 +58,10 @@ func NewServer(methods MethodTable, errs ErrorTable, log *slog.Logger, options .
 			return status.Error(codes.Unimplemented, "ipc: no such method")
 		}),
 	)
-	return &Server{Server: s, guard: g, errs: errs, streams: map[string]directMethod{}, conns: map[net.Conn]bool{}}
+	return &Server{
+		Server: s, guard: g, errs: errs, streams: map[string]directMethod{}, conns: map[net.Conn]bool{},
+		unbounded: func(c Cred) bool { return g.permits(c, AccessAdmin) },
+	}
 }
 
 func (t ErrorTable) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
@@ -74,6 +77,7 @@ func (t ErrorTable) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerIn
 // that do not end by themselves within a short grace by force.
 func Serve(ctx context.Context, srv *Server, lis net.Listener) error {
 	failed := make(chan error, 1)
+	lis = newCallers(lis, srv.guard.log, srv.unbounded)
 	if len(srv.streams) > 0 {
 		lis = srv.openDoor(lis)
 	}
