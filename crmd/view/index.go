@@ -20,8 +20,8 @@ type Index struct {
 }
 
 type nodeIndex struct {
-	ops   map[OpID]string   // the run that a record tells of
-	attrs map[string]string // transient attributes
+	ops   map[string]map[string]string // by resource and record: the run that it tells of
+	attrs map[string]string            // transient attributes
 }
 
 // An OpID names a record: its resource, and its own id.
@@ -42,8 +42,34 @@ type Scope struct {
 	Config, Tickets bool
 	// foreign: the configuration differs in nothing that the cluster reads.
 	foreign bool
-	all     bool     // every node_state
-	nodes   []string // uuids
+	all     bool // every node_state
+	parts   []part
+}
+
+// A part is a node_state, or less of it.
+type part struct {
+	uuid     string
+	resource string // only the history of this one
+	attrs    bool   // only the transient attributes
+}
+
+// partOf reads from a change below a node_state what it touches. A result is to cost the
+// same however many resources its node knows.
+func partOf(uuid string, change *etree.Element) part {
+	p := part{uuid: uuid}
+	path := document.Get(change, "path")
+	_, below, _ := strings.Cut(path, "']")
+	_, resource, inHistory := strings.Cut(below, "/lrm_resources/lrm_resource[")
+	switch {
+	case strings.Contains(path, "&"): // an id with escapes
+	case strings.HasPrefix(below, "/transient_attributes"):
+		p.attrs = true
+	case inHistory:
+		p.resource, _ = quoted(resource)
+	case strings.HasSuffix(below, "/lrm_resources"):
+		p.resource = document.ID(document.Child(change, "lrm_resource"))
+	}
+	return p
 }
 
 // ScopeOf reads from a patchset what it touches.
@@ -60,15 +86,16 @@ func ScopeOf(patch *etree.Element) Scope {
 			s.Tickets = true
 		case path == "/cib/status" && document.Get(ch, "operation") == "create":
 			if ns := document.Child(ch, "node_state"); ns != nil {
-				s.nodes = append(s.nodes, document.ID(ns))
+				s.parts = append(s.parts, part{uuid: document.ID(ns)})
 			} else {
 				s.Tickets = true
 			}
 		case strings.HasPrefix(path, "/cib/status/node_state["):
-			if uuid, ok := quoted(path); ok {
-				s.nodes = append(s.nodes, uuid)
-			} else {
+			switch uuid, ok := quoted(path); {
+			case !ok:
 				s.all = true
+			case document.At(ch, "change-result", "node_state") == nil: // its own attributes are not indexed
+				s.parts = append(s.parts, partOf(uuid, ch))
 			}
 		case path == "/cib" && document.Get(ch, "operation") == "modify":
 			// Versions, quorum and the like.
@@ -122,81 +149,110 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	if x.nodes == nil {
 		x.nodes = map[string]*nodeIndex{}
 	}
-	status := document.Section(root, "status")
-	present := map[string]*etree.Element{}
-	if status != nil {
-		for ns := range document.Children(status, "node_state") {
-			present[document.ID(ns)] = ns
-		}
-	}
 	if s.Config || s.foreign {
 		x.config = "" // computed where a snapshot is compared with it
 	}
-	uuids := slices.Clone(s.nodes)
+	status := document.Section(root, "status")
+	touched := map[part]bool{}
+	for _, p := range s.parts {
+		touched[p] = true
+	}
 	if s.all {
-		uuids = nil
 		for uuid := range x.nodes {
-			uuids = append(uuids, uuid)
+			touched[part{uuid: uuid}] = true
 		}
-		for uuid := range present {
-			uuids = append(uuids, uuid)
+		for ns := range document.Children(status, "node_state") {
+			touched[part{uuid: document.ID(ns)}] = true
 		}
+	}
+	var uuids []string
+	for p := range touched {
+		uuids = append(uuids, p.uuid)
 	}
 	slices.Sort(uuids)
 	var list []Difference
 	for _, uuid := range slices.Compact(uuids) {
-		if d, differs := x.updateNode(uuid, present[uuid]); differs {
+		d := x.updateNode(uuid, document.ChildWith(status, "node_state", "id", uuid), touched)
+		if len(d.Ops)+len(d.GoneOps)+len(d.Attrs)+len(d.GoneAttrs) > 0 {
 			list = append(list, d)
 		}
 	}
 	return list
 }
 
-func (x *Index) updateNode(uuid string, state *etree.Element) (Difference, bool) {
-	was := x.nodes[uuid]
-	if was == nil {
-		was = &nodeIndex{}
+func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]bool) Difference {
+	n := x.nodes[uuid]
+	if n == nil {
+		n = &nodeIndex{ops: map[string]map[string]string{}}
+		x.nodes[uuid] = n
 	}
-	is := &nodeIndex{ops: map[OpID]string{}, attrs: map[string]string{}}
-	d := Difference{UUID: uuid}
 	if state == nil {
 		delete(x.nodes, uuid)
-	} else {
-		x.nodes[uuid] = is
-		for r := range document.All(state, "lrm_resource") {
-			rsc := document.ID(r)
-			for o := range document.Children(r, "lrm_rsc_op") {
-				id := OpID{rsc, document.ID(o)}
-				is.ops[id] = runOf(o)
-				if was.ops[id] != is.ops[id] {
-					d.Ops, d.Resources = append(d.Ops, o), append(d.Resources, rsc)
-				}
-			}
+	}
+	d := Difference{UUID: uuid}
+	whole := touched[part{uuid: uuid}]
+	if whole || touched[part{uuid: uuid, attrs: true}] {
+		n.updateAttrs(state, &d)
+	}
+	was := map[string]map[string]string{}
+	if whole {
+		was, n.ops = n.ops, was
+	}
+	for p := range touched {
+		if !whole && p.uuid == uuid && p.resource != "" {
+			was[p.resource] = n.ops[p.resource]
+			delete(n.ops, p.resource)
 		}
-		for n, v := range transientAttrs(state) {
-			is.attrs[n] = v
-			if old, had := was.attrs[n]; !had || old != v {
-				d.Attrs = append(d.Attrs, n)
+	}
+	if whole || len(was) > 0 {
+		n.updateOps(state, was, whole, &d)
+	}
+	return d
+}
+
+// updateOps indexes the records of the resources that were taken out into was, or of all.
+func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
+	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
+		rsc := document.ID(r)
+		old, touched := was[rsc]
+		if !touched && !all {
+			continue
+		}
+		runs := map[string]string{}
+		n.ops[rsc] = runs
+		for o := range document.Children(r, "lrm_rsc_op") {
+			id := document.ID(o)
+			if runs[id] = runOf(o); old[id] != runs[id] {
+				d.Ops, d.Resources = append(d.Ops, o), append(d.Resources, rsc)
 			}
 		}
 	}
-	for id, run := range was.ops {
-		if strings.HasPrefix(run, "-1:") {
-			continue // it never had a result
-		}
-		if _, has := is.ops[id]; !has {
-			d.GoneOps = append(d.GoneOps, id)
+	for rsc, old := range was {
+		for id, run := range old {
+			hadResult := !strings.HasPrefix(run, "-1:")
+			if _, has := n.ops[rsc][id]; !has && hadResult {
+				d.GoneOps = append(d.GoneOps, OpID{rsc, id})
+			}
 		}
 	}
-	for n := range was.attrs {
-		if _, has := is.attrs[n]; !has {
-			d.GoneAttrs = append(d.GoneAttrs, n)
+	slices.SortFunc(d.GoneOps, func(a, b OpID) int { return strings.Compare(a.Resource+a.Record, b.Resource+b.Record) })
+}
+
+func (n *nodeIndex) updateAttrs(state *etree.Element, d *Difference) {
+	was := n.attrs
+	n.attrs = transientAttrs(state)
+	for name, v := range n.attrs {
+		if old, had := was[name]; !had || old != v {
+			d.Attrs = append(d.Attrs, name)
+		}
+	}
+	for name := range was {
+		if _, has := n.attrs[name]; !has {
+			d.GoneAttrs = append(d.GoneAttrs, name)
 		}
 	}
 	slices.Sort(d.Attrs)
 	slices.Sort(d.GoneAttrs)
-	slices.SortFunc(d.GoneOps, func(a, b OpID) int { return strings.Compare(a.Resource+a.Record, b.Resource+b.Record) })
-	return d, len(d.Ops)+len(d.GoneOps)+len(d.Attrs)+len(d.GoneAttrs) > 0
 }
 
 // runOf names the run that a record tells of.
