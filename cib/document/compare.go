@@ -25,7 +25,7 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	c.gone(overA, a)
 	c.come(overB, b)
 	overA, overB = append(overA, a), append(overB, b)
-	was, is := apart(a.Child, b.Child)
+	was, is := Apart(a.Child, b.Child)
 	mates := map[twin][]*etree.Element{}
 	for _, t := range was {
 		if e, ok := t.(*etree.Element); ok {
@@ -61,8 +61,8 @@ type twin struct{ space, tag, id string }
 
 func twinOf(e *etree.Element) twin { return twin{e.Space, e.Tag, ID(e)} }
 
-// apart leaves out what both lists have at their beginnings and ends.
-func apart(a, b []etree.Token) (restA, restB []etree.Token) {
+// Apart leaves out what both lists have at their beginnings and ends.
+func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
 	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
 		a, b = a[1:], b[1:]
 	}

@@ -20,11 +20,10 @@ func crowded(a, b *etree.Element) bool {
 	if most*most <= maxLooks {
 		return false
 	}
-	same := 0
-	for same < min(len(a.Child), len(b.Child)) && a.Child[same] == b.Child[same] {
-		same++
+	was, is := document.Apart(a.Child, b.Child)
+	if (len(was)+len(is))*most <= maxLooks {
+		return false
 	}
-	was, is := a.Child[same:], b.Child[same:]
 	free := map[key][]etree.Token{}
 	for _, t := range was {
 		free[keyOf(t)] = append(free[keyOf(t)], t)
