@@ -229,6 +229,9 @@ type Answer struct {
 // A RemoveNode has all controllers forget a node.
 type RemoveNode struct{ Name string }
 
+// handle is shared, because it learns how each type is encoded.
+var handle codec.MsgpackHandle
+
 // Encode writes a message at the version m.V. It leaves out fields of later
 // versions, and refuses a kind of a later one with [ErrLater]. Votes and join
 // messages say what this release speaks, unless they say something already.
@@ -244,7 +247,7 @@ func Encode(m *Message) ([]byte, error) {
 		return nil, fmt.Errorf("wire: encode: %w", err)
 	}
 	var buf bytes.Buffer
-	if err := codec.NewEncoder(&buf, &codec.MsgpackHandle{}).Encode(&c); err != nil {
+	if err := codec.NewEncoder(&buf, &handle).Encode(&c); err != nil {
 		return nil, fmt.Errorf("wire: encode: %w", err)
 	}
 	return buf.Bytes(), nil

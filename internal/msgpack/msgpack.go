@@ -7,6 +7,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/bits"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 )
@@ -28,15 +30,29 @@ func Decode(b []byte, v any) (err error) {
 			err = fmt.Errorf("%w: %v", ErrMalformed, r)
 		}
 	}()
-	h := &codec.MsgpackHandle{}
-	// The codec takes up to this many bytes or elements at once, and copies what it
-	// has each time that it needs more.
-	h.MaxInitLen = len(b)
-	h.MaxDepth = maxDepth
-	if err := codec.NewDecoderBytes(b, h).Decode(v); err != nil {
+	if err := codec.NewDecoderBytes(b, handleFor(len(b))).Decode(v); err != nil {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	return nil
+}
+
+// handles are kept, one for each power of two, because a handle learns how each type
+// is decoded.
+var handles [bits.UintSize]atomic.Pointer[codec.MsgpackHandle]
+
+// handleFor returns the handle for a body of a size.
+func handleFor(size int) *codec.MsgpackHandle {
+	class := bits.Len(uint(size))
+	h := handles[class].Load()
+	if h == nil {
+		h = &codec.MsgpackHandle{}
+		// The codec takes up to this many bytes or elements at once, and copies what it
+		// has each time that it needs more.
+		h.MaxInitLen = 1 << class
+		h.MaxDepth = maxDepth
+		handles[class].Store(h)
+	}
+	return h
 }
 
 // complete reports whether b begins with a value that is all there.
