@@ -107,6 +107,8 @@ func TestASeriesWithoutABoundHasOne(t *testing.T) {
 func TestAFloodOfInputsIsThinnedOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := open(t, t.TempDir())
+		over := make(chan struct{}) // the flood comes while the first input is written
+		a.free = func(dir string) (uint64, uint64, error) { <-over; return freeSpace(dir) }
 		kept := map[bool]int{}
 		for i := range 100 {
 			idle := i%2 == 0
@@ -114,6 +116,7 @@ func TestAFloodOfInputsIsThinnedOut(t *testing.T) {
 				kept[idle]++
 			}
 		}
+		close(over)
 		if kept[true] == 0 || kept[true] >= kept[false] || kept[true]+kept[false] > queueSize+1 {
 			t.Errorf("kept %d idle inputs and %d others", kept[true], kept[false])
 		}
