@@ -11,7 +11,8 @@ import "github.com/beevik/etree"
 // [Draft]) is not looked at.
 func Compare(a, b *etree.Element, gone, come func(above Trail, e *etree.Element)) {
 	c := comparison{gone: gone, come: come}
-	c.compare(nil, a, nil, b)
+	const usualDepth = 8
+	c.compare(make(Trail, 0, usualDepth), a, make(Trail, 0, usualDepth), b)
 }
 
 type comparison struct {
@@ -26,6 +27,14 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	c.come(overB, b)
 	overA, overB = append(overA, a), append(overB, b)
 	was, is := Apart(a.Child, b.Child)
+	if len(was) == 1 && len(is) == 1 { // as all along the way down to a change
+		x, _ := was[0].(*etree.Element)
+		y, _ := is[0].(*etree.Element)
+		if x != nil && y != nil && twinOf(x) == twinOf(y) {
+			c.compare(overA, x, overB, y)
+			return
+		}
+	}
 	mates := map[twin][]*etree.Element{}
 	for _, t := range was {
 		if e, ok := t.(*etree.Element); ok {

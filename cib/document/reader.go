@@ -99,6 +99,7 @@ func (r *reader) document() (*etree.Element, error) {
 		return nil, err
 	}
 	r.s = strings.TrimPrefix(r.s, "\uFEFF")
+	r.reserve()
 	if err := r.declaration(); err != nil {
 		return nil, err
 	}
@@ -271,4 +272,16 @@ func join(space, key string) string {
 		return key
 	}
 	return space + ":" + key
+}
+
+// short is the length of a text up to which its elements are counted ahead.
+const short = 8 << 10
+
+// reserve takes for a short text, as requests and patchsets are, no more than it needs.
+func (r *reader) reserve() {
+	if len(r.s) <= short {
+		r.grow()
+		r.elems = make([]etree.Element, strings.Count(r.s, "<")-strings.Count(r.s, "</"))
+		r.attrs = make([]etree.Attr, strings.Count(r.s, "=")+minAttrs)
+	}
 }

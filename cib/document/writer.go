@@ -11,7 +11,7 @@ import (
 
 // Format gives the element as text, indented by two spaces per level, with a
 // newline at the end: what cibadmin prints and the disk holds.
-func Format(e *etree.Element) []byte { return AppendFormat(nil, e, 0) }
+func Format(e *etree.Element) []byte { return written(e, 0) }
 
 // AppendFormat appends the element's indented text, begun at the given depth.
 func AppendFormat(b []byte, e *etree.Element, depth int) []byte {
@@ -19,7 +19,7 @@ func AppendFormat(b []byte, e *etree.Element, depth int) []byte {
 }
 
 // Compact gives the element as text on one line, without a newline.
-func Compact(e *etree.Element) []byte { return AppendCompact(nil, e) }
+func Compact(e *etree.Element) []byte { return written(e, inline) }
 
 // AppendCompact appends the element's text on one line.
 func AppendCompact(b []byte, e *etree.Element) []byte {
@@ -28,6 +28,32 @@ func AppendCompact(b []byte, e *etree.Element) []byte {
 
 // inline, as a depth, asks for no line breaks.
 const inline = -1
+
+// written returns the text of an element. Growing it step by step would cost more than writing it.
+func written(e *etree.Element, depth int) []byte {
+	return appendElement(make([]byte, 0, roughLength(e, depth)), e, depth)
+}
+
+// roughLength is the length of an element's text without escapes, texts and comments.
+func roughLength(e *etree.Element, depth int) int {
+	n := len(e.Tag) + len("</>\n")
+	if depth != inline {
+		n += 2 * depth
+		depth++
+	}
+	if len(e.Child) > 0 {
+		n *= 2
+	}
+	for i := range e.Attr {
+		n += len(e.Attr[i].Key) + len(e.Attr[i].Value) + len(` =""`)
+	}
+	for _, t := range e.Child {
+		if c, ok := t.(*etree.Element); ok {
+			n += roughLength(c, depth)
+		}
+	}
+	return n
+}
 
 func appendElement(b []byte, e *etree.Element, depth int) []byte {
 	b = appendIndent(b, depth)
@@ -136,6 +162,9 @@ func EscapeAttr(s string) string { return string(appendEscaped(nil, s, true)) }
 func appendEscaped(b []byte, s string, attr bool) []byte {
 	from := 0
 	for i := range len(s) {
+		if !special[s[i]] {
+			continue
+		}
 		if esc := escape(s[i], attr); esc != "" {
 			b = append(b, s[from:i]...)
 			b = append(b, esc...)
@@ -149,6 +178,9 @@ func appendEscaped(b []byte, s string, attr bool) []byte {
 func escapedLen(s string, attr bool) int {
 	n := len(s)
 	for i := range len(s) {
+		if !special[s[i]] {
+			continue
+		}
 		if esc := escape(s[i], attr); esc != "" {
 			n += len(esc) - 1
 		}
@@ -185,3 +217,6 @@ func escape(c byte, attr bool) string {
 	}
 	return ""
 }
+
+// special are the characters that may need an escape.
+var special = [256]bool{'&': true, '<': true, '>': true, '\r': true, '"': true, '\n': true, '\t': true}

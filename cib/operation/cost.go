@@ -33,6 +33,9 @@ func CheckCost(root *etree.Element, req cib.Request) error {
 	if err != nil {
 		return nil //nolint:nilerr // the write says so
 	}
+	if len(diff.Child)*document.DefaultLimits().Elements <= maxLooks {
+		return nil // whatever the document is
+	}
 	longest := 0
 	for e := range document.All(root, "") {
 		longest = max(longest, len(e.Child))

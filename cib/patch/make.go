@@ -18,7 +18,8 @@ import (
 // nil where the documents are equal. Neither is changed. What the documents share, as
 // two versions made by a [document.Draft] do, is not looked at.
 func Make(a, b *etree.Element) *etree.Element {
-	var m maker
+	const usualDepth = 8
+	m := maker{way: make([]place, 0, usualDepth)}
 	if a.Tag != b.Tag || a.Space != b.Space || whole(a, b) {
 		m.create(0, b)
 	} else {
@@ -75,6 +76,7 @@ func (m *maker) up() { m.way = m.way[:len(m.way)-1] }
 // there is one, and a number where siblings are alike.
 func (m *maker) path() string {
 	var b strings.Builder
+	b.Grow(24 * len(m.way))
 	for _, p := range m.way {
 		b.WriteByte('/')
 		b.WriteString(p.step())
@@ -318,13 +320,13 @@ func steady(now, partner []etree.Token) []bool {
 func (m *maker) modify(w, b *etree.Element) {
 	change := m.note("modify", m.path())
 	list := document.Add(change, "change-list")
-	for _, a := range b.Attr {
-		if v, ok := lookup(w, a.FullKey()); !ok || v != a.Value {
+	for i, a := range b.Attr {
+		if v, ok := lookup(w, a, i); !ok || v != a.Value {
 			document.Add(list, "change-attr", "name", a.FullKey(), "operation", "set", "value", a.Value)
 		}
 	}
-	for _, a := range w.Attr {
-		if _, ok := lookup(b, a.FullKey()); !ok {
+	for i, a := range w.Attr {
+		if _, ok := lookup(b, a, i); !ok {
 			document.Add(list, "change-attr", "name", a.FullKey(), "operation", "unset")
 		}
 	}
@@ -333,9 +335,10 @@ func (m *maker) modify(w, b *etree.Element) {
 	m.way[len(m.way)-1].as = b
 }
 
-func lookup(e *etree.Element, full string) (string, bool) {
-	for i := range e.Attr {
-		if e.Attr[i].FullKey() == full {
+// lookup returns the value that an element has for an attribute, most likely at an index.
+func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
+	for n := range e.Attr {
+		if i := (likely + n) % len(e.Attr); e.Attr[i].Key == a.Key && e.Attr[i].Space == a.Space {
 			return e.Attr[i].Value, true
 		}
 	}

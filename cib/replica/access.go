@@ -30,7 +30,7 @@ func (c *Core) refuses(m *message) error {
 	var err error
 	switch m.Kind {
 	case kindWrite:
-		err = c.mayWrite(*m.Req, *m.Meta)
+		err = c.mayWrite(cib.Request(*m.Req), *m.Meta)
 	case kindAttr:
 		err = c.maySet(*m.Attr)
 	}

@@ -125,7 +125,7 @@ func (c *Core) carryOut(from messaging.MemberID, m *message) (res cib.Result, li
 	switch m.Kind {
 	case kindWrite:
 		m.Meta.KeepStatus, m.Meta.Decided = true, c.terms.version < sinceAccess
-		return c.write(*m.Req, *m.Meta)
+		return c.write(cib.Request(*m.Req), *m.Meta)
 	case kindAttr:
 		if c.terms.version >= sinceAccess {
 			err = c.maySet(*m.Attr)

@@ -100,6 +100,11 @@ func (c *Core) Mode() Mode { return c.mode }
 // Waiting tells whether the core wants to be told how time passes.
 func (c *Core) Waiting() bool { return c.mode == ModeMeeting || len(c.waits) > 0 }
 
+// AwaitsDisk reports whether an answer waits for [Stored].
+func (c *Core) AwaitsDisk() bool {
+	return slices.ContainsFunc(c.waits, func(o *op) bool { return o.persist > c.stored })
+}
+
 // tick helps along what waits for a member that hangs.
 func (c *Core) tick() {
 	switch {
@@ -137,7 +142,7 @@ func (c *Core) Step(ev Event) []Action {
 	case *Lost:
 		c.lost()
 	case *Write:
-		c.submit(ev.ID, ev.Req.HeldOnly, message{Kind: kindWrite, Req: &ev.Req, Meta: &ev.Meta})
+		c.submit(ev.ID, ev.Req.HeldOnly, message{Kind: kindWrite, Req: (*sentRequest)(&ev.Req), Meta: &ev.Meta})
 	case *SetAttr:
 		c.update(ev.ID, ev.Up)
 	case *Stored:

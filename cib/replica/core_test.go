@@ -430,7 +430,7 @@ func TestALargeDocumentGoesInPieces(t *testing.T) {
 
 func FuzzDeliver(f *testing.F) {
 	meta := operation.Meta{Node: "n"}
-	f.Add(encode(&message{Proto: 1, Kind: kindWrite, Seq: 1, Req: &cib.Request{Op: cib.OpBump}, Meta: &meta}))
+	f.Add(encode(&message{Proto: 1, Kind: kindWrite, Seq: 1, Req: &sentRequest{Op: cib.OpBump}, Meta: &meta}))
 	f.Add(encode(&message{Proto: 1, Kind: kindState, Tag: "x", St: &state{Digest: "d"}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindPart, Part: &part{Total: 1, Data: []byte("<cib/>")}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindAttr, Attr: &attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "n", Name: "x", Value: "value++"}}}))

@@ -4,7 +4,6 @@
 package replica
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"time"
@@ -42,7 +41,7 @@ type message struct {
 	Kind  kind  `codec:"k"`
 	// Seq is the origin's number of its write or update.
 	Seq   uint64          `codec:"s,omitempty"`
-	Req   *cib.Request    `codec:"r,omitempty"`
+	Req   *sentRequest    `codec:"r,omitempty"`
 	Meta  *operation.Meta `codec:"m,omitempty"`
 	Attr  *attrs.Update   `codec:"a,omitempty"`
 	Attrs []sentUpdate    `codec:"as,omitempty"`
@@ -59,6 +58,19 @@ type message struct {
 	Out []messaging.MemberID `codec:"x,omitempty"`
 	// Speak is what those in Out speak.
 	Speak []protocol.Range `codec:"xs,omitempty"`
+}
+
+// sentRequest is a [cib.Request] without the fields that are not set, which are most.
+type sentRequest struct {
+	Op                              cib.Op   `codec:",omitempty"`
+	Section, XPath                  string   `codec:",omitempty"`
+	Data                            []byte   `codec:",omitempty"`
+	CanCreate, NoChildren, NodePath bool     `codec:",omitempty"`
+	Score, Force, DryRun            bool     `codec:",omitempty"`
+	User                            string   `codec:",omitempty"`
+	Groups                          []string `codec:",omitempty"`
+	Client, ID                      string   `codec:",omitempty"`
+	HeldOnly                        bool     `codec:",omitempty"`
 }
 
 // state is what a member has.
@@ -98,11 +110,11 @@ var errMessage = errors.New("replica: malformed message")
 var handle = &codec.MsgpackHandle{WriteExt: true}
 
 func encode(v any) []byte {
-	var buf bytes.Buffer
-	if err := codec.NewEncoder(&buf, handle).Encode(v); err != nil {
+	buf := make([]byte, 0, 512)
+	if err := codec.NewEncoderBytes(&buf, handle).Encode(v); err != nil {
 		panic("replica: encode: " + err.Error()) // plain structs always encode
 	}
-	return buf.Bytes()
+	return buf
 }
 
 func decode(body []byte, v any) error {

@@ -14,7 +14,7 @@ import (
 // All members decode a write at the same time: one that takes long stops the CIB of
 // the whole cluster.
 func TestTheLargestWriteIsDecodedInOnePass(t *testing.T) {
-	body := encode(&message{Kind: kindWrite, Req: &cib.Request{Op: cib.OpModify, Data: make([]byte, cib.MaxRequest)}, Meta: &operation.Meta{}})
+	body := encode(&message{Kind: kindWrite, Req: &sentRequest{Op: cib.OpModify, Data: make([]byte, cib.MaxRequest)}, Meta: &operation.Meta{}})
 	if n := testkit.Allocated(func() {
 		if m, err := decodeMessage(body); err != nil || len(m.Req.Data) != cib.MaxRequest {
 			t.Error(err)

@@ -266,7 +266,7 @@ func (v *validator) banned(e *etree.Element) {
 	name, value := document.Get(e, "name"), document.Get(e, "value")
 	for i := range bans {
 		b := &bans[i]
-		if b.in.has(v.v) && b.set == set.Tag && slices.Contains(strings.Split(b.where, "|"), holder.Tag) &&
+		if b.in.has(v.v) && b.set == set.Tag && strings.Contains(b.names, name) && slices.Contains(strings.Split(b.where, "|"), holder.Tag) &&
 			slices.Contains(strings.Fields(b.names), name) {
 			v.fault(e, fmt.Sprintf("name=%q is no longer allowed here", name))
 		}
