@@ -24,6 +24,9 @@ import (
 const (
 	fullPart = 4 << 20 // bytes of a part after which the next one begins
 	maxParts = 16
+	// A part grows by so many zeros at a time. A sync that need not store the length of the
+	// file takes one write of the disk instead of two or three.
+	growth = 32 << 10
 )
 
 // changes is the log of changes: files changes-N.log beside cib.xml, each called a
@@ -32,7 +35,8 @@ type changes struct {
 	dir  string
 	part *os.File // the one that is written, nil for none yet
 	n    int      // its number, or that of the newest one there is
-	size int64    // its bytes
+	size int64    // the bytes of its records
+	room int64    // its length
 	full int64    // bytes after which the next one begins
 	sync func(*os.File) error
 }
@@ -67,14 +71,14 @@ func (c *changes) begin() error {
 	if len(old) > 0 {
 		c.n = max(c.n, old[len(old)-1])
 	}
-	f, err := os.OpenFile(filepath.Join(c.dir, partName(c.n+1)), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600)
+	f, err := os.OpenFile(filepath.Join(c.dir, partName(c.n+1)), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("disk: begin a log of changes: %w", err)
 	}
 	if err := atomicfile.SyncDir(c.dir); err != nil {
 		return errors.Join(err, f.Close())
 	}
-	c.part, c.size = f, 0
+	c.part, c.size, c.room = f, 0, 0
 	c.n++
 	for _, n := range old[:max(0, len(old)+1-maxParts)] {
 		_ = os.Remove(filepath.Join(c.dir, partName(n))) // one that stays is tried again with the next part
@@ -109,7 +113,11 @@ func (c *changes) write(records []byte) error {
 			return err
 		}
 	}
-	_, err := c.part.Write(records)
+	end := c.size + int64(len(records))
+	if end > c.room {
+		records, c.room = append(records, make([]byte, growth)...), end+growth
+	}
+	_, err := c.part.WriteAt(records, c.size)
 	if err == nil {
 		err = c.sync(c.part)
 	}
@@ -117,7 +125,7 @@ func (c *changes) write(records []byte) error {
 		c.end()
 		return fmt.Errorf("disk: write the log of changes: %w", err)
 	}
-	c.size += int64(len(records))
+	c.size = end
 	return nil
 }
 

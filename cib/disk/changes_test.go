@@ -104,12 +104,14 @@ func TestATornChangeLeavesTheOnesBefore(t *testing.T) {
 	}
 	add(t, s, v[3])
 	after, err := os.ReadFile(log)
+	before, after = bytes.TrimRight(before, "\x00"), bytes.TrimRight(after, "\x00")
 	if err != nil || !bytes.HasPrefix(after, before) {
 		t.Fatal("a change is not behind those before", err)
 	}
 	for n := len(before); n < len(after); n += 7 {
 		lost := slices.Concat(after[:n], make([]byte, len(after)-n))
-		for _, torn := range [][]byte{after[:n], lost} {
+		hole := slices.Concat(before, make([]byte, n-len(before)), after[n:]) // a later block came first
+		for _, torn := range [][]byte{after[:n], lost, hole} {
 			if bytes.Equal(torn, after) {
 				continue
 			}

@@ -302,13 +302,16 @@ func Encode(root *etree.Element) []byte {
 	return append(data, sealBegin+hex.EncodeToString(sum[:])+sealEnd...)
 }
 
+// noStatus is the status section of all that is stored.
+var noStatus = document.New("status")
+
 // bare returns what is stored of a document. It shares the elements, which nobody may
 // change from then on.
 func bare(root *etree.Element) *etree.Element {
 	b := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	for _, t := range root.Child {
 		if e, ok := t.(*etree.Element); ok && e.Tag == "status" {
-			t = document.New("status")
+			t = noStatus
 		}
 		b.Child = append(b.Child, t)
 	}
