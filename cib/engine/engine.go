@@ -156,6 +156,7 @@ func Open(cfg Config) (*Engine, error) {
 	}
 	e.named = make(chan struct{})
 	e.setName(cfg.NodeName)
+	e.watch.clk = cfg.Clock
 	e.out.init()
 	e.saves.init()
 	root, err := e.load()
@@ -175,7 +176,7 @@ func Open(cfg Config) (*Engine, error) {
 }
 
 func (e *Engine) load() (*etree.Element, error) {
-	e.disk = storage{wait: firstSave, restart: make(chan struct{}), bornStale: stale(e.cfg.Dir)}
+	e.disk = storage{wait: firstSave, restart: make(chan struct{}), awaited: make(chan struct{}, 1), bornStale: stale(e.cfg.Dir)}
 	var root *etree.Element
 	if e.cfg.Dir != "" {
 		var err error
@@ -259,6 +260,12 @@ func (e *Engine) tell() {
 	now := coreState{mode: e.core.Mode(), members: e.core.Members()}
 	if *e.met.state.Load() != now {
 		e.met.state.Store(&now)
+	}
+	if e.core.AwaitsDisk() {
+		select {
+		case e.disk.awaited <- struct{}{}:
+		default:
+		}
 	}
 	if e.core.Waiting() && !e.ticking {
 		e.ticking = true

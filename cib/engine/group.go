@@ -39,14 +39,8 @@ func (e *Engine) readGroup() {
 }
 
 func (e *Engine) sleep(d time.Duration) bool {
-	t := e.clk.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C():
-		return true
-	case <-e.ctx.Done():
-		return false
-	}
+	rest(e.ctx, e.clk, d, nil)
+	return e.ctx.Err() == nil
 }
 
 func (e *Engine) inGroup() error {
@@ -101,6 +95,10 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 		bodies, ok := e.out.take(ctx)
 		if !ok {
 			return
+		}
+		if len(e.slots) >= lingerFrom {
+			rest(ctx, e.clk, lingerFor, nil)
+			bodies = append(bodies, e.out.all()...)
 		}
 		for _, b := range bodies {
 			if err := g.Multicast(ctx, b); err != nil {

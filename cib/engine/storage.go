@@ -48,6 +48,8 @@ type storage struct {
 	since     time.Duration      // the first of them
 	settle    time.Duration      // when it gets them
 	restart   chan struct{}
+	awaited   chan struct{} // has something when a client of this node waits for the disk
+	pace      pace
 }
 
 // Restart is closed when the process should end so that a new one can store the
@@ -64,6 +66,7 @@ func (e *Engine) saveAll() {
 		t := e.clk.NewTimer(e.pause())
 		select {
 		case <-e.saves.more:
+			rest(e.ctx, e.clk, e.disk.pace.turn(e.clk.Now()), e.disk.awaited)
 			e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
 		case <-t.C():
 		case <-e.ctx.Done():

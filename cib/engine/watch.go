@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/replica"
+	"github.com/quorate/quorate/internal/clock"
 )
 
 // maxWatchBytes bounds the text that waits for one watch.
@@ -20,6 +21,7 @@ const maxWatchBytes = 128 << 20
 
 // watchers are the running watches.
 type watchers struct {
+	clk    clock.Clock
 	mu     sync.Mutex
 	list   map[*watcher]struct{} // guarded by mu
 	closed error                 // guarded by mu
@@ -43,6 +45,7 @@ type watcher struct {
 	bytes  int      // guarded by mu
 	broken error    // guarded by mu; given once the queue is empty
 	more   chan struct{}
+	pace   pace // guarded by mu
 }
 
 func (ws *watchers) addLocked(first ...queued) *watcher {
@@ -140,11 +143,16 @@ func (w *watcher) next(ctx context.Context) (queued, error) {
 			w.mu.Unlock()
 			return ch, nil
 		}
-		err := w.broken
+		select {
+		case <-w.more: // of changes that are read already
+		default:
+		}
+		err, pause := w.broken, w.pace.turn(w.all.clk.Now())
 		w.mu.Unlock()
 		if err != nil {
 			return queued{}, err
 		}
+		rest(ctx, w.all.clk, pause, nil)
 		select {
 		case <-w.more:
 		case <-ctx.Done():

@@ -369,6 +369,7 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
+		w.last = time.Now() // a reader with priority does its work within our write, which is no pause
 	}
 	defer w.mu.Unlock()
 	if w.writing = w.behind(); w.writing {

@@ -28,6 +28,7 @@ const MaxMessage = 65 << 20
 // Bounds of a server.
 const (
 	maxStreams  = 1024
+	workers     = 24 // goroutines that are kept with their grown stacks; further calls get new ones
 	windowBytes = 1 << 20
 	bufferBytes = 128 << 10 // read and written at once
 	stopGrace   = 300 * time.Millisecond
@@ -47,6 +48,7 @@ func NewServer(methods MethodTable, errs ErrorTable, log *slog.Logger, options .
 		grpc.ChainStreamInterceptor(g.stream, errs.stream),
 		grpc.MaxRecvMsgSize(MaxMessage),
 		grpc.MaxSendMsgSize(MaxMessage),
+		grpc.NumStreamWorkers(workers),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.InitialWindowSize(windowBytes),
 		grpc.InitialConnWindowSize(windowBytes),
