@@ -20,11 +20,12 @@ import (
 
 // A Client implements [cib.Store] over a socket.
 type Client struct {
-	conn *grpc.ClientConn
-	api  cibv1.StoreClient
-	errs ipc.ErrorTable
-	user string // in whose name it asks, "" for the process's own
-	more *gatherer
+	conn  *ipc.DirectConn
+	api   cibv1.StoreClient
+	errs  ipc.ErrorTable
+	user  string // in whose name it asks, "" for the process's own
+	more  *gatherer
+	reads *queries
 }
 
 var (
@@ -35,11 +36,11 @@ var (
 // Dial returns a client for the daemon behind the socket; it does not wait for
 // the daemon.
 func Dial(path string) (*Client, error) {
-	conn, err := ipc.Dial(path)
+	conn, err := ipc.DialDirect(path)
 	if err != nil {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}
-	return &Client{conn: conn, api: cibv1.NewStoreClient(conn), errs: wire.Errors(), more: &gatherer{}}, nil
+	return &Client{conn: conn, api: cibv1.NewStoreClient(conn), errs: wire.Errors(), more: &gatherer{}, reads: newQueries()}, nil
 }
 
 // As returns a client that asks in the name of another user, as root and the daemons'
@@ -60,15 +61,28 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		req.Data = text
 	}
 	req.User = cmp.Or(req.User, c.user)
-	var daemon peer.Peer
-	resp, err := c.api.Do(ctx, wire.FromRequest(req), grpc.Peer(&daemon))
+	resp, err := c.do(ctx, wire.FromRequest(req))
 	if err != nil {
-		return cib.Result{}, c.unanswered(err, &daemon)
+		return cib.Result{}, err
 	}
 	if r := resp.GetRefusal(); r != nil {
 		return cib.Result{}, wire.ToError(r)
 	}
 	return wire.ToResult(resp.GetResult()), nil
+}
+
+func (c *Client) do(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
+	if cib.Op(req.GetOp()) == cib.OpQuery {
+		if resp := c.reads.ask(ctx, c.api, req); resp != nil {
+			return resp, nil
+		}
+	}
+	var daemon peer.Peer
+	resp, err := c.api.Do(ctx, req, grpc.Peer(&daemon))
+	if err != nil {
+		return nil, c.unanswered(err, &daemon)
+	}
+	return resp, nil
 }
 
 // SetAttr implements [cib.Store].
@@ -142,7 +156,10 @@ func (c *Client) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch, er
 }
 
 // Close implements [cib.Store]; it leaves the daemon alone.
-func (c *Client) Close() error { return c.conn.Close() }
+func (c *Client) Close() error {
+	c.reads.close()
+	return c.conn.Close()
+}
 
 // received is what came over a stream.
 type received struct {

@@ -108,7 +108,8 @@ func (c *Client) together(list []*waiting) {
 	}
 	var daemon peer.Peer
 	resp, err := c.api.SetAttrs(context.Background(), req, grpc.Peer(&daemon))
-	if status.Code(err) == codes.Unimplemented {
+	// A daemon denies the methods that it does not know.
+	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
 		c.apart(list)
 		return
 	}

@@ -22,7 +22,7 @@ type single struct{ grpc.ClientConnInterface }
 
 func (s single) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	if method == cibv1.Store_SetAttrs_FullMethodName {
-		return status.Error(codes.Unimplemented, "unknown method SetAttrs")
+		return status.Error(codes.PermissionDenied, "ipc: uid 0 may not call SetAttrs")
 	}
 	return s.ClientConnInterface.Invoke(ctx, method, args, reply, opts...)
 }

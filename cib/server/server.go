@@ -6,6 +6,7 @@ package server
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 
 	"golang.org/x/sync/errgroup"
@@ -25,6 +26,7 @@ import (
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		cibv1.Store_Do_FullMethodName:       ipc.AccessWrite,
+		cibv1.Store_Queries_FullMethodName:  ipc.AccessRead,
 		cibv1.Store_Watch_FullMethodName:    ipc.AccessRead,
 		cibv1.Store_SetAttr_FullMethodName:  ipc.AccessWrite,
 		cibv1.Store_SetAttrs_FullMethodName: ipc.AccessWrite,
@@ -64,6 +66,27 @@ func (s *service) Do(ctx context.Context, in *cibv1.DoRequest) (*cibv1.DoRespons
 		return nil, err
 	}
 	return &cibv1.DoResponse{Answer: &cibv1.DoResponse_Result{Result: wire.FromResult(res)}}, nil
+}
+
+func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
+	for {
+		in, err := stream.Recv()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case cib.Op(in.GetQuery().GetOp()) != cib.OpQuery:
+			return status.Errorf(codes.InvalidArgument, "%q is no query: use Do", in.GetQuery().GetOp())
+		}
+		answer, err := s.Do(stream.Context(), in.GetQuery())
+		if err != nil {
+			return err
+		}
+		if err := stream.Send(&cibv1.QueriesResponse{Answer: answer}); err != nil {
+			return err
+		}
+	}
 }
 
 func (s *service) Watch(in *cibv1.WatchRequest, stream grpc.ServerStreamingServer[cibv1.WatchResponse]) error {

@@ -335,6 +335,96 @@ func (*DoResponse_Result) isDoResponse_Answer() {}
 
 func (*DoResponse_Refusal) isDoResponse_Answer() {}
 
+// QueriesRequest is one query.
+type QueriesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Query         *DoRequest             `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueriesRequest) Reset() {
+	*x = QueriesRequest{}
+	mi := &file_cib_v1_cib_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueriesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueriesRequest) ProtoMessage() {}
+
+func (x *QueriesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cib_v1_cib_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueriesRequest.ProtoReflect.Descriptor instead.
+func (*QueriesRequest) Descriptor() ([]byte, []int) {
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *QueriesRequest) GetQuery() *DoRequest {
+	if x != nil {
+		return x.Query
+	}
+	return nil
+}
+
+// QueriesResponse is its answer.
+type QueriesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Answer        *DoResponse            `protobuf:"bytes,1,opt,name=answer,proto3" json:"answer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueriesResponse) Reset() {
+	*x = QueriesResponse{}
+	mi := &file_cib_v1_cib_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueriesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueriesResponse) ProtoMessage() {}
+
+func (x *QueriesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cib_v1_cib_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueriesResponse.ProtoReflect.Descriptor instead.
+func (*QueriesResponse) Descriptor() ([]byte, []int) {
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *QueriesResponse) GetAnswer() *DoResponse {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
 // Version orders documents.
 type Version struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -347,7 +437,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_cib_v1_cib_proto_msgTypes[2]
+	mi := &file_cib_v1_cib_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -359,7 +449,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[2]
+	mi := &file_cib_v1_cib_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -372,7 +462,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{2}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Version) GetAdminEpoch() uint64 {
@@ -410,7 +500,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_cib_v1_cib_proto_msgTypes[3]
+	mi := &file_cib_v1_cib_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +512,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[3]
+	mi := &file_cib_v1_cib_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +525,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{3}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Result) GetOutput() []byte {
@@ -475,7 +565,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_cib_v1_cib_proto_msgTypes[4]
+	mi := &file_cib_v1_cib_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +577,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[4]
+	mi := &file_cib_v1_cib_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +590,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{4}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Refusal) GetCode() int32 {
@@ -553,7 +643,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[5]
+	mi := &file_cib_v1_cib_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +655,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[5]
+	mi := &file_cib_v1_cib_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +668,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{5}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchRequest) GetUser() string {
@@ -621,7 +711,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[6]
+	mi := &file_cib_v1_cib_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -633,7 +723,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[6]
+	mi := &file_cib_v1_cib_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -646,7 +736,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{6}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WatchResponse) GetVersion() *Version {
@@ -723,7 +813,7 @@ type SetAttrRequest struct {
 
 func (x *SetAttrRequest) Reset() {
 	*x = SetAttrRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[7]
+	mi := &file_cib_v1_cib_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +825,7 @@ func (x *SetAttrRequest) String() string {
 func (*SetAttrRequest) ProtoMessage() {}
 
 func (x *SetAttrRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[7]
+	mi := &file_cib_v1_cib_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +838,7 @@ func (x *SetAttrRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrRequest.ProtoReflect.Descriptor instead.
 func (*SetAttrRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{7}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetAttrRequest) GetNode() string {
@@ -874,7 +964,7 @@ type SetAttrResponse struct {
 
 func (x *SetAttrResponse) Reset() {
 	*x = SetAttrResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[8]
+	mi := &file_cib_v1_cib_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +976,7 @@ func (x *SetAttrResponse) String() string {
 func (*SetAttrResponse) ProtoMessage() {}
 
 func (x *SetAttrResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[8]
+	mi := &file_cib_v1_cib_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +989,7 @@ func (x *SetAttrResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrResponse.ProtoReflect.Descriptor instead.
 func (*SetAttrResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{8}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetAttrResponse) GetRefusal() *Refusal {
@@ -919,7 +1009,7 @@ type SetAttrsRequest struct {
 
 func (x *SetAttrsRequest) Reset() {
 	*x = SetAttrsRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[9]
+	mi := &file_cib_v1_cib_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +1021,7 @@ func (x *SetAttrsRequest) String() string {
 func (*SetAttrsRequest) ProtoMessage() {}
 
 func (x *SetAttrsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[9]
+	mi := &file_cib_v1_cib_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1034,7 @@ func (x *SetAttrsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrsRequest.ProtoReflect.Descriptor instead.
 func (*SetAttrsRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{9}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetAttrsRequest) GetUpdates() []*SetAttrRequest {
@@ -965,7 +1055,7 @@ type SetAttrsResponse struct {
 
 func (x *SetAttrsResponse) Reset() {
 	*x = SetAttrsResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[10]
+	mi := &file_cib_v1_cib_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +1067,7 @@ func (x *SetAttrsResponse) String() string {
 func (*SetAttrsResponse) ProtoMessage() {}
 
 func (x *SetAttrsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[10]
+	mi := &file_cib_v1_cib_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +1080,7 @@ func (x *SetAttrsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrsResponse.ProtoReflect.Descriptor instead.
 func (*SetAttrsResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{10}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetAttrsResponse) GetAnswers() []*SetAttrResponse {
@@ -1013,7 +1103,7 @@ type AttrsRequest struct {
 
 func (x *AttrsRequest) Reset() {
 	*x = AttrsRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[11]
+	mi := &file_cib_v1_cib_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1115,7 @@ func (x *AttrsRequest) String() string {
 func (*AttrsRequest) ProtoMessage() {}
 
 func (x *AttrsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[11]
+	mi := &file_cib_v1_cib_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1128,7 @@ func (x *AttrsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttrsRequest.ProtoReflect.Descriptor instead.
 func (*AttrsRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{11}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AttrsRequest) GetName() string {
@@ -1072,7 +1162,7 @@ type AttrsResponse struct {
 
 func (x *AttrsResponse) Reset() {
 	*x = AttrsResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[12]
+	mi := &file_cib_v1_cib_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1174,7 @@ func (x *AttrsResponse) String() string {
 func (*AttrsResponse) ProtoMessage() {}
 
 func (x *AttrsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[12]
+	mi := &file_cib_v1_cib_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1187,7 @@ func (x *AttrsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttrsResponse.ProtoReflect.Descriptor instead.
 func (*AttrsResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{12}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AttrsResponse) GetAttrs() []*Attr {
@@ -1119,7 +1209,7 @@ type Attr struct {
 
 func (x *Attr) Reset() {
 	*x = Attr{}
-	mi := &file_cib_v1_cib_proto_msgTypes[13]
+	mi := &file_cib_v1_cib_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1221,7 @@ func (x *Attr) String() string {
 func (*Attr) ProtoMessage() {}
 
 func (x *Attr) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[13]
+	mi := &file_cib_v1_cib_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1234,7 @@ func (x *Attr) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attr.ProtoReflect.Descriptor instead.
 func (*Attr) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{13}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Attr) GetNode() string {
@@ -1195,7 +1285,11 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"DoResponse\x12(\n" +
 	"\x06result\x18\x01 \x01(\v2\x0e.cib.v1.ResultH\x00R\x06result\x12+\n" +
 	"\arefusal\x18\x02 \x01(\v2\x0f.cib.v1.RefusalH\x00R\arefusalB\b\n" +
-	"\x06answer\"a\n" +
+	"\x06answer\"9\n" +
+	"\x0eQueriesRequest\x12'\n" +
+	"\x05query\x18\x01 \x01(\v2\x11.cib.v1.DoRequestR\x05query\"=\n" +
+	"\x0fQueriesResponse\x12*\n" +
+	"\x06answer\x18\x01 \x01(\v2\x12.cib.v1.DoResponseR\x06answer\"a\n" +
 	"\aVersion\x12\x1f\n" +
 	"\vadmin_epoch\x18\x01 \x01(\x04R\n" +
 	"adminEpoch\x12\x14\n" +
@@ -1264,9 +1358,10 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rOUTCOME_LATER\x10\x01\x12\x10\n" +
 	"\fOUTCOME_OPEN\x10\x02\x12\x10\n" +
-	"\fOUTCOME_MADE\x10\x032\x9d\x02\n" +
+	"\fOUTCOME_MADE\x10\x032\xdd\x02\n" +
 	"\x05Store\x12+\n" +
-	"\x02Do\x12\x11.cib.v1.DoRequest\x1a\x12.cib.v1.DoResponse\x126\n" +
+	"\x02Do\x12\x11.cib.v1.DoRequest\x1a\x12.cib.v1.DoResponse\x12>\n" +
+	"\aQueries\x12\x16.cib.v1.QueriesRequest\x1a\x17.cib.v1.QueriesResponse(\x010\x01\x126\n" +
 	"\x05Watch\x12\x14.cib.v1.WatchRequest\x1a\x15.cib.v1.WatchResponse0\x01\x12:\n" +
 	"\aSetAttr\x12\x16.cib.v1.SetAttrRequest\x1a\x17.cib.v1.SetAttrResponse\x12=\n" +
 	"\bSetAttrs\x12\x17.cib.v1.SetAttrsRequest\x1a\x18.cib.v1.SetAttrsResponse\x124\n" +
@@ -1285,52 +1380,58 @@ func file_cib_v1_cib_proto_rawDescGZIP() []byte {
 }
 
 var file_cib_v1_cib_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cib_v1_cib_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_cib_v1_cib_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_cib_v1_cib_proto_goTypes = []any{
 	(Outcome)(0),                // 0: cib.v1.Outcome
 	(*DoRequest)(nil),           // 1: cib.v1.DoRequest
 	(*DoResponse)(nil),          // 2: cib.v1.DoResponse
-	(*Version)(nil),             // 3: cib.v1.Version
-	(*Result)(nil),              // 4: cib.v1.Result
-	(*Refusal)(nil),             // 5: cib.v1.Refusal
-	(*WatchRequest)(nil),        // 6: cib.v1.WatchRequest
-	(*WatchResponse)(nil),       // 7: cib.v1.WatchResponse
-	(*SetAttrRequest)(nil),      // 8: cib.v1.SetAttrRequest
-	(*SetAttrResponse)(nil),     // 9: cib.v1.SetAttrResponse
-	(*SetAttrsRequest)(nil),     // 10: cib.v1.SetAttrsRequest
-	(*SetAttrsResponse)(nil),    // 11: cib.v1.SetAttrsResponse
-	(*AttrsRequest)(nil),        // 12: cib.v1.AttrsRequest
-	(*AttrsResponse)(nil),       // 13: cib.v1.AttrsResponse
-	(*Attr)(nil),                // 14: cib.v1.Attr
-	(*durationpb.Duration)(nil), // 15: google.protobuf.Duration
+	(*QueriesRequest)(nil),      // 3: cib.v1.QueriesRequest
+	(*QueriesResponse)(nil),     // 4: cib.v1.QueriesResponse
+	(*Version)(nil),             // 5: cib.v1.Version
+	(*Result)(nil),              // 6: cib.v1.Result
+	(*Refusal)(nil),             // 7: cib.v1.Refusal
+	(*WatchRequest)(nil),        // 8: cib.v1.WatchRequest
+	(*WatchResponse)(nil),       // 9: cib.v1.WatchResponse
+	(*SetAttrRequest)(nil),      // 10: cib.v1.SetAttrRequest
+	(*SetAttrResponse)(nil),     // 11: cib.v1.SetAttrResponse
+	(*SetAttrsRequest)(nil),     // 12: cib.v1.SetAttrsRequest
+	(*SetAttrsResponse)(nil),    // 13: cib.v1.SetAttrsResponse
+	(*AttrsRequest)(nil),        // 14: cib.v1.AttrsRequest
+	(*AttrsResponse)(nil),       // 15: cib.v1.AttrsResponse
+	(*Attr)(nil),                // 16: cib.v1.Attr
+	(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
 }
 var file_cib_v1_cib_proto_depIdxs = []int32{
-	4,  // 0: cib.v1.DoResponse.result:type_name -> cib.v1.Result
-	5,  // 1: cib.v1.DoResponse.refusal:type_name -> cib.v1.Refusal
-	3,  // 2: cib.v1.Result.version:type_name -> cib.v1.Version
-	0,  // 3: cib.v1.Refusal.outcome:type_name -> cib.v1.Outcome
-	3,  // 4: cib.v1.WatchRequest.version:type_name -> cib.v1.Version
-	3,  // 5: cib.v1.WatchResponse.version:type_name -> cib.v1.Version
-	15, // 6: cib.v1.SetAttrRequest.dampen:type_name -> google.protobuf.Duration
-	5,  // 7: cib.v1.SetAttrResponse.refusal:type_name -> cib.v1.Refusal
-	8,  // 8: cib.v1.SetAttrsRequest.updates:type_name -> cib.v1.SetAttrRequest
-	9,  // 9: cib.v1.SetAttrsResponse.answers:type_name -> cib.v1.SetAttrResponse
-	14, // 10: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
-	1,  // 11: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
-	6,  // 12: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
-	8,  // 13: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
-	10, // 14: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
-	12, // 15: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
-	2,  // 16: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
-	7,  // 17: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
-	9,  // 18: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
-	11, // 19: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
-	13, // 20: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
-	16, // [16:21] is the sub-list for method output_type
-	11, // [11:16] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	6,  // 0: cib.v1.DoResponse.result:type_name -> cib.v1.Result
+	7,  // 1: cib.v1.DoResponse.refusal:type_name -> cib.v1.Refusal
+	1,  // 2: cib.v1.QueriesRequest.query:type_name -> cib.v1.DoRequest
+	2,  // 3: cib.v1.QueriesResponse.answer:type_name -> cib.v1.DoResponse
+	5,  // 4: cib.v1.Result.version:type_name -> cib.v1.Version
+	0,  // 5: cib.v1.Refusal.outcome:type_name -> cib.v1.Outcome
+	5,  // 6: cib.v1.WatchRequest.version:type_name -> cib.v1.Version
+	5,  // 7: cib.v1.WatchResponse.version:type_name -> cib.v1.Version
+	17, // 8: cib.v1.SetAttrRequest.dampen:type_name -> google.protobuf.Duration
+	7,  // 9: cib.v1.SetAttrResponse.refusal:type_name -> cib.v1.Refusal
+	10, // 10: cib.v1.SetAttrsRequest.updates:type_name -> cib.v1.SetAttrRequest
+	11, // 11: cib.v1.SetAttrsResponse.answers:type_name -> cib.v1.SetAttrResponse
+	16, // 12: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
+	1,  // 13: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
+	3,  // 14: cib.v1.Store.Queries:input_type -> cib.v1.QueriesRequest
+	8,  // 15: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
+	10, // 16: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
+	12, // 17: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
+	14, // 18: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
+	2,  // 19: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
+	4,  // 20: cib.v1.Store.Queries:output_type -> cib.v1.QueriesResponse
+	9,  // 21: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
+	11, // 22: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
+	13, // 23: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
+	15, // 24: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
+	19, // [19:25] is the sub-list for method output_type
+	13, // [13:19] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_cib_v1_cib_proto_init() }
@@ -1348,7 +1449,7 @@ func file_cib_v1_cib_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cib_v1_cib_proto_rawDesc), len(file_cib_v1_cib_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

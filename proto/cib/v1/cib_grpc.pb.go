@@ -26,6 +26,7 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	Store_Do_FullMethodName       = "/cib.v1.Store/Do"
+	Store_Queries_FullMethodName  = "/cib.v1.Store/Queries"
 	Store_Watch_FullMethodName    = "/cib.v1.Store/Watch"
 	Store_SetAttr_FullMethodName  = "/cib.v1.Store/SetAttr"
 	Store_SetAttrs_FullMethodName = "/cib.v1.Store/SetAttrs"
@@ -42,6 +43,9 @@ type StoreClient interface {
 	// answered when it is applied, durable on this node, and known to a majority
 	// of the replicas. Errors: CLOSED.
 	Do(ctx context.Context, in *DoRequest, opts ...grpc.CallOption) (*DoResponse, error)
+	// Queries answers requests with the operation cib_query as Do does, one after the
+	// other, at half the cost of a call for each. Another operation ends the stream.
+	Queries(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[QueriesRequest, QueriesResponse], error)
 	// Watch sends a snapshot, then each change in order. A reader that does not
 	// keep up is cut off (CUT_OFF) and watches anew. Whom access control lists bind
 	// gets what he may read; several changes may come as one. DENIED: that is nothing.
@@ -76,9 +80,22 @@ func (c *storeClient) Do(ctx context.Context, in *DoRequest, opts ...grpc.CallOp
 	return out, nil
 }
 
+func (c *storeClient) Queries(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[QueriesRequest, QueriesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[0], Store_Queries_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[QueriesRequest, QueriesResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Store_QueriesClient = grpc.BidiStreamingClient[QueriesRequest, QueriesResponse]
+
 func (c *storeClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[0], Store_Watch_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[1], Store_Watch_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -135,6 +152,9 @@ type StoreServer interface {
 	// answered when it is applied, durable on this node, and known to a majority
 	// of the replicas. Errors: CLOSED.
 	Do(context.Context, *DoRequest) (*DoResponse, error)
+	// Queries answers requests with the operation cib_query as Do does, one after the
+	// other, at half the cost of a call for each. Another operation ends the stream.
+	Queries(grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]) error
 	// Watch sends a snapshot, then each change in order. A reader that does not
 	// keep up is cut off (CUT_OFF) and watches anew. Whom access control lists bind
 	// gets what he may read; several changes may come as one. DENIED: that is nothing.
@@ -161,6 +181,9 @@ type UnimplementedStoreServer struct{}
 
 func (UnimplementedStoreServer) Do(context.Context, *DoRequest) (*DoResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Do not implemented")
+}
+func (UnimplementedStoreServer) Queries(grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]) error {
+	return status.Error(codes.Unimplemented, "method Queries not implemented")
 }
 func (UnimplementedStoreServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
@@ -212,6 +235,13 @@ func _Store_Do_Handler(srv interface{}, ctx context.Context, dec func(interface{
 	}
 	return interceptor(ctx, in, info, handler)
 }
+
+func _Store_Queries_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(StoreServer).Queries(&grpc.GenericServerStream[QueriesRequest, QueriesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Store_QueriesServer = grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]
 
 func _Store_Watch_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(WatchRequest)
@@ -303,6 +333,12 @@ var Store_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "Queries",
+			Handler:       _Store_Queries_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
 		{
 			StreamName:    "Watch",
 			Handler:       _Store_Watch_Handler,
