@@ -177,11 +177,7 @@ func (f *attrFlags) work(ctx context.Context, io *cli.IO, found *[]answer) error
 		return failed("crm_attribute", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.Read(ctx, store)
-	if err != nil {
-		return failed("crm_attribute", err)
-	}
-	place, err := f.place(ctx, io, root)
+	root, place, err := f.look(ctx, io, store)
 	if err != nil {
 		return err
 	}

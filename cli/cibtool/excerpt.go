@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cibtool
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
+)
+
+// look returns the place of the attribute, and as much of the CIB as it takes to work on
+// it. Agents call crm_attribute with each monitor, which is not to cost the whole document.
+func (f *attrFlags) look(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
+	if root, place, ok := f.excerpt(ctx, io, store); ok {
+		return root, place, nil
+	}
+	root, err := cibsource.Read(ctx, store)
+	if err != nil {
+		return nil, attrs.Place{}, failed("crm_attribute", err)
+	}
+	place, err := f.place(ctx, io, root)
+	return root, place, err
+}
+
+// excerpt returns a CIB with nothing but the place of the attribute, and reports whether
+// that will do. What is unusual, errors too, is left to the whole document.
+func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
+	fetch := func(into *etree.Element, tag string, req cib.Request) bool {
+		req.Op = cib.OpQuery
+		res, err := store.Do(ctx, req)
+		if err != nil {
+			return false
+		}
+		e, err := document.Parse(res.Output)
+		if err != nil || e.Tag != tag {
+			return false
+		}
+		into.AddChild(e)
+		return true
+	}
+	root, section := document.New("cib"), f.scope
+	if section == "status" {
+		section = "nodes"
+	}
+	if section == "tickets" || !fetch(document.Add(root, "configuration"), section, cib.Request{Section: section}) {
+		return nil, attrs.Place{}, false
+	}
+	place, err := f.place(ctx, io, root)
+	if err != nil || strings.Contains(place.NodeID, "'") {
+		return nil, place, false
+	}
+	sets := f.updates() && !f.remove
+	if sets && f.transient(place) {
+		return root, place, true
+	}
+	if place.Scope == attrs.ScopeStatus {
+		state := document.Add(document.Add(root, "status"), "node_state", "id", place.NodeID)
+		path := fmt.Sprintf("/cib/status/node_state[@id='%s']/transient_attributes", place.NodeID)
+		if !fetch(state, "transient_attributes", cib.Request{XPath: path}) {
+			return nil, place, false
+		}
+	}
+	// A new value may need a new set, whose id nothing else in the CIB must have.
+	return root, place, !sets || len(holding(attrs.Find(root, place))) > 0
+}
