@@ -58,7 +58,7 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 		d.void("ticket change")
 	}
 	d.handle(diffs)
-	d.doubt = true
+	d.doubt = d.doubt || !s.Routine
 	d.saw(false)
 }
 

@@ -40,6 +40,8 @@ type Difference struct {
 // A Scope is the part of the document that a change touches.
 type Scope struct {
 	Config, Tickets bool
+	// Routine: no more than results of operations, notes of agents and the version differ.
+	Routine bool
 	// foreign: the configuration differs in nothing that the cluster reads.
 	foreign bool
 	all     bool // every node_state
@@ -74,12 +76,15 @@ func partOf(uuid string, change *etree.Element) part {
 
 // ScopeOf reads from a patchset what it touches.
 func ScopeOf(patch *etree.Element) Scope {
-	var s Scope
+	s := Scope{Routine: true}
 	for ch := range document.Children(patch, "change") {
 		path := document.Get(ch, "path")
-		switch {
-		case strings.HasPrefix(path, "/cib/configuration/crm_config/") && isForeign(ch):
+		if strings.HasPrefix(path, "/cib/configuration/crm_config/") && isForeign(ch) {
 			s.foreign = true
+			continue
+		}
+		s.Routine = s.Routine && (strings.Contains(path, "/lrm_resources") || isStamp(ch))
+		switch {
 		case strings.HasPrefix(path, "/cib/configuration"):
 			s.Config = true
 		case strings.HasPrefix(path, "/cib/status/tickets"):
@@ -104,6 +109,18 @@ func ScopeOf(patch *etree.Element) Scope {
 		}
 	}
 	return s
+}
+
+// isStamp reports whether a change only says when and by whom its element was written.
+func isStamp(change *etree.Element) bool {
+	for a := range document.Children(document.Child(change, "change-list"), "change-attr") {
+		switch document.Get(a, "name") {
+		case "epoch", "num_updates", "cib-last-written", "update-origin", "update-client", "update-user", "crm-debug-origin":
+		default:
+			return false
+		}
+	}
+	return document.Get(change, "operation") == "modify"
 }
 
 // isForeign reports whether a change of the cluster's properties is another value of one

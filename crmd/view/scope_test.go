@@ -29,7 +29,7 @@ func TestNotesOfAgentsAreNoSettings(t *testing.T) {
 		if err1 != nil || err2 != nil {
 			t.Fatal(err1, err2)
 		}
-		if s := ScopeOf(patch.Make(was, is)); s.Config != c.config {
+		if s := ScopeOf(patch.Make(was, is)); s.Config != c.config || s.Routine == c.config {
 			t.Errorf("%s to %s: %+v", c.old, c.next, s)
 		}
 	}
