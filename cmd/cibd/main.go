@@ -17,7 +17,11 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-func main() { daemon.Main("cibd", setup) }
+func main() {
+	daemon.LimitProcessors()
+	daemon.CollectRarely()
+	daemon.Main("cibd", setup)
+}
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	backups := fs.Int("backups", disk.DefaultBackups, "how many older documents are kept")

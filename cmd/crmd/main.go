@@ -10,4 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-func main() { daemon.Main("crmd", node.Setup) }
+func main() {
+	daemon.LimitProcessors()
+	daemon.CollectRarely()
+	daemon.Main("crmd", node.Setup)
+}
