@@ -272,7 +272,23 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	if r.i-at > r.lim.Name {
 		return "", r.fail(at, "name of an %s exceeds %d bytes", what, r.lim.Name)
 	}
-	return r.s[from:r.i], nil
+	return interned(r.s[from:r.i]), nil
+}
+
+// interned returns the names that long lists are searched by as constants. Comparing them
+// then reads no text, of which each result has its own somewhere in memory.
+func interned(name string) string {
+	switch name {
+	case "id":
+		return "id"
+	case "lrm_resource":
+		return "lrm_resource"
+	case "primitive":
+		return "primitive"
+	case "nvpair":
+		return "nvpair"
+	}
+	return name
 }
 
 // nameRune is XML 1.0's NameStartChar and NameChar beyond ASCII.
