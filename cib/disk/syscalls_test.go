@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disk
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// folderVariable has the test's program store in a folder, and do nothing else.
+const folderVariable = "QUORATE_TEST_STORE"
+
+const versionsStored = 6
+
+func init() { runtime.LockOSThread() } //nolint:gochecknoinits // strace follows the first thread
+
+func TestMain(m *testing.M) {
+	if dir := os.Getenv(folderVariable); dir != "" {
+		storeAll(dir)
+		return
+	}
+	m.Run()
+}
+
+// storeAll takes each way that there is to the disk: a first file, a log, the file that
+// follows it, a second log. It prints the epoch of each version that is acknowledged.
+func storeAll(dir string) {
+	s, err := Open(dir, 1)
+	if err != nil {
+		return
+	}
+	s.log.full = 2000
+	for i, root := range grown(versionsStored) {
+		if s.Add(root) == nil {
+			fmt.Print(i + 1)
+		}
+	}
+	_ = s.Settle() // what counts is what the folder has
+}
+
+// Each system call on the way fails once, fails from then on, or is the process's last.
+func TestNoSystemCallCostsWhatWasAcknowledged(t *testing.T) {
+	if testing.Short() || exec.Command("strace", "-o", os.DevNull, "true").Run() != nil {
+		t.Skip("it takes strace, and is not for a short run")
+	}
+	versions, faults := grown(versionsStored), 0
+	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs fstat newfstatat getdents64") {
+		_, calls := storeUnder(t, t.TempDir(), "trace="+call)
+		if calls == 0 {
+			t.Errorf("%s is not on the way", call)
+		}
+		for n := 1; n <= calls; n++ {
+			for _, fault := range []string{"error=EIO:when=%d", "error=ENOSPC:when=%d+", "signal=KILL:when=%d"} {
+				dir, inject := t.TempDir(), "inject="+call+":"+fmt.Sprintf(fault, n)
+				acked, _ := storeUnder(t, dir, "trace="+call, inject)
+				faults++
+				root, notes := open(t, dir).Load()
+				if root == nil && acked == 0 {
+					continue
+				}
+				if got := epoch(t, root); got < acked || len(notes) > 0 || !document.Equal(root, bare(versions[got-1])) {
+					t.Errorf("%s: epoch %d was acknowledged, %d is there; %v", inject, acked, got, notes)
+				}
+			}
+		}
+	}
+	t.Logf("%d faults", faults)
+}
+
+// storeUnder runs storeAll under strace. It returns the last epoch that was acknowledged
+// and how many calls were traced.
+func storeUnder(t *testing.T, dir string, expressions ...string) (acked uint64, calls int) {
+	t.Helper()
+	trace := filepath.Join(dir, "trace")
+	args := []string{"-qq", "-o", trace, "-e", "signal=none"}
+	for _, e := range expressions {
+		args = append(args, "-e", e)
+	}
+	cmd := exec.CommandContext(t.Context(), "strace", append(args, os.Args[0])...)
+	cmd.Env = append(os.Environ(), folderVariable+"="+dir)
+	out, _ := cmd.Output() // it may have been killed
+	traced, err := os.ReadFile(trace)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(out) > 0 {
+		acked = uint64(out[len(out)-1] - '0')
+	}
+	return acked, bytes.Count(traced, []byte("\n"))
+}
