@@ -46,13 +46,18 @@ var programs = sync.OnceValues(func() (string, error) {
 	return dir, os.Symlink("quorate", filepath.Join(dir, "crm_attribute")) // agents call it
 })
 
-// bareCluster is three nodes without rights while a test uses them.
+// bareCluster is nodes without rights while a test uses them.
 type bareCluster struct {
 	*bare.Cluster
 	t *testing.T
 }
 
 func startBare(t *testing.T) *bareCluster {
+	t.Helper()
+	return startBareOf(t, 3)
+}
+
+func startBareOf(t *testing.T, nodes int) *bareCluster {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("no cluster in a short run")
@@ -65,7 +70,7 @@ func startBare(t *testing.T) *bareCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := bare.New(3, bin, tree)
+	c, err := bare.New(nodes, bin, tree)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// Each of 4,800 probes is a write that all sixteen nodes carry out, on this one machine.
+func TestFiguresOfSixteenNodes(t *testing.T) {
+	if os.Getenv("E2E_FIGURES") == "" {
+		t.Skip("set E2E_FIGURES=1 to measure")
+	}
+	const resources = 300
+	b := startBareOf(t, 16)
+	one := b.Nodes()[0]
+	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
+	var list strings.Builder
+	for i := range resources {
+		fmt.Fprintf(&list, `<primitive id="r%d" class="ocf" provider="pacemaker" type="Dummy"/>`, i)
+	}
+	began := time.Now()
+	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", "<resources>"+list.String()+"</resources>")
+	var answers []time.Duration
+	look := time.NewTicker(time.Second) // looking costs what the cluster is short of
+	defer look.Stop()
+	lab.Until(t, 10*time.Minute, "all resources run", func() error {
+		<-look.C
+		asked := time.Now()
+		out := b.run(one, "crm_mon", "-1")
+		answers = append(answers, time.Since(asked))
+		if n := strings.Count(out, "Started node"); n != resources {
+			return fmt.Errorf("%d run", n)
+		}
+		return nil
+	})
+	slices.Sort(answers)
+	t.Logf("FIGURE %d resources started on 16 nodes: %v; crm_mon meanwhile: median %v, longest %v",
+		resources, time.Since(began), answers[len(answers)/2], answers[len(answers)-1])
+}
