@@ -4,11 +4,10 @@
 package crm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,218 +15,230 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/grammar"
-	"github.com/quorate/quorate/cli/simulate"
-	"github.com/quorate/quorate/pengine/sched"
-	sim "github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/value"
 )
 
-// findings are what is wrong with a configuration, and what may need a look.
-type findings struct{ errors, warnings []string }
+const commitUsage = "[force|--force|replace|--replace|--dry-run|--confirm TIME]…"
 
-// without takes away what another one has too.
-func (f findings) without(other findings) findings {
-	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
-	return findings{
-		slices.DeleteFunc(f.errors, known(slices.Concat(other.errors, other.warnings))),
-		slices.DeleteFunc(f.warnings, known(slices.Concat(other.errors, other.warnings))),
-	}
-}
+// commitTries bounds how often a commit begins again because others keep writing.
+const commitTries = 20
 
-// inspect checks a document: the schema, the options, and the scheduler's opinion.
-func inspect(root *etree.Element) findings {
-	var f findings
-	for _, fault := range schema.Validate(root, nil) {
-		f.errors = append(f.errors, faultText(root, fault))
-	}
-	if f.errors != nil {
-		return f
-	}
-	for _, p := range options.Problems(root, time.Now()) {
-		if o, ok := options.Lookup(options.OfCluster, p.Name); ok && p.Place == "" && !o.Valid(p.Value) {
-			f.errors = append(f.errors, p.Text)
-		} else {
-			f.warnings = append(f.warnings, p.Text)
-		}
-	}
-	wrong, hints := simulate.Verify(root)
-	for _, w := range wrong {
-		if !slices.Contains(f.errors, w) {
-			f.errors = append(f.errors, w)
-		}
-	}
-	f.warnings = append(f.warnings, hints...)
-	return f
-}
+var (
+	errNotCommitted = errors.New("nothing is committed")
+	errOvertaken    = errors.New("others keep changing the configuration; nothing is committed, try again")
+)
 
-var unknownID = regexp.MustCompile(`references an unknown ID "([^"]*)"`)
-
-// faultText words what is wrong by the schema: in which object, in which part of it, and
-// what.
-func faultText(root *etree.Element, f schema.Fault) string {
-	steps := strings.Split(strings.TrimPrefix(f.Path, "/cib/configuration/"), "/")
-	id, at := "", 0
-	for i, step := range steps {
-		tag, rest, ok := strings.Cut(step, "[@id='")
-		if ok && (i == 1 || grammar.IsResource(document.New(tag))) {
-			id, at = strings.TrimSuffix(rest, "']"), i
-		}
-	}
-	if id == "" {
-		return f.Path + ": " + f.Msg
-	}
-	if m := unknownID.FindStringSubmatch(f.Msg); m != nil {
-		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1], didYouMean(m[1], resourceIDs(document.Section(root, "resources"))))
-	}
-	if part := strings.Join(steps[at+1:], "/"); part != "" {
-		id += ": " + part
-	}
-	return id + ": " + f.Msg
-}
-
-// check finds what the changes make wrong. What was wrong before does not hold them up.
-func (sh *shell) check(ctx context.Context) findings {
-	conf := sh.session.conf
-	f := inspect(conf.Root())
-	if len(f.errors)+len(f.warnings) > 0 {
-		f = f.without(inspect(conf.Base()))
-	}
-	agents := sh.checkAgents(ctx)
-	return findings{append(f.errors, agents.errors...), append(f.warnings, agents.warnings...)}
-}
-
-func verify(ctx context.Context, sh *shell, _ []string) error {
-	f := inspect(sh.session.conf.Root())
-	agents := sh.checkAgents(ctx)
-	for _, w := range append(f.warnings, agents.warnings...) {
-		sh.warn("%s", w)
-	}
-	return joined(append(f.errors, agents.errors...))
-}
-
-func joined(list []string) error {
-	if len(list) == 0 {
-		return nil
-	}
-	return errors.New(strings.Join(list, "\n"))
+// A commitMode is how a commit was asked for.
+type commitMode struct {
+	force   bool          // despite errors and conflicts
+	replace bool          // instead of what others changed meanwhile, not beside it
+	dry     bool          // only show it
+	confirm time.Duration // the cluster takes it back unless it is confirmed within this time
+	undoes  bool          // it takes another commit back, and is none to undo itself
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	force, replace := false, false
-	for _, a := range args {
-		switch a {
-		case "force", "--force":
-			force = true
-		case "replace", "--replace":
-			replace = true
-		default:
-			return fmt.Errorf("syntax: expected commit [force] [replace], not %s", a)
+	// Held before anything can fail: a mistyped --dry-run must not end in a commit.
+	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
+	sh.session.held = len(careful) > 0 && sh.pending()
+	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
+	if err != nil {
+		return err
+	}
+	var mode commitMode
+	for i := 0; i < len(args); i++ {
+		switch strings.TrimPrefix(args[i], "--") {
+		case "force":
+			mode.force = true
+		case "replace":
+			mode.replace = true
+		case "dry-run":
+			mode.dry = true
+		case "confirm":
+			i++
+			if mode.confirm, _ = value.Duration(args[i]); mode.confirm < trial.Shortest || mode.confirm > trial.Longest {
+				return atWord(args[i], "configure.commit: expected a time from 1s to 24h, such as 5m")
+			}
+			if !sh.live() {
+				return errors.New("configure.commit: --confirm needs the live cluster; nobody takes back a change of a file or a shadow copy")
+			}
 		}
 	}
 	if !sh.session.conf.Changed() {
-		if sh.interactive {
+		if sh.interactive || mode.dry || mode.confirm > 0 {
 			sh.info("there is nothing to commit")
 		}
 		return nil
 	}
-	return sh.commit(ctx, force, replace)
+	return sh.commitAs(ctx, mode)
 }
 
-// commit sends the changes to the cluster, and reads the configuration again.
-func (sh *shell) commit(ctx context.Context, force, replace bool) error {
-	f := sh.check(ctx)
-	for _, w := range f.warnings {
-		sh.warn("%s", w)
-	}
-	if len(f.errors) > 0 && !force {
-		for _, e := range f.errors {
-			sh.io.Errorf("ERROR: %s\n", e)
-		}
-		if !sh.confirm("Do you still want to commit") {
-			return errors.New("nothing is committed")
-		}
-	}
-	if !sh.approve() {
-		return errors.New("nothing is committed")
-	}
-	if err := sh.deliver(ctx, force || sh.force, replace); err != nil {
+// commitAs sends the changes of the session to the cluster, and reads the configuration again.
+func (sh *shell) commitAs(ctx context.Context, mode commitMode) error {
+	changed, err := sh.submit(ctx, sh.session.conf, mode)
+	if err != nil || mode.dry {
 		return err
 	}
 	if err := sh.beginConfigure(ctx); err != nil {
-		return err
+		return fmt.Errorf("the changes are committed, but: %w", err)
 	}
-	return sh.await(ctx)
+	return sh.followUp(ctx, changed)
 }
 
-// deliver sends the changes as a patch, which leaves alone what others changed meanwhile,
-// or all of the configuration. What others changed in another way is not overruled without
-// force.
-func (sh *shell) deliver(ctx context.Context, force, replace bool) error {
-	conf := sh.session.conf
-	now, err := cibsource.Load(ctx, as(sh.io, "crm"))
-	if err != nil {
-		return cibsource.Failed("configure: cannot read the configuration", err)
-	}
-	admin, epoch, _ := document.Versions(now)
-	wasAdmin, was, _ := document.Versions(conf.Base())
-	if moved := admin != wasAdmin || epoch != was; moved && !force {
-		if both := conf.Contested(now); len(both) > 0 {
-			return fmt.Errorf("somebody else changed %s in the meantime; refresh to see it, or commit force", strings.Join(both, ", "))
+// submit merges changes with what others did meanwhile, checks the result, shows what it
+// leads to, and sends it. It returns the ids of the objects that it changed.
+func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMode) ([]string, error) {
+	for range commitTries {
+		now, err := sh.present(ctx)
+		if err != nil {
+			return nil, err
 		}
-		if replace {
-			return errors.New("the configuration was changed by somebody else in the meantime; commit without replace keeps both changes")
+		merged, err := sh.merged(conf, trial.Without(now), mode)
+		if err != nil {
+			return nil, err
+		}
+		if err := sh.admit(ctx, merged, mode); err != nil || mode.dry {
+			return nil, err
+		}
+		next, err := sh.withTrial(now, merged, mode.confirm)
+		if err == nil {
+			err = sh.deliver(ctx, now, next)
+		}
+		if errors.Is(err, errOvertaken) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !mode.undoes {
+			sh.remember(merged)
+		}
+		sh.tellTrial(next)
+		return merged.ChangedIDs(), nil
+	}
+	return nil, errOvertaken
+}
+
+// merged returns the changes as made on the present document.
+func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
+	force := mode.force || sh.force
+	if mode.replace && !sameConfiguration(conf.Base(), now) {
+		if !force {
+			return nil, errors.New("the configuration was changed by somebody else in the meantime; commit without replace keeps both changes")
+		}
+		conf = config.Between(now, conf.Root())
+	}
+	merged, conflicts := conf.Rebase(now)
+	var lines []string
+	for _, c := range conflicts {
+		switch {
+		case !force:
+			lines = append(lines, fmt.Sprintf("somebody else changed %s in the meantime", c),
+				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.obscured), "(deleted)"),
+				"  yours:  "+cmp.Or(conf.Line(c.Object, sh.obscured), "(deleted)"))
+		case c.Gone:
+			sh.warn("%s: one of you changed what the other deleted; it stays deleted", c)
+		default:
+			sh.warn("%s: overruling what somebody else changed", c)
 		}
 	}
-	if replace {
-		section := document.Child(conf.Root(), "configuration")
-		return sh.send(ctx, cib.Request{Op: cib.OpReplace, Section: "configuration", Data: document.Compact(section)})
+	if len(lines) == 0 {
+		return merged, nil
 	}
-	diff := conf.Patch()
+	if mode.undoes {
+		return nil, joined(append(lines, "nothing is undone; crm -F overrules the later change"))
+	}
+	return nil, joined(append(lines, "nothing is committed: commit force overrules theirs, refresh drops yours"))
+}
+
+func sameConfiguration(a, b *etree.Element) bool {
+	a, b = document.Child(a, "configuration"), document.Child(b, "configuration")
+	return a == b || a != nil && b != nil && document.Equal(a, b)
+}
+
+// admit checks changes and shows what they lead to. At the prompt it asks where something
+// that runs is touched.
+func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode) error {
+	if sh.interactive || mode.dry || mode.undoes {
+		for _, line := range conf.Diff(sh.obscured) {
+			sh.info("%s", line)
+		}
+	}
+	f := sh.check(ctx, conf)
+	for _, w := range f.warnings {
+		sh.warn("%s", w)
+	}
+	for _, e := range f.errors {
+		if mode.force {
+			sh.warn("overridden by force: %s", e)
+		} else {
+			sh.io.Errorf("ERROR: %s\n", e)
+		}
+	}
+	if len(f.errors) > 0 && !mode.force && (mode.dry || !sh.confirm("Do you still want to commit")) {
+		return errNotCommitted
+	}
+	disturbs := sh.foretell(conf)
+	if mode.dry {
+		sh.whyStopped(conf, conf.ChangedIDs())
+		return nil
+	}
+	if disturbs && sh.interactive && sh.io.Env("CIB_shadow") == "" && !sh.confirm("Commit") {
+		return errNotCommitted
+	}
+	return nil
+}
+
+// deliver turns the document now into next. It returns errOvertaken where the configuration
+// is not that of now any more, as after a question that took long to answer.
+func (sh *shell) deliver(ctx context.Context, now, next *etree.Element) error {
+	diff := patch.Make(now, next)
 	if diff == nil {
 		return nil
 	}
+	version := document.Child(diff, "version")
+	version.RemoveChild(document.Child(version, "target")) // the cluster counts
+	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
+		return err
+	}
+	newer, err := sh.present(ctx)
+	if err != nil {
+		return err
+	}
+	if !sameConfiguration(now, newer) {
+		return errOvertaken
+	}
+	// Only the status has moved. In a busy cluster it always has, so name no version.
+	patch.WithoutVersions(diff)
+	return sh.sendPatch(ctx, diff)
+}
+
+func (sh *shell) sendPatch(ctx context.Context, diff *etree.Element) error {
 	return sh.send(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
 }
 
-// approve shows what the cluster will do to what runs, and asks who sits at a terminal.
-func (sh *shell) approve() bool {
-	conf := sh.session.conf
-	lines := plan(conf.Base(), conf.Root())
-	if len(lines) == 0 {
-		return true
+// amend changes the configuration in one write, for the commands outside of configure.
+func (sh *shell) amend(ctx context.Context, change func(*config.Config) error) error {
+	for range commitTries {
+		now, err := sh.present(ctx)
+		if err != nil {
+			return err
+		}
+		conf := config.New(now, nil)
+		if err := change(conf); err != nil {
+			return err
+		}
+		err = sh.deliver(ctx, now, conf.Root())
+		if err == nil && sh.interactive {
+			sh.foretell(conf)
+		}
+		if !errors.Is(err, errOvertaken) {
+			return err
+		}
 	}
-	sh.info("The cluster will then:")
-	for _, l := range lines {
-		sh.info("  %s", l)
-	}
-	return !sh.interactive || sh.confirm("Commit")
-}
-
-// plan words what a change has done to resources that run now.
-func plan(before, after *etree.Element) []string {
-	if s := document.Child(before, "status"); s == nil || len(s.ChildElements()) == 0 {
-		return nil
-	}
-	anyway := map[string]bool{}
-	for _, c := range decide(before) {
-		anyway[fmt.Sprint(c)] = true
-	}
-	return sim.Summary(slices.DeleteFunc(decide(after), func(c sched.Change) bool {
-		return anyway[fmt.Sprint(c)] || c.From == "" && c.Node == ""
-	}))
-}
-
-func decide(root *etree.Element) []sched.Change {
-	up, err := schema.Upgrade(root, schema.Newest())
-	if err != nil {
-		return nil
-	}
-	r, err := sched.Schedule(sched.Input{CIB: up.CIB, Now: time.Now(), Sanitized: true})
-	if err != nil {
-		return nil
-	}
-	return slices.DeleteFunc(r.Changes, func(c sched.Change) bool { return c.Verb == "Leave" || c.Verb == "" })
+	return errOvertaken
 }

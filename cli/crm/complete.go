@@ -4,40 +4,78 @@
 package crm
 
 import (
+	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/grammar"
-	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/cli/crm/prefs"
+	"github.com/quorate/quorate/cli/crm/synopsis"
+	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/pengine/status"
 )
+
+// tabTime bounds what one Tab may ask of the cluster and of agents.
+const tabTime = 3 * time.Second
+
+// typedSoFar cuts a line into its finished words and the one that is begun.
+func typedSoFar(line string) (list []string, begun string) {
+	at := strings.LastIndexAny(line, " \t") + 1
+	list, err := words.Split(line[:at])
+	if err != nil {
+		list = strings.Fields(line[:at])
+	}
+	return list, line[at:]
+}
 
 // complete returns the words that the last one of a line may become. What a word means is
 // told behind it, as in "ip= (string) The address": who presses Tab once more reads that.
 func (sh *shell) complete(ctx context.Context, line string) []string {
-	at := strings.LastIndexAny(line, " \t") + 1
-	begun, list := line[at:], strings.Fields(line[:at])
-	there := &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session}
-	for i, w := range list {
-		c, err := there.resolve(w)
-		if err != nil {
+	ctx, cancel := context.WithTimeout(ctx, tabTime)
+	defer cancel()
+	list, begun := typedSoFar(line)
+	there, c, args, err := sh.lookAhead(list)
+	var names []string
+	if c != nil && (c.name == "help" || c.name == "cd") {
+		if c.name == "help" && len(args) == 0 {
+			names = topicNames()
+		}
+		if there, c, _, err = there.lookAhead(args); c != nil {
 			return nil
 		}
-		if c.level == nil {
-			return fitting(sh.arguments(ctx, there.here().name, c, list[i+1:], begun), begun, list[i+1:])
-		}
-		there.levels = append(there.levels, c.level())
 	}
-	var names []string
+	switch {
+	case err != nil:
+		return nil
+	case c != nil && there.here().name == "configure" && isKind(c.name):
+		return there.objectWords(ctx, c.name, args, begun)
+	case c != nil:
+		return fitting(there.arguments(ctx, c, args, begun), begun, args)
+	}
 	for _, c := range slices.Concat(there.here().commands, everywhere()) {
-		names = append(names, c.name)
+		if c.level != nil || !slices.Contains(list, "cd") {
+			names = append(names, c.name)
+		}
+		// Other names are offered once the usual one no longer fits.
+		if !strings.HasPrefix(c.name, begun) {
+			names = append(names, c.aliases...)
+		}
 	}
 	return fitting(names, begun, nil)
+}
+
+func isKind(name string) bool {
+	_, ok := grammar.Lookup(name)
+	return ok
 }
 
 // fitting picks what begins with a word; what stands in the line already is not offered again.
@@ -46,7 +84,7 @@ func fitting(list []string, begun string, used []string) []string {
 	for _, w := range list {
 		name, _, assigns := strings.Cut(w, "=")
 		again := slices.Contains(used, w) || assigns && slices.ContainsFunc(used, func(u string) bool { return strings.HasPrefix(u, name+"=") })
-		if strings.HasPrefix(w, begun) && !again {
+		if w != "" && strings.HasPrefix(w, begun) && !again {
 			out = append(out, w)
 		}
 	}
@@ -59,11 +97,11 @@ func (sh *shell) configuration(ctx context.Context) *config.Config {
 	if sh.session != nil {
 		return sh.session.conf
 	}
-	root, err := cibsource.Load(ctx, as(sh.io, "crm"))
+	root, err := sh.present(ctx)
 	if err != nil {
 		root = document.Empty("")
 	}
-	return config.New(root, nil)
+	return config.View(trial.Without(root))
 }
 
 // A picker chooses objects to offer.
@@ -95,101 +133,134 @@ func (sh *shell) ids(ctx context.Context, fits picker) []string {
 	return out
 }
 
-var (
-	verbWords  = []string{"show", "set", "delete"}
-	scoreWords = []string{"inf:", "-inf:", "100:", "0:"}
-	// fixed are the words of commands that take some out of a few.
-	fixed = map[string][]string{
-		"status": {"bynode", "inactive", "full", "brief", "failcounts", "ops", "timing", "tickets", "xml", "noheaders"},
-		"erase":  {"nodes"}, "upgrade": {"force"}, "commit": {"force", "replace"}, "ptest": {"scores", "utilization", "actions"},
-		"ticket": {"grant", "revoke", "standby", "activate", "show", "time", "delete"},
-	}
-	// ofObjects are the commands that take any number of objects.
-	ofObjects = map[string]picker{
-		"group": freePrimitive, "tag": everyObject, "delete": everyObject, "default-timeouts": aPrimitive,
-		"start": anyResource, "stop": anyResource, "restart": anyResource, "manage": anyResource, "unmanage": anyResource, "locate": anyResource,
-		"standby": aNode, "online": aNode, "maintenance": aNode, "ready": aNode, "fence": aNode, "clearstate": aNode,
-		"weak-bond": topResource, "template": freePrimitive, "rename": everyObject, "monitor": aPrimitive,
-	}
-)
+func ofKind(name string) picker { return func(o grammar.Object) bool { return o.Kind.Name == name } }
 
-// arguments lists what may stand behind a command and the words that it has.
-func (sh *shell) arguments(ctx context.Context, level string, c *command, args []string, begun string) []string {
-	n := len(args)
-	if words := fixed[c.name]; words != nil {
-		return words
-	}
-	switch c.name {
-	case "primitive", "rsc_template":
-		return sh.primitiveWords(ctx, args, begun)
-	case "clone", "ms":
-		return pick(n, nil, sh.ids(ctx, forClone), append([]string{"meta", "params"}, optionWords(options.OfCollection)...))
-	case "location":
-		return pick(n, nil, sh.ids(ctx, topResource), append([]string{"rule"}, scoreWords...), sh.ids(ctx, aNode))
-	case "colocation":
-		return pick(n, nil, scoreWords, sh.ids(ctx, topResource))
-	case "order":
-		return pick(n, nil, []string{"Mandatory:", "Optional:", "Serialize:"}, append(sh.ids(ctx, topResource), "symmetrical="))
-	case "property", "get-property":
-		return optionWords(options.OfCluster)
-	case "rsc_defaults":
-		return optionWords(options.OfPrimitive)
-	case "op_defaults":
-		return optionWords(options.OfOperation)
-	case "show", "edit", "save":
-		if level != "configure" {
-			break
-		}
-		words := append(sh.ids(ctx, everyObject), "xml", "changed")
-		for _, k := range grammar.Names() {
-			words = append(words, "type:"+k)
-		}
-		return words
-	case "load":
-		return pick(n, []string{"replace", "update", "push"}, nil)
-	case "info", "validate":
-		return sh.agentWords(ctx, begun)
-	case "list":
-		return pick(n, sh.book().classes().Names(ctx), nil)
-	case "attribute", "status-attr", "utilization", "param", "meta", "failcount":
-		of := picker(anyResource)
-		if level == "node" {
-			of = aNode
-		}
-		return pick(n, sh.ids(ctx, of), verbWords, nil)
-	}
-	if fits := ofObjects[c.name]; fits != nil {
-		if (c.name == "maintenance") && level == "resource" {
-			fits = anyResource
-		}
-		return append(sh.ids(ctx, fits), map[string][]string{"group": {"meta", "params"}}[c.name]...)
-	}
-	if level == "resource" {
-		return pick(n, sh.ids(ctx, anyResource), sh.ids(ctx, aNode))
-	}
-	return sh.ids(ctx, map[string]picker{"node": aNode}[level])
-}
-
-// pick returns what may stand at a place; the last list is for all that follow.
-func pick(n int, lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
-
-// optionWords lists options as assignments, each with what it does.
-func optionWords(kind options.Kind) []string {
+// arguments lists what may stand behind a command, by its usage line.
+func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun string) []string {
 	var out []string
-	for _, o := range options.Of(kind) {
-		if o.Generated {
+	for _, term := range synopsis.Next(c.usage, args) {
+		if !synopsis.IsPlaceholder(term) {
+			out = append(out, term)
 			continue
 		}
-		what := string(o.Type)
-		if len(o.Values) > 0 {
-			what = strings.Join(o.Values, "|")
+		prefix := ""
+		if head, tail, ok := strings.Cut(term, ":"); ok && !synopsis.IsPlaceholder(head) { // as in type:KIND
+			if prefix, term = head+":", tail; !strings.HasPrefix(begun, prefix) {
+				out = append(out, prefix)
+				continue
+			}
 		}
-		if o.Default != "" {
-			what += ", [" + o.Default + "]"
+		for _, w := range sh.standsFor(ctx, c.name, term, args, begun) {
+			out = append(out, prefix+w)
 		}
-		out = append(out, o.Name+"=", o.Name+"= ("+what+") "+o.Text)
 	}
 	return out
+}
+
+// standsFor lists what a placeholder in the usage line of a command may be.
+func (sh *shell) standsFor(ctx context.Context, command, term string, args []string, begun string) []string {
+	switch term {
+	case "RESOURCE":
+		return sh.resourceWords(ctx, command)
+	case "OBJECT":
+		return sh.ids(ctx, everyObject)
+	case "PRIMITIVE", "NODE", "GROUP", "TAG":
+		return sh.ids(ctx, ofKind(strings.ToLower(term)))
+	case "RESOURCE[:ROLE]":
+		return sh.ids(ctx, aPrimitive)
+	case "ID.[OPERATION.[INTERVAL.]]NAME":
+		return sh.configuration(ctx).Paths()
+	case "KIND":
+		return grammar.Names()
+	case "SHADOW":
+		return sh.shadows()
+	case "TICKET":
+		return sh.ticketWords(ctx)
+	case "OPTION":
+		return prefs.Names()
+	case "OPERATION":
+		return operationNames
+	case "EXIT":
+		return exitNames
+	case "PROPERTY":
+		return parameterNames(asParameters(options.Of(options.OfCluster)))
+	case "FILE", "FOLDER", "DIR":
+		return fileWords(begun)
+	case "CLASS":
+		return sh.book().classes().Names(ctx)
+	case "PROVIDER":
+		found, _ := sh.book().classes().Providers(ctx, "")
+		return found
+	case "TYPE", "[CLASS:[PROVIDER:]]TYPE":
+		return sh.agentWords(ctx, begun)
+	case "NAME", "NAME=VALUE":
+		return sh.nameWords(ctx, command, argument(args, 0), begun)
+	}
+	return nil
+}
+
+// nameWords lists the names that a resource or an agent takes in a command.
+func (sh *shell) nameWords(ctx context.Context, command, owner, begun string) []string {
+	switch command {
+	case "validate":
+		return assignments(sh.described(ctx, owner).Parameters, begun)
+	case "param", "secret":
+		return parameterNames(sh.described(ctx, "@"+owner).Parameters)
+	case "meta":
+		return parameterNames(asParameters(options.Of(options.OfPrimitive)))
+	}
+	return nil
+}
+
+func parameterNames(list []metadata.Parameter) []string {
+	var out []string
+	for _, p := range list {
+		out = append(out, p.Name)
+	}
+	return out
+}
+
+// resourceWords lists resources: for start not those that run, for stop not those that are
+// stopped for good.
+func (sh *shell) resourceWords(ctx context.Context, command string) []string {
+	ids := sh.ids(ctx, anyResource)
+	if command != "start" && command != "stop" {
+		return ids
+	}
+	c, err := sh.cluster(ctx, true)
+	if err != nil {
+		return ids
+	}
+	return slices.DeleteFunc(ids, func(id string) bool {
+		r := c.FindResource(id, status.MatchBasename)
+		return r != nil && (command == "start" && r.Active(true) && !r.Disabled() || command == "stop" && r.Disabled())
+	})
+}
+
+func (sh *shell) ticketWords(ctx context.Context) []string {
+	var out []string
+	root := sh.configuration(ctx).Root()
+	for e := range document.All(root, "rsc_ticket") {
+		out = append(out, document.Get(e, "ticket"))
+	}
+	for e := range document.All(root, "ticket_state") {
+		out = append(out, document.ID(e))
+	}
+	return out
+}
+
+func fileWords(begun string) []string {
+	dir, _ := filepath.Split(begun)
+	entries, _ := os.ReadDir(cmp.Or(dir, "."))
+	var out []string
+	for _, e := range entries {
+		name := dir + e.Name()
+		if info, err := os.Stat(name); err == nil && info.IsDir() {
+			name += "/"
+		}
+		out = append(out, name)
+	}
+	return fitting(out, begun, nil)
 }
 
 // agentWords lists agents: the types of heartbeat by themselves, others step by step.
@@ -225,58 +296,4 @@ func (sh *shell) agentWords(ctx context.Context, begun string) []string {
 		add(parts[0]+":", "", list, err)
 	}
 	return out
-}
-
-// primitiveWords lists what may follow in the definition of a primitive.
-func (sh *shell) primitiveWords(ctx context.Context, args []string, begun string) []string {
-	switch len(args) {
-	case 0:
-		return nil
-	case 1:
-		return sh.agentWords(ctx, begun)
-	}
-	clauses := []string{"params", "meta", "utilization", "op"}
-	in, at := "params", 1
-	for i, w := range args[2:] {
-		if slices.Contains(clauses, w) {
-			in, at = w, i+2
-		}
-	}
-	var m *metadata.Agent
-	if a := sh.agentNamed(ctx, args[1]); a != (lrmd.Agent{}) {
-		m = sh.book().about(ctx, a)
-	}
-	switch {
-	case in == "meta":
-		return append(clauses, optionWords(options.OfPrimitive)...)
-	case m == nil:
-		return clauses
-	case in == "op" && at == len(args)-1:
-		var out []string
-		for _, a := range m.Actions {
-			out = append(out, a.Name)
-		}
-		return out
-	case in == "op":
-		for _, a := range m.Actions {
-			if a.Name == args[at+1] && a.Timeout > 0 {
-				clauses = append(clauses, "timeout="+seconds(a.Timeout))
-				if a.Interval > 0 {
-					clauses = append(clauses, "interval="+seconds(a.Interval))
-				}
-			}
-		}
-		return append(clauses, optionWords(options.OfOperation)...)
-	}
-	for _, p := range m.Parameters {
-		what := p.Type
-		if p.Default != "" {
-			what += ", [" + p.Default + "]"
-		}
-		if p.Required {
-			what += ", required"
-		}
-		clauses = append(clauses, p.Name+"=", p.Name+"= ("+what+") "+p.Short)
-	}
-	return clauses
 }

@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/grammar"
@@ -20,8 +22,12 @@ import (
 
 // A session is what the configure level changes: a copy of the configuration.
 type session struct {
-	conf   *config.Config
-	agents agentBook
+	conf *config.Config
+	// held: a commit that was to be tried or only shown has left changes pending. The end of a
+	// script must not commit them for good.
+	held bool
+	// onTrial: the copy has a commit that the cluster may take back at any moment.
+	onTrial bool
 }
 
 // configureLevel has a command for each kind of object, and those that work on all.
@@ -35,43 +41,76 @@ func configureLevel() *level {
 			return c.AddMonitor(append([]string{"monitor"}, args...))
 		})},
 		command{name: "xml", usage: grammar.XMLUsage, short: "any object, as XML", run: define("xml")},
-		command{name: "show", usage: "[xml] [changed|ID|GLOB|type:KIND|tag:TAG|related:ID|obscure:NAME]…", short: "show objects", run: show},
-		command{name: "edit", usage: "[xml] [ID…]", short: "change objects in an editor", run: edit},
-		command{name: "filter", usage: "PROGRAM [xml] [ID…]", short: "change objects by a program that reads and writes them", run: filter},
-		command{name: "load", usage: "[xml] {replace|update|push} {FILE|-}", short: "take objects from a file", run: load},
-		command{name: "save", usage: "[xml] [ID…] FILE", short: "write objects to a file", run: save},
-		command{name: "delete", aliases: []string{"rm"}, usage: "[--force] ID…", short: "delete objects", run: remove},
-		command{name: "rename", usage: "ID NEW-ID", short: "give an object another id", run: rename},
+		command{name: "show", usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…", short: "show objects", run: show},
+		command{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", run: edit},
+		command{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "change objects by a program that reads and writes them", run: filter},
+		command{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "take objects from a file", run: load},
+		command{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
+		command{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", run: remove},
+		command{name: "rename", usage: "OBJECT NEW-ID", short: "give an object another id", run: rename},
 		command{name: "modgroup", usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}", short: "change the members of a group", run: modgroup},
 		command{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", run: set},
 		command{name: "erase", usage: "[nodes]", short: "delete everything but the nodes, or only those", run: erase},
-		command{name: "default-timeouts", usage: "RESOURCE…", short: "give operations the timeouts that the agent advises", run: defaultTimeouts},
-		command{name: "get-property", usage: "[-t] NAME…", short: "show what an option of the cluster is", run: getProperty},
+		command{name: "default-timeouts", usage: "PRIMITIVE…", short: "give operations the timeouts that the agent advises", run: defaultTimeouts},
+		command{name: "get-property", usage: "[-t] PROPERTY…", short: "show what an option of the cluster is", run: getProperty},
 		command{name: "schema", usage: "[NAME]", short: "show or choose the schema", run: schemaCommand},
 		command{name: "upgrade", usage: "[force]", short: "bring the configuration to the newest schema", run: upgrade},
 		command{name: "verify", short: "check the configuration as it is now", run: verify},
-		command{name: "ptest", aliases: []string{"simulate"}, usage: "[scores] [utilization] [actions]", short: "show what the cluster would do after a commit", run: ptest},
 		command{name: "refresh", short: "drop all changes and read the configuration again", run: refresh},
-		command{name: "commit", usage: "[force] [replace]", short: "send the changes to the cluster", run: commit},
-		command{name: "undo", usage: "[VERSION]", short: "take back the last change of the configuration, or the one that led to a version", run: undo},
+		command{name: "ptest", aliases: []string{"simulate"}, usage: simulateUsage, short: "show what the cluster would do after a commit", checked: true, run: simulation(true)},
+		command{name: "validate-all", usage: "RESOURCE…", short: "have the agents check the parameters of resources", checked: true, run: validateAll},
+		command{name: "rsctest", usage: "RESOURCE… [NODE…]", short: "start, monitor and stop resources on each node, past the cluster", checked: true, run: rsctest},
+		command{name: "graph", usage: "[dot [FILE [FORMAT]]]", short: "draw the configuration with Graphviz", checked: true, run: drawGraph},
+		command{name: "diff", short: "show the changes that are not committed", checked: true, run: showDiff},
+		command{name: "commit", usage: commitUsage, short: "send the changes to the cluster", run: commit},
+		command{name: "confirm", short: "keep a commit that was made with --confirm", checked: true, run: confirmCommit},
+		command{name: "undo", usage: "[VERSION]", short: "take back the last commit, or the change that led to a version", checked: true, run: undo},
 		command{name: "log", usage: "[VERSION]", short: "show the changes of the configuration, newest first", run: passOn("cib", "log")},
 		command{name: "assist", short: "make common arrangements", level: assistLevel},
 		command{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
+		command{name: "cibstatus", short: "try out failures on paper", level: cibstatusLevel},
 		command{name: "ra", short: "resource agents", level: raLevel},
 	)
 	return l
 }
 
+// beginConfigure reads the configuration. The record of a trial is no object: it is not
+// shown, saved or deleted.
 func (sh *shell) beginConfigure(ctx context.Context) error {
-	root, err := cibsource.Load(ctx, as(sh.io, "crm"))
+	root, err := sh.present(ctx)
 	if err != nil {
-		return cibsource.Failed("configure: cannot read the configuration", err)
+		return fmt.Errorf("configure: %w", err)
 	}
-	s := &session{}
-	s.agents = agentBook{paths: sh.io.Paths}
-	s.conf = config.New(root, func(typ string) string { return s.agents.provider(ctx, typ) })
-	sh.session = s
+	ctx = context.WithoutCancel(ctx) // the session outlasts the command that begins it
+	sh.session = &session{conf: config.New(trial.Without(root), func(typ string) string { return sh.book().provider(ctx, typ) })}
+	_, sh.session.onTrial = trial.Pending(root)
 	return nil
+}
+
+// pending reports whether there are changes that are not committed.
+func (sh *shell) pending() bool { return sh.session != nil && sh.session.conf.Changed() }
+
+// catchUp brings a session up to the present CIB and keeps its changes.
+func (sh *shell) catchUp(ctx context.Context) error {
+	if sh.session == nil {
+		return nil
+	}
+	now, err := sh.present(ctx)
+	if err != nil {
+		return err
+	}
+	sh.session.conf = rebased(sh.session.conf, now)
+	_, sh.session.onTrial = trial.Pending(now)
+	return nil
+}
+
+// rebased returns changes as made on a newer document. With conflicts they stay on the old
+// one, so that their commit shows those.
+func rebased(conf *config.Config, now *etree.Element) *config.Config {
+	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
+		return next
+	}
+	return conf
 }
 
 // endConfigure commits what is pending; who sits at a terminal is asked. Without an answer
@@ -80,7 +119,11 @@ func (sh *shell) endConfigure(ctx context.Context) error {
 	if !sh.session.conf.Changed() {
 		return nil
 	}
-	if sh.interactive && !sh.force {
+	if sh.session.held && !sh.interactive || sh.interactive && sh.deny {
+		sh.info("the pending changes are dropped")
+		return nil
+	}
+	if sh.interactive && !sh.force && !sh.single {
 		switch strings.ToLower(sh.ask("There are changes pending. Commit them, discard them, or stay here (c/d/s)? ")) {
 		case "c", "commit", "y", "yes":
 		case "d", "discard", "n", "no":
@@ -89,16 +132,26 @@ func (sh *shell) endConfigure(ctx context.Context) error {
 			return errStay
 		}
 	}
-	return sh.commit(ctx, false, false)
+	return sh.commitAs(ctx, commitMode{})
 }
 
 // define returns the command that defines an object of a kind.
-func define(kind string) func(context.Context, *shell, []string) error {
-	return changing(func(c *config.Config, args []string) error { return c.Define(append([]string{kind}, args...)) })
+func define(kind string) handler {
+	return func(ctx context.Context, sh *shell, args []string) error {
+		list := append([]string{kind}, args...)
+		if err := changing((*config.Config).Define)(ctx, sh, list); err != nil {
+			return err
+		}
+		if kind == "ms" {
+			sh.info("ms is the older form of: clone ID RESOURCE meta promotable=true")
+		}
+		sh.checkTyped(ctx, list)
+		return nil
+	}
 }
 
 // changing makes a command of a change of the configuration.
-func changing(change func(*config.Config, []string) error) func(context.Context, *shell, []string) error {
+func changing(change func(*config.Config, []string) error) handler {
 	return func(_ context.Context, sh *shell, args []string) error {
 		err := change(sh.session.conf, args)
 		sh.notes()
@@ -128,7 +181,6 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 			wrong = append(wrong, err)
 		}
 	}
-	sh.notes()
 	return errors.Join(wrong...)
 }
 
@@ -139,22 +191,37 @@ func (sh *shell) removeOne(ctx context.Context, id string, force bool) error {
 		return nil
 	}
 	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle") // what others hold goes on without them
-	if stops && running(conf.Root(), o.Element) {
+	if stops && sh.runsNow(ctx, o.Element) {
 		if !force {
 			return fmt.Errorf("resource %s is running, can't delete it; stop it first, or use delete --force", id)
 		}
-		if err := sh.stopFirst(ctx, o.Element); err != nil {
+		if err := sh.stopFirst(ctx, id); err != nil {
 			return err
 		}
 	}
-	return conf.Delete(id)
+	defer sh.notes()
+	return sh.session.conf.Delete(id)
 }
 
-func rename(_ context.Context, sh *shell, args []string) error {
+// runsNow reports whether a resource of the session is active, by the newest status there is.
+func (sh *shell) runsNow(ctx context.Context, e *etree.Element) bool {
+	ran := running(sh.session.conf.Base(), e)
+	now, err := sh.present(ctx)
+	if err != nil {
+		return ran
+	}
+	runs := running(now, e)
+	if ran && !runs { // the stop that made way for this command is no conflict
+		sh.session.conf = rebased(sh.session.conf, now)
+	}
+	return runs
+}
+
+func rename(ctx context.Context, sh *shell, args []string) error {
 	if len(args) != 2 {
 		return errors.New("configure.rename: expected 2 arguments: rename ID NEW-ID")
 	}
-	if o, ok := sh.session.conf.Find(args[0]); ok && running(sh.session.conf.Root(), o.Element) {
+	if o, ok := sh.session.conf.Find(args[0]); ok && sh.runsNow(ctx, o.Element) {
 		return fmt.Errorf("cannot rename %s while it is running", args[0])
 	}
 	return sh.session.conf.Rename(args[0], args[1])
@@ -199,21 +266,7 @@ func refresh(ctx context.Context, sh *shell, _ []string) error {
 	if sh.interactive && sh.session.conf.Changed() && !sh.confirm("All changes will be dropped. Do you want to proceed") {
 		return nil
 	}
-	return sh.beginConfigure(ctx)
-}
-
-func undo(ctx context.Context, sh *shell, args []string) error {
-	if sh.session.conf.Changed() {
-		return errors.New("configure.undo: there are changes that are not committed; refresh drops them")
-	}
-	version := strings.Join(args, " ")
-	if version == "" {
-		admin, epoch, _ := document.Versions(sh.session.conf.Base())
-		version = fmt.Sprintf("%d.%d", admin, epoch)
-	}
-	if err := sh.tool(ctx, "cib", "undo", version); err != nil {
-		return err
-	}
+	sh.whatIf = nil
 	return sh.beginConfigure(ctx)
 }
 

@@ -4,12 +4,16 @@
 package crm
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/crm/words"
@@ -42,90 +46,104 @@ Options:
   -n, --no            answer all questions with no
   -w, --wait          after each change, wait until the cluster has done it
   -c, --cib NAME      work on a shadow copy of the configuration
-  -D, --display STYLE plain, color or uppercase; taken and without effect
-  -d, --debug         taken and without effect
+      --timeout TIME  wait no longer than this, then fail
+  -D, --display STYLE plain, color, color-always or uppercase
+  -o, --opt NAME=VALUE
+                      set an option for this run; crm help options lists them
+  -d, --debug         name the tools that commands call
       --version       print the version
   -h, --help          print this
 `
 
 // call is what the command line asks for.
 type call struct {
-	file, shadow string
-	rest         []string
+	file, shadow           string
+	help, version, compgen bool
+	rest                   []string
 }
 
 // options reads the options before the first word.
 func (sh *shell) options(args []string) (call, error) {
 	var c call
-	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
-		name, value, valued := strings.Cut(args[0], "=")
-		args = args[1:]
-		takes := slices.Contains([]string{"-f", "--file", "-c", "--cib", "-D", "--display", "-H", "--history", "-X", "--profile", "-o", "--opt", "--scriptdir"}, name)
-		if takes && !valued {
-			if len(args) == 0 {
-				return c, fmt.Errorf("option %s needs an argument", name)
-			}
-			value, args = args[0], args[1:]
-		}
-		switch name {
-		case "-f", "--file":
-			c.file = value
-		case "-c", "--cib":
-			c.shadow = value
-		case "-F", "--force":
-			sh.force = true
-		case "-n", "--no":
-			sh.deny = true
-		case "-w", "--wait":
-			sh.wait = true
-		case "-d", "--debug", "-R", "--regression-tests":
-		case "--compgen":
-			c.rest = append([]string{"compgen"}, args...)
-			return c, nil
-		case "-h", "--help", "--version":
-			c.rest = []string{strings.TrimLeft(name, "-")}
-			return c, nil
-		default:
-			if !takes {
-				return c, fmt.Errorf("no such option: %s", name)
-			}
+	flags := pflag.NewFlagSet("crm", pflag.ContinueOnError)
+	flags.SetInterspersed(false)
+	flags.SetOutput(io.Discard)
+	flags.StringVarP(&c.file, "file", "f", "", "")
+	flags.StringVarP(&c.shadow, "cib", "c", "", "")
+	flags.BoolVarP(&sh.deny, "no", "n", false, "")
+	flags.BoolVarP(&c.help, "help", "h", false, "")
+	flags.BoolVar(&c.version, "version", false, "")
+	flags.BoolVar(&c.compgen, "compgen", false, "")
+	flags.StringP("history", "H", "", "")
+	flags.String("scriptdir", "", "")
+	flags.StringP("profile", "X", "", "") // of crmsh's Python
+	sets := func(name string) func(string) error {
+		return func(text string) error {
+			_, err := sh.prefer(name, text)
+			return err
 		}
 	}
-	c.rest = args
-	return c, nil
+	flags.BoolFuncP("force", "F", "", sets("force"))
+	flags.BoolFuncP("wait", "w", "", sets("wait"))
+	flags.BoolFuncP("debug", "d", "", sets("debug"))
+	flags.BoolFuncP("regression-tests", "R", "", sets("debug"))
+	flags.FuncP("display", "D", "", sets("output"))
+	flags.Func("timeout", "", sets("wait-timeout"))
+	flags.FuncP("opt", "o", "", func(text string) error {
+		name, v, _ := strings.Cut(text, "=")
+		if _, err := optionNamed(name); err != nil { // it may be one of crmsh's many
+			sh.io.Errorf("WARNING: %s\n", err)
+			return nil
+		}
+		return sets(name)(v)
+	})
+	err := flags.Parse(args)
+	c.rest = flags.Args()
+	return c, err
 }
 
 // run is crm.
 func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
 	sh := &shell{io: io, find: o.Find, levels: []*level{top()}}
+	sh.readOptions()
 	c, err := sh.options(args)
-	if err != nil {
+	switch {
+	case err != nil:
 		io.Errorf("%sERROR: %s\n", usage, err)
 		return 2
+	case c.help:
+		io.Printf("%s", usage)
+	case c.version, argument(c.rest, 0) == "version":
+		io.Printf("crm (Quorate) %s\n", cli.Release)
+	case c.compgen:
+		sh.compgen(ctx, c.rest)
+	default:
+		return sh.serve(ctx, c)
 	}
+	return 0
+}
+
+// serve carries out the command of the command line, or those that are read.
+func (sh *shell) serve(ctx context.Context, c call) int {
+	defer func() {
+		if sh.scratch != "" {
+			_ = os.Remove(sh.scratch)
+		}
+	}()
 	if c.shadow != "" {
-		sh.useShadow(c.shadow)
+		if sh.report(sh.useShadow(ctx, c.shadow)); sh.failed {
+			return sh.code()
+		}
 	}
 	if len(c.rest) > 0 {
-		switch c.rest[0] {
-		case "h", "help":
-			if len(c.rest) == 1 {
-				io.Printf("%s", usage)
-			}
-		case "compgen": // what the completion of other shells asks: the place in a line, and the line
-			sh.compgen(ctx, c.rest[1:])
-			return 0
-		case "version":
-			io.Printf("crm (Quorate) %s\n", cli.Release)
-			return 0
+		if sh.single = true; isTerminal(sh.io.Stdin) {
+			sh.ask = func(question string) string { return sh.readAnswer(ctx, question) }
 		}
-		if c.rest[0] == "h" {
-			return 0
-		}
-		sh.report(sh.do(ctx, c.rest))
+		sh.report(marked(sh.do(ctx, c.rest), c.rest))
 		if len(sh.levels) == 1 || sh.quit {
 			return sh.code()
 		}
+		sh.single, sh.ask = false, nil
 	}
 	return sh.read(ctx, c.file)
 }
@@ -148,7 +166,7 @@ func (sh *shell) read(ctx context.Context, file string) int {
 	for cmd, err := range words.Commands(in) {
 		if err != nil {
 			sh.complain(err)
-			break
+			return sh.code() // half a script is not committed
 		}
 		if sh.line(ctx, cmd.Text); sh.quit || ctx.Err() != nil {
 			break
@@ -158,17 +176,31 @@ func (sh *shell) read(ctx context.Context, file string) int {
 	return sh.code()
 }
 
-// compgen prints the words that the one before a place in a line may become.
+// compgen prints the words that the one before a place in a line may become, for the
+// completion of other shells. The place counts characters.
 func (sh *shell) compgen(ctx context.Context, args []string) {
 	if len(args) < 2 {
 		return
 	}
-	line := strings.Join(args[1:], " ")
+	line := []rune(strings.Join(args[1:], " "))
 	if at, err := strconv.Atoi(args[0]); err == nil && at >= 0 && at < len(line) {
 		line = line[:at]
 	}
-	_, line, _ = strings.Cut(line, " ") // without crm
-	for _, w := range sh.complete(ctx, line) {
+	list, begun := typedSoFar(string(line))
+	c, err := sh.options(list[min(1, len(list)):]) // without crm
+	var found []string
+	switch {
+	case err != nil && slices.Contains([]string{"-c", "--cib"}, list[len(list)-1]):
+		found = fitting(sh.shadows(), begun, nil)
+	case err != nil:
+		found = fileWords(begun)
+	case len(c.rest) == 0 && strings.HasPrefix(begun, "-"):
+		found = fitting(regexp.MustCompile(`--[a-z]+`).FindAllString(usage, -1), begun, nil)
+	default:
+		sh.environment("CIB_shadow", cmp.Or(c.shadow, sh.io.Env("CIB_shadow")))
+		found = sh.complete(ctx, words.Join(c.rest)+" "+begun)
+	}
+	for _, w := range found {
 		if !strings.Contains(w, " ") {
 			sh.io.Printf("%s\n", w)
 		}

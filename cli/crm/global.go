@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -17,7 +16,7 @@ import (
 // everywhere are the commands that each level has.
 func everywhere() []command {
 	return []command{
-		{name: "help", aliases: []string{"?"}, usage: "[LEVEL|COMMAND]…", short: "explain commands", run: help},
+		{name: "help", aliases: []string{"?", "-h", "--help"}, usage: "[topics|TOPIC|LEVEL… COMMAND]", short: "explain commands", run: help},
 		{name: "ls", short: "list the commands of this level", run: listCommands},
 		{name: "cd", usage: "[LEVEL|..]", short: "go to another level", run: changeLevel},
 		{name: "up", aliases: []string{"end", "back"}, short: "go to the level above", run: goUp},
@@ -41,7 +40,7 @@ func changeLevel(ctx context.Context, sh *shell, args []string) error {
 	if path == "" {
 		path = ".."
 	}
-	for step := range strings.SplitSeq(path, "/") {
+	for step := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
 		switch step {
 		case "":
 			if err := sh.back(ctx, 1, nil); err != nil {
@@ -74,41 +73,6 @@ func listCommands(_ context.Context, sh *shell, _ []string) error {
 	}
 	sh.columns(names)
 	return nil
-}
-
-func help(_ context.Context, sh *shell, args []string) error {
-	here := &shell{io: sh.io, levels: sh.levels}
-	for _, a := range args {
-		c, err := here.resolve(a)
-		if err != nil {
-			return err
-		}
-		if c.level == nil {
-			sh.io.Printf("%s\n", helpOn(c))
-			return nil
-		}
-		here.levels = append(slices.Clip(here.levels), c.level())
-	}
-	l := here.here()
-	if l.short != "" {
-		sh.io.Printf("%s: %s\n\n", l.name, l.short)
-	}
-	for _, list := range [][]command{l.commands, everywhere()} {
-		for _, c := range list {
-			sh.io.Printf("  %-18s %s\n", c.name, c.short)
-		}
-		sh.io.Printf("\n")
-	}
-	sh.io.Printf("help COMMAND shows how a command is written; a level may stand before it: help configure primitive\n")
-	return nil
-}
-
-func helpOn(c *command) string {
-	text := c.name + ": " + c.short + "\n\nUsage:\n  " + strings.TrimSpace(c.name+" "+c.usage)
-	if len(c.aliases) > 0 {
-		text += "\n\nAlso called: " + strings.Join(c.aliases, ", ")
-	}
-	return text
 }
 
 // isTerminal reports whether somebody types what is read.

@@ -5,14 +5,19 @@ package crm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"strings"
+	"time"
 
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/exit"
@@ -21,7 +26,11 @@ import (
 
 // writeFile writes a file that may hold secrets.
 func writeFile(path, text string) error {
-	if err := atomicfile.WriteFile(path, []byte(text), 0o600); err != nil {
+	write := atomicfile.WriteFile
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		write = os.WriteFile // a link, a pipe or a device is written to, not replaced
+	}
+	if err := write(path, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("%s: %s", path, exit.Reason(err))
 	}
 	return nil
@@ -35,13 +44,13 @@ func (sh *shell) parse(r io.Reader, xml bool) ([]grammar.Object, error) {
 	return sh.session.conf.ReadText(r)
 }
 
-func load(_ context.Context, sh *shell, args []string) error {
+func load(ctx context.Context, sh *shell, args []string) error {
 	xml := len(args) > 0 && args[0] == "xml"
 	if xml {
 		args = args[1:]
 	}
 	if len(args) != 2 {
-		return errors.New("configure.load: expected 2 arguments: load [xml] {replace|update|push} {FILE|-}")
+		return errors.New("configure.load: expected 2 arguments: load [xml] {replace|update|push} {FILE|URL|-}")
 	}
 	conf := sh.session.conf
 	push := func(list []grammar.Object) error { return conf.Push(list, sh.force) }
@@ -49,46 +58,86 @@ func load(_ context.Context, sh *shell, args []string) error {
 	if !ok {
 		return fmt.Errorf("configure.load: unknown method %s, expected replace, update or push", args[0])
 	}
-	in := sh.io.Stdin
-	if args[1] != "-" {
-		f, err := os.Open(args[1])
-		if err != nil {
-			return fmt.Errorf("could not open %s: %s", args[1], exit.Reason(err))
-		}
-		defer f.Close()
-		in = f
-	}
-	list, err := sh.parse(in, xml)
+	in, err := sh.openInput(ctx, args[1])
 	if err != nil {
-		return err
+		return fmt.Errorf("could not open %s: %s", args[1], exit.Reason(err))
 	}
-	return how(list)
+	defer in.Close()
+	before := document.Clone(conf.Root())
+	list, err := sh.parse(in, xml)
+	if err == nil {
+		err = how(list)
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nnothing of %s is loaded", err, args[1])
+	}
+	if changed := config.Between(before, conf.Root()).ChangedIDs(); len(changed) > 0 {
+		sh.info("changed: %s", strings.Join(changed, " "))
+	} else {
+		sh.info("nothing to change")
+	}
+	return nil
+}
+
+// fetchTime bounds the download of a configuration.
+const fetchTime = time.Minute
+
+// openInput opens a file, a URL, or standard input.
+func (sh *shell) openInput(ctx context.Context, name string) (io.ReadCloser, error) {
+	if name == "-" {
+		return io.NopCloser(sh.io.Stdin), nil
+	}
+	if !strings.HasPrefix(name, "http://") && !strings.HasPrefix(name, "https://") {
+		return os.Open(strings.TrimPrefix(name, "file://"))
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, name, nil)
+	if err != nil {
+		return nil, err
+	}
+	res, err := (&http.Client{Timeout: fetchTime}).Do(req)
+	if err != nil {
+		return nil, err
+	}
+	if res.StatusCode != http.StatusOK {
+		return nil, errors.Join(errors.New(res.Status), res.Body.Close())
+	}
+	return http.MaxBytesReader(nil, res.Body, cib.MaxRequest), nil
+}
+
+// temporary writes a text into a new file that only the user can read.
+func temporary(pattern, text string) (string, error) {
+	f, err := os.CreateTemp("", pattern)
+	if err != nil {
+		return "", err
+	}
+	_, err = f.WriteString(text)
+	if err := errors.Join(err, f.Close()); err != nil {
+		return "", errors.Join(err, os.Remove(f.Name()))
+	}
+	return f.Name(), nil
 }
 
 // edit opens the objects in an editor until what it leaves can be read.
 func edit(ctx context.Context, sh *shell, args []string) error {
-	if !sh.interactive {
+	if sh.ask == nil {
 		return errors.New("edit needs a terminal; use load, set or filter in scripts")
 	}
+	sh.interactive = true // also as one command: whoever edits is there to be asked
 	c, err := sh.choose(args)
 	if err != nil {
 		return err
 	}
-	f, err := os.CreateTemp("", "crm-*.cli")
+	before := sh.write(c, grammar.Style{IDs: true})
+	file, err := temporary("crm-*.cli", before)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(f.Name()) }()
-	before := sh.write(c, grammar.Style{IDs: true})
-	_, err = f.WriteString(before)
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
+	defer func() { _ = os.Remove(file) }()
 	for {
-		if err := sh.editor(ctx, f.Name()); err != nil {
+		if err := sh.editor(ctx, file); err != nil {
 			return err
 		}
-		text, err := os.ReadFile(f.Name())
+		text, err := os.ReadFile(file)
 		if err != nil || string(text) == before {
 			return err
 		}
@@ -96,16 +145,16 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 		if err == nil {
 			return nil
 		}
-		sh.complain(err)
-		if !sh.confirm("Edit again (no discards the changes)") {
-			return nil
+		tagLines(sh.io.Stderr, "ERROR", err.Error())
+		if sh.force || !sh.confirm("Edit again (no discards the changes)") { // a yes to all would never end
+			return errors.New("the edit is discarded")
 		}
 	}
 }
 
 // editor runs the user's editor, a command that a shell understands.
 func (sh *shell) editor(ctx context.Context, file string) error {
-	command := sh.io.Env("EDITOR")
+	command := cmp.Or(sh.prefs.Get("editor"), sh.io.Env("EDITOR"), sh.io.Env("VISUAL"))
 	if strings.TrimSpace(command) == "" {
 		command = "vi"
 	}

@@ -4,6 +4,7 @@
 package crm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,38 +12,42 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 func nodeLevel() *level {
-	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: []command{
-		{name: "show", aliases: []string{"list"}, usage: "[NODE]", short: "show nodes with their attributes", run: showNodes},
-		{name: "status", short: "show nodes with what runs on them", run: func(ctx context.Context, sh *shell, _ []string) error {
+	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: checked([]command{
+		{name: "show", aliases: []string{"list"}, usage: "[NODE…]", short: "show nodes with their attributes", run: showNodes},
+		{name: "status", usage: "[NODE]", short: "show nodes with what runs on them", run: func(ctx context.Context, sh *shell, args []string) error {
+			if len(args) > 0 {
+				return showStatus(ctx, sh, []string{"bynode", "--node", args[0]})
+			}
 			return showStatus(ctx, sh, []string{"bynode"})
 		}},
 		{name: "standby", usage: "[NODE…|--all] [reboot|forever]", short: "have nothing run on a node", run: setNode("standby", "standby", "on")},
 		{name: "online", usage: "[NODE…|--all] [reboot|forever]", short: "end standby", run: setNode("online", "standby", "off")},
-		{name: "maintenance", usage: "[NODE…|--all]", short: "leave alone what runs on a node", run: setNode("maintenance", "maintenance", "on")},
+		{name: "maintenance", usage: "[NODE…|--all]", short: "leave alone what runs on a node", run: setNode("maintenance", "maintenance", "true")},
 		{name: "ready", usage: "[NODE…|--all]", short: "end maintenance", run: setNode("ready", "maintenance", "off")},
 		{name: "fence", usage: "NODE", short: "have a node fenced", run: fenceNode},
-		{name: "clearstate", usage: "NODE", short: "confirm that a node is down", run: clearState},
+		{name: "clearstate", usage: "[NODE]", short: "confirm that a lost node is down, or forget the failures on one that is online", run: clearState},
 		{name: "delete", aliases: []string{"remove"}, usage: "NODE", short: "forget a node that is gone", run: deleteNode},
-		{name: "attribute", usage: "NODE {show|set|delete} NAME [VALUE]", short: "an attribute of a node", run: nodeValue("attribute", "-t", "nodes")},
-		{name: "status-attr", usage: "NODE {show|set|delete} NAME [VALUE]", short: "an attribute that lasts until the node leaves", run: nodeValue("status-attr", "-t", "status")},
-		{name: "utilization", usage: "NODE {show|set|delete} NAME [VALUE]", short: "what a node can bear", run: nodeValue("utilization", "-z")},
+		{name: "attribute", usage: "NODE " + valueUsage, short: "an attribute of a node", run: nodeValue("-t", "nodes")},
+		{name: "status-attr", usage: "NODE " + valueUsage, short: "an attribute that lasts until the node leaves", run: nodeValue("-t", "status")},
+		{name: "utilization", usage: "NODE " + valueUsage, short: "what a node can bear", run: nodeValue("-z")},
 		{name: "server", usage: "[NODE…]", short: "show the names of the machines", run: nodeServers},
-	}}
+	})}
 }
 
 // cluster reads the state of the cluster, or its configuration alone.
 func (sh *shell) cluster(ctx context.Context, state bool) (*status.Cluster, error) {
-	root, err := cibsource.Load(ctx, as(sh.io, "crm"))
+	root, err := sh.present(ctx)
 	if err != nil {
-		return nil, cibsource.Failed("cannot read the configuration", err)
+		return nil, err
 	}
 	return status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: !state, Sanitized: true})
 }
@@ -58,24 +63,38 @@ func (sh *shell) localNode(ctx context.Context) (string, error) {
 	return st.Node, err
 }
 
+func namesOfNodes(c *status.Cluster) []string {
+	var out []string
+	for _, n := range c.Nodes {
+		out = append(out, n.Name)
+	}
+	return out
+}
+
+func nodeNamed(c *status.Cluster, name string) (*status.Node, error) {
+	if n := c.FindNode(name); n != nil {
+		return n, nil
+	}
+	return nil, atWord(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
+}
+
 // nodes returns the nodes that are named; without names it is the one that the tool runs on.
 func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
-	var known []string
-	for _, n := range c.Nodes {
-		known = append(known, n.Name)
-	}
 	if slices.Contains(args, "--all") {
-		return known, nil
+		return namesOfNodes(c), nil
 	}
 	if len(args) == 0 {
 		name, err := sh.localNode(ctx)
-		return []string{name}, err
+		if err != nil {
+			return nil, fmt.Errorf("name a node; this one does not say its name: %w", err)
+		}
+		args = []string{name}
 	}
 	out := make([]string, len(args))
 	for i, a := range args {
-		n := c.FindNode(a)
-		if n == nil {
-			return nil, exit.Errorf(exit.NoHost, "node %s is not known to the cluster%s", a, didYouMean(a, known))
+		n, err := nodeNamed(c, a)
+		if err != nil {
+			return nil, err
 		}
 		out[i] = n.Name
 	}
@@ -90,39 +109,49 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// setNode makes a command that sets an attribute of nodes.
-func setNode(verb, name, value string) func(context.Context, *shell, []string) error {
+// setNode makes a command that sets an attribute of nodes. Permanent values are one change,
+// so that nothing moves to a node that is next. Off without a lifetime is for both.
+func setNode(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		up := cib.AttrUpdate{Name: name, Value: value, Permanent: true}
-		args = slices.DeleteFunc(slices.Clone(args), func(a string) bool {
-			if a == "reboot" || a == "forever" {
-				up.Permanent = a == "forever"
-				return true
-			}
-			return false
-		})
+		args, reboot := takeWord(args, "reboot")
+		args, forever := takeWord(args, "forever")
 		c, err := sh.cluster(ctx, false)
 		if err != nil {
 			return err
 		}
 		nodes, err := sh.nodes(ctx, c, args)
+		if err == nil && !reboot {
+			err = sh.amend(ctx, func(conf *config.Config) error {
+				for _, n := range nodes {
+					conf.SetNodeAttribute(n, name, val)
+				}
+				return nil
+			})
+		}
 		if err != nil {
 			return err
 		}
-		store, err := cibsource.Open(as(sh.io, "crm"))
-		if err != nil {
-			return err
-		}
-		defer func() { _ = store.Close() }()
 		for _, n := range nodes {
-			up.Node = n
-			if err := store.SetAttr(ctx, up); err != nil {
-				return cibsource.Failed(verb+" "+n, err)
+			// A transient value outweighs the permanent one, so it must not say otherwise.
+			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
+			if reboot || len(transient) > 0 && (!forever || val != "off") {
+				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {
+					return cibsource.Failed(verb+" "+n, err)
+				}
 			}
 			sh.info("%s node %s", verb, n)
 		}
 		return sh.await(ctx)
 	}
+}
+
+func (sh *shell) setTransient(ctx context.Context, up cib.AttrUpdate) error {
+	store, err := cibsource.Open(as(sh.io, "crm"))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = store.Close() }()
+	return store.SetAttr(ctx, up)
 }
 
 func showNodes(ctx context.Context, sh *shell, args []string) error {
@@ -161,29 +190,35 @@ func showNodes(ctx context.Context, sh *shell, args []string) error {
 }
 
 func fenceNode(ctx context.Context, sh *shell, args []string) error {
-	if len(args) != 1 {
-		return exit.Errorf(exit.Usage, "node.fence: expected a node")
+	if (sh.ask != nil || sh.deny) && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
+		return fmt.Errorf("node.fence: %s is not fenced", args[0])
 	}
-	if sh.interactive && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
-		return nil
-	}
-	return sh.tool(ctx, "stonith_admin", "--reboot", args[0])
+	return sh.toolAndWait(ctx, "stonith_admin", "--reboot", args[0])
 }
 
 func clearState(ctx context.Context, sh *shell, args []string) error {
+	c, err := sh.cluster(ctx, true)
+	if err != nil {
+		return err
+	}
+	if args, err = sh.nodes(ctx, c, args); err != nil {
+		return err
+	}
 	if len(args) != 1 {
-		return errors.New("node.clearstate: expected a node")
+		return errors.New("node.clearstate: expected one node")
 	}
-	if !sh.confirm("This tells the cluster that %s is down. If it is not, data may be lost. Is it down", args[0]) {
-		return fmt.Errorf("node.clearstate: nothing is done; crm -F answers yes")
+	n := c.FindNode(args[0])
+	question, call := "This tells the cluster that %s is down. If it is not, data may be lost. Is it down", []string{"stonith_admin", "--confirm", n.Name}
+	if n.Online && !n.Unclean {
+		question, call = "%s is online. Forget the failures of its resources", []string{"crm_resource", "--cleanup", "-N", n.Name}
 	}
-	return sh.tool(ctx, "stonith_admin", "--confirm", args[0])
+	if !sh.confirm(question, n.Name) {
+		return errors.New("node.clearstate: nothing is done; crm -F answers yes")
+	}
+	return sh.toolAndWait(ctx, call[0], call[1:]...)
 }
 
 func deleteNode(ctx context.Context, sh *shell, args []string) error {
-	if len(args) != 1 {
-		return errors.New("node.delete: expected a node")
-	}
 	c, err := sh.cluster(ctx, true)
 	if err != nil {
 		return err
@@ -195,53 +230,39 @@ func deleteNode(ctx context.Context, sh *shell, args []string) error {
 }
 
 // nodeValue makes a command for one value of a node.
-func nodeValue(name string, flags ...string) func(context.Context, *shell, []string) error {
+func nodeValue(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		words := map[string]int{"show": 3, "set": 4, "delete": 3}
-		if len(args) < 2 || words[args[1]] != len(args) {
-			return fmt.Errorf("node.%s: expected %s NODE {show|set|delete} NAME [VALUE]", name, name)
-		}
 		call := append(slices.Clone(flags), "-N", args[0], "-n", args[2])
 		switch args[1] {
 		case "show":
-			call = append(call, "-G")
+			return sh.tool(ctx, "crm_attribute", append(call, "-G")...)
 		case "delete":
 			call = append(call, "-D")
 		default:
 			call = append(call, "-v", args[3])
 		}
-		return sh.tool(ctx, "crm_attribute", call...)
+		return sh.toolAndWait(ctx, "crm_attribute", call...)
 	}
 }
 
 func nodeServers(ctx context.Context, sh *shell, args []string) error {
-	c, err := sh.cluster(ctx, false)
+	c, err := sh.cluster(ctx, true)
 	if err != nil {
 		return err
 	}
-	for _, n := range c.Nodes {
-		if len(args) == 0 || slices.Contains(args, n.Name) {
-			sh.io.Printf("%s\n", n.Name)
+	if len(args) == 0 {
+		args = namesOfNodes(c)
+	}
+	for _, name := range args {
+		n, err := nodeNamed(c, name)
+		if err != nil {
+			return err
 		}
+		if n.Connection != nil {
+			params := c.Params(n.Connection, nil)
+			name = cmp.Or(params["server"], params["addr"], name)
+		}
+		sh.io.Printf("%s\n", name)
 	}
-	return nil
-}
-
-// statusFlags are the words of crm status and what crm_mon calls them.
-var statusFlags = map[string][]string{
-	"full": {"-r", "-n", "-o", "-t", "-f"}, "bynode": {"-n"}, "inactive": {"-r"}, "ops": {"-o"}, "timing": {"-t"},
-	"failcounts": {"-f"}, "verbose": {"-V"}, "quiet": {"-Q"}, "simple": {"-s"}, "xml": {"--as-xml"}, "noheaders": {"-D"},
-	"detail": {"-R"}, "brief": {"-b"}, "tickets": {"-c"}, "html": {"--output-as=html"},
-}
-
-func showStatus(ctx context.Context, sh *shell, args []string) error {
-	call := []string{"-1"}
-	for _, w := range args {
-		call = append(call, statusFlags[w]...) // other words are ignored, as they always were
-	}
-	if err := sh.tool(ctx, "crm_mon", call...); err != nil {
-		return fmt.Errorf("status: crm_mon (rc=%d)", exit.Of(err))
-	}
-	sh.io.Printf("\n")
 	return nil
 }

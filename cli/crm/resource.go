@@ -4,84 +4,79 @@
 package crm
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// resourceTool makes a command that crm_resource carries out on one resource: the words
-// before -r and, where the command takes a node, its name.
-func resourceTool(name string, tail ...string) func(context.Context, *shell, []string) error {
-	return func(ctx context.Context, sh *shell, args []string) error {
-		if len(args) == 0 {
-			return fmt.Errorf("resource.%s: expected a resource", name)
-		}
-		return sh.tool(ctx, "crm_resource", append([]string{"-r", args[0]}, tail...)...)
-	}
-}
+// valueUsage is what stands behind the owner in the commands for one value.
+const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
-	return &level{name: "resource", short: "resources: start, stop, move, clean up", commands: []command{
+	return &level{name: "resource", short: "resources: start, stop, move, clean up", commands: checked([]command{
 		{name: "status", aliases: []string{"list"}, usage: "[RESOURCE…]", short: "show resources, or where some run", run: resourceStatus},
-		{name: "show", usage: "[RESOURCE]", short: "show resources, or the XML of one", run: resourceShow},
-		{name: "start", usage: "RESOURCE…", short: "start resources", run: setMeta("start", "target-role", "Started")},
-		{name: "stop", usage: "RESOURCE…", short: "stop resources", run: setMeta("stop", "target-role", "Stopped")},
-		{name: "restart", usage: "RESOURCE…", short: "stop resources and start them again", run: eachResource("restart", "--restart")},
-		{name: "promote", usage: "RESOURCE", short: "give a promotable clone its promoted instances", run: setMeta("promote", "target-role", "Promoted")},
-		{name: "demote", usage: "RESOURCE", short: "have only unpromoted instances of a clone", run: setMeta("demote", "target-role", "Unpromoted")},
-		{name: "manage", usage: "RESOURCE…", short: "have the cluster manage resources again", run: setMeta("manage", "is-managed", "true")},
-		{name: "unmanage", usage: "RESOURCE…", short: "have the cluster leave resources alone", run: setMeta("unmanage", "is-managed", "false")},
-		{name: "maintenance", usage: "RESOURCE [on|off]", short: "have the cluster neither manage nor watch a resource", run: resourceMaintenance},
-		{name: "move", aliases: []string{"migrate"}, usage: "RESOURCE [NODE] [LIFETIME] [force]", short: "move a resource, to a node or away", run: moveResource("move")},
+		{name: "show", usage: "[RESOURCE…]", short: "show resources, or the XML of one", run: resourceShow},
+		{name: "start", usage: "RESOURCE…", short: "start resources", run: setMeta("target-role", "Started")},
+		{name: "stop", usage: "RESOURCE…", short: "stop resources", run: setMeta("target-role", "Stopped")},
+		{name: "restart", usage: "RESOURCE…", short: "stop resources and start them again", run: eachResource("--restart")},
+		{name: "promote", usage: "RESOURCE", short: "give a promotable clone its promoted instances", run: setMeta("target-role", "Promoted")},
+		{name: "demote", usage: "RESOURCE", short: "have only unpromoted instances of a clone", run: setMeta("target-role", "Unpromoted")},
+		{name: "manage", usage: "RESOURCE…", short: "have the cluster manage resources again", run: setMeta("is-managed", "true")},
+		{name: "unmanage", usage: "RESOURCE…", short: "have the cluster leave resources alone", run: setMeta("is-managed", "false")},
+		{name: "maintenance", usage: "RESOURCE [on|off|BOOLEAN]", short: "have the cluster neither manage nor watch a resource", run: resourceMaintenance},
+		{name: "move", aliases: []string{"migrate"}, usage: "RESOURCE [NODE] [LIFETIME] [force|--once]…", short: "move a resource, to a node or away", run: moveResource("move")},
 		{name: "ban", usage: "RESOURCE [NODE] [LIFETIME] [force]", short: "keep a resource off a node", run: moveResource("ban")},
 		{name: "clear", aliases: []string{"unmigrate", "unmove", "unban"}, usage: "RESOURCE [NODE]", short: "remove what move and ban made", run: clearResource},
-		{name: "cleanup", usage: "[RESOURCE] [NODE]", short: "forget failures and look again", run: cleanResource("--cleanup")},
-		{name: "refresh", aliases: []string{"reprobe"}, usage: "[RESOURCE] [NODE]", short: "forget the history and look again", run: cleanResource("--refresh")},
-		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: eachResource("locate", "--locate")},
-		{name: "why", usage: "RESOURCE [NODE]", short: "show why a resource is where it is, and what would change that", run: whyResource},
-		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: resourceTool("constraints", "-a")},
+		{name: "cleanup", usage: "[RESOURCE] [NODE] [force]", short: "forget failures and look again", run: cleanResource("--cleanup")},
+		{name: "refresh", aliases: []string{"reprobe"}, usage: "[RESOURCE] [NODE] [force]", short: "forget the history and look again", run: cleanResource("--refresh")},
+		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: eachResource("--locate")},
+		{name: "why", usage: "[RESOURCE [NODE]]", short: "show why a resource is where it is, and what would change that", run: whyResource},
+		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: eachResource("-a")},
 		{name: "operations", usage: "[RESOURCE] [NODE]", short: "show operations and their results", run: resourceOperations},
 		{name: "scores", short: "show the scores of all resources", run: func(ctx context.Context, sh *shell, _ []string) error {
 			return sh.tool(ctx, "crm_simulate", "-sUL")
 		}},
-		{name: "failcount", usage: "RESOURCE {show|delete|set} NODE [VALUE]", short: "show and change fail counts", run: failCount},
-		{name: "param", usage: "RESOURCE {show|set|delete} NAME [VALUE]", short: "one parameter of a resource", run: resourceValue("param")},
-		{name: "meta", usage: "RESOURCE {show|set|delete} NAME [VALUE]", short: "one meta attribute of a resource", run: resourceValue("meta", "--meta")},
-		{name: "utilization", usage: "RESOURCE {show|set|delete} NAME [VALUE]", short: "what a resource needs", run: resourceValue("utilization", "--utilization")},
+		{name: "failcount", usage: "RESOURCE {show NODE|delete NODE|set NODE COUNT [OPERATION [INTERVAL]]}", short: "show and change fail counts", run: failCount},
+		{name: "param", usage: "RESOURCE " + valueUsage, short: "one parameter of a resource", run: resourceValue()},
+		{name: "meta", usage: "RESOURCE " + valueUsage, short: "one meta attribute of a resource", run: resourceValue("--meta")},
+		{name: "utilization", usage: "RESOURCE " + valueUsage, short: "what a resource needs", run: resourceValue("--utilization")},
+		{name: "trace", usage: "RESOURCE [OPERATION] [INTERVAL] [FOLDER]", short: "have the agent log each line that it runs", run: traceResource},
+		{name: "untrace", usage: "RESOURCE [OPERATION [INTERVAL]]", short: "end that", run: untraceResource},
 		{name: "secret", usage: "RESOURCE {set|stash|unstash|delete|show|check} NAME [VALUE]", short: "parameters that stand in no configuration", run: resourceSecret},
-	}}
+	})}
 }
 
 func resourceStatus(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
 		return sh.tool(ctx, "crm_resource", "--list")
 	}
-	return eachResource("status", "--locate")(ctx, sh, args)
+	return eachResource("--locate")(ctx, sh, args)
 }
 
 func resourceShow(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
 		return sh.tool(ctx, "crm_resource", "--list")
 	}
-	return eachResource("show", "--query-xml")(ctx, sh, args)
+	return eachResource("--query-xml")(ctx, sh, args)
 }
 
 // eachResource makes a command that does the same with each resource named.
-func eachResource(name string, tail ...string) func(context.Context, *shell, []string) error {
+func eachResource(tail ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		if len(args) == 0 {
-			return fmt.Errorf("resource.%s: expected a resource", name)
+		ids, err := sh.untagged(ctx, args)
+		if err != nil {
+			return err
 		}
-		for _, id := range args {
+		for _, id := range ids {
 			if err := sh.tool(ctx, "crm_resource", append([]string{"-r", id}, tail...)...); err != nil {
 				return err
 			}
@@ -90,129 +85,81 @@ func eachResource(name string, tail ...string) func(context.Context, *shell, []s
 	}
 }
 
-// setMeta makes a command that sets a meta attribute of resources, all in one change. A
-// tag stands for what it names.
-func setMeta(verb, name, val string) func(context.Context, *shell, []string) error {
-	return func(ctx context.Context, sh *shell, args []string) error {
-		if len(args) == 0 {
-			return fmt.Errorf("resource.%s: expected a resource", verb)
-		}
-		root, err := cibsource.Load(ctx, as(sh.io, "crm"))
-		if err != nil {
-			return cibsource.Failed("resource."+verb, err)
-		}
-		ids, err := sh.tagged(root, args)
-		if err != nil {
-			return err
-		}
-		for _, id := range ids {
-			if err := sh.tool(ctx, "crm_resource", "-Q", "-r", id, "--meta", "-p", name, "-v", val); err != nil {
-				return err
-			}
-		}
-		return sh.await(ctx)
+// untagged replaces tags by the resources that they name. The name of an instance, such as
+// db:0, passes as it is.
+func (sh *shell) untagged(ctx context.Context, ids []string) ([]string, error) {
+	c, err := sh.cluster(ctx, true)
+	if err != nil {
+		return nil, err
 	}
-}
-
-// tagged replaces tags by the resources that they name, and refuses what is neither.
-func (sh *shell) tagged(root *etree.Element, args []string) ([]string, error) {
 	var out []string
-	resources, tags := document.Section(root, "resources"), document.At(root, "configuration", "tags")
-	for _, id := range args {
-		switch {
-		case resources != nil && document.ByID(resources, "", id) != nil:
+	for _, id := range ids {
+		if c.FindResource(id, status.MatchHistory) != nil {
 			out = append(out, id)
-		case tags != nil && document.ChildWith(tags, "tag", "id", id) != nil:
-			for ref := range document.Children(document.ChildWith(tags, "tag", "id", id), "obj_ref") {
-				if document.ByID(resources, "", document.ID(ref)) != nil {
-					out = append(out, document.ID(ref))
-				}
-			}
-		default:
-			return nil, fmt.Errorf("resource %s does not exist%s", id, didYouMean(id, resourceIDs(resources)))
+			continue
+		}
+		found, err := config.View(c.Root).Resources([]string{id})
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range found {
+			out = append(out, document.ID(e))
 		}
 	}
 	return out, nil
 }
 
-func resourceIDs(resources *etree.Element) []string {
-	var out []string
-	if resources == nil {
-		return nil
-	}
-	for _, tag := range []string{"primitive", "group", "clone", "master", "bundle"} {
-		for e := range document.All(resources, tag) {
-			out = append(out, document.ID(e))
-		}
-	}
-	return out
-}
-
-func resourceMaintenance(ctx context.Context, sh *shell, args []string) error {
-	val := "true"
-	if len(args) == 2 {
-		if args[1] != "on" && args[1] != "off" {
-			return fmt.Errorf("resource.maintenance: expected on or off, not %s", args[1])
-		}
-		val = map[string]string{"on": "true", "off": "false"}[args[1]]
-		args = args[:1]
-	}
-	return setMeta("maintenance", "maintenance", val)(ctx, sh, args)
-}
-
-// moveResource makes move and ban, whose constraint stays until it is cleared.
-func moveResource(verb string) func(context.Context, *shell, []string) error {
+// setMeta makes a command that sets a meta attribute of resources, all in one change.
+func setMeta(name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		force := sh.force
-		args = slices.DeleteFunc(slices.Clone(args), func(a string) bool {
-			force = force || a == "force"
-			return a == "force"
-		})
-		if len(args) == 0 || len(args) > 3 {
-			return fmt.Errorf("resource.%s: expected a resource: %s RESOURCE [NODE] [LIFETIME] [force]", verb, verb)
-		}
-		call := []string{"-Q", "-r", args[0], "--" + verb}
-		if force {
-			call = append(call, "--force")
-		}
-		where := "away from its node"
-		for _, a := range args[1:] {
-			if strings.HasPrefix(a, "P") && strings.ContainsAny(a, "0123456789") || strings.Contains(a, "T") && strings.Contains(a, ":") {
-				call = append(call, "--lifetime", a)
-				continue
-			}
-			call = append(call, "-N", a)
-			where = "to " + a
-		}
-		if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+		if err := sh.writeMeta(ctx, args, name, val); err != nil {
 			return err
 		}
-		if verb == "ban" {
-			sh.info("Ban constraint created for %s", args[0])
-		} else {
-			sh.info("Move constraint created for %s %s", args[0], where)
+		if val == "Started" {
+			return sh.followUp(ctx, args)
 		}
-		sh.info("Use `crm resource clear %s` to remove this constraint", args[0])
 		return sh.await(ctx)
 	}
 }
 
-func clearResource(ctx context.Context, sh *shell, args []string) error {
-	if len(args) == 0 {
-		return errors.New("resource.clear: expected a resource")
+func (sh *shell) writeMeta(ctx context.Context, ids []string, name, val string) error {
+	overrule := func(id, has string) bool {
+		how := sh.prefs.Get("manage-children")
+		return how == "always" || how == "ask" && (!sh.interactive || sh.confirm("%s has %s=%s of its own. Remove that", id, name, has))
 	}
-	call := []string{"-Q", "-r", args[0], "--clear"}
-	if len(args) > 1 {
-		call = append(call, "-N", args[1])
-	}
-	if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+	return sh.amend(ctx, func(conf *config.Config) error {
+		found, err := conf.Resources(ids)
+		for _, e := range found {
+			if above := e.Parent(); above.Tag == "clone" || above.Tag == "master" {
+				e = above // a clone and what it holds are one to people
+			}
+			if (val == "Promoted" || val == "Unpromoted") && !promotable(conf.Base(), document.ID(e)) {
+				return atWord(document.ID(e), "%s is not a promotable resource", document.ID(e))
+			}
+			conf.SetMeta(e, name, val, overrule)
+		}
 		return err
-	}
-	sh.info("Removed migration constraints for %s", args[0])
-	return sh.await(ctx)
+	})
 }
 
-func cleanResource(verb string) func(context.Context, *shell, []string) error {
+func promotable(root *etree.Element, id string) bool {
+	c, err := status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: true})
+	if err != nil {
+		return false
+	}
+	r := c.FindResource(id, status.MatchBasename)
+	return r != nil && (r.Bundle != nil || r.Top(false).Is(status.Promotable))
+}
+
+func resourceMaintenance(ctx context.Context, sh *shell, args []string) error {
+	on, ok := value.Bool(cmp.Or(argument(args, 1), "on"))
+	if !ok {
+		return atWord(args[1], "resource.maintenance: expected on or off, not %s", args[1])
+	}
+	return setMeta("maintenance", strconv.FormatBool(on))(ctx, sh, args[:1])
+}
+
+func cleanResource(verb string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		call := []string{verb}
 		for _, a := range args {
@@ -225,10 +172,7 @@ func cleanResource(verb string) func(context.Context, *shell, []string) error {
 				call = append(call, "-N", a)
 			}
 		}
-		if err := sh.tool(ctx, "crm_resource", call...); err != nil {
-			return err
-		}
-		return sh.await(ctx)
+		return sh.toolAndWait(ctx, "crm_resource", call...)
 	}
 }
 
@@ -252,45 +196,61 @@ func resourceOperations(ctx context.Context, sh *shell, args []string) error {
 }
 
 func failCount(ctx context.Context, sh *shell, args []string) error {
-	if len(args) < 3 {
-		return errors.New("resource.failcount: expected failcount RESOURCE {show|delete|set} NODE [VALUE]")
-	}
 	call := []string{"-r", args[0], "-N", args[2]}
-	switch args[1] {
-	case "show":
+	if args[1] == "show" {
 		return sh.tool(ctx, "crm_failcount", append(call, "--query")...)
-	case "delete":
-		return sh.tool(ctx, "crm_failcount", append(call, "--delete")...)
-	case "set":
-		if len(args) > 3 {
-			return sh.tool(ctx, "crm_attribute", "-t", "status", "-N", args[2], "-n", "fail-count-"+args[0], "-v", args[3])
-		}
 	}
-	return errors.New("resource.failcount: expected show, delete, or set with a value")
+	count, ok := value.Score(cmp.Or(argument(args, 3), "0"))
+	if !ok || count < 0 {
+		return atWord(args[3], "resource.failcount: expected a number or INFINITY, not %s", args[3])
+	}
+	if count == 0 {
+		for i, a := range args[min(4, len(args)):] {
+			call = append(call, []string{"-n", "-I"}[i], a)
+		}
+		return sh.toolAndWait(ctx, "crm_failcount", append(call, "--delete")...)
+	}
+	c, err := sh.cluster(ctx, false)
+	if err != nil {
+		return err
+	}
+	r, err := primitiveNamed(c, args[0])
+	if err != nil {
+		return err
+	}
+	op, err := operationKey(r, cmp.Or(argument(args, 4), "monitor")+":"+argument(args, 5))
+	if err != nil {
+		return err
+	}
+	return sh.toolAndWait(ctx, "crm_attribute", "-t", "status", "-N", args[2], "-n", "fail-count-"+args[0]+"#"+op, "-v", args[3])
+}
+
+// primitiveNamed finds a primitive, or the first of its instances.
+func primitiveNamed(c *status.Cluster, id string) (*status.Resource, error) {
+	if r := c.FindResource(id, status.MatchBasename); r != nil && r.Variant == status.Primitive {
+		return r, nil
+	}
+	if _, err := config.View(c.Root).Resources([]string{id}); err != nil {
+		return nil, err
+	}
+	return nil, atWord(id, "%s is not a primitive; name one that it holds", id)
 }
 
 // resourceValue makes a command for one value of a resource.
-func resourceValue(name string, flags ...string) func(context.Context, *shell, []string) error {
+func resourceValue(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		verbs := map[string]struct {
-			flag  string
-			words int
-		}{"show": {"--get-parameter", 3}, "set": {"--set-parameter", 4}, "delete": {"--delete-parameter", 3}}
-		if len(args) < 2 || verbs[args[1]].words != len(args) {
-			return fmt.Errorf("resource.%s: expected %s RESOURCE {show|set|delete} NAME [VALUE]", name, name)
+		call := append([]string{"-r", args[0]}, flags...)
+		switch args[1] {
+		case "show":
+			return sh.tool(ctx, "crm_resource", append(call, "--get-parameter", args[2])...)
+		case "delete":
+			return sh.toolAndWait(ctx, "crm_resource", append(call, "--delete-parameter", args[2])...)
 		}
-		call := append([]string{"-r", args[0], verbs[args[1]].flag, args[2]}, flags...)
-		if len(args) == 4 {
-			call = append(call, "-v", args[3])
-		}
-		return sh.tool(ctx, "crm_resource", call...)
+		return sh.toolAndWait(ctx, "crm_resource", append(call, "--set-parameter", args[2], "-v", args[3])...)
 	}
 }
 
 func resourceSecret(ctx context.Context, sh *shell, args []string) error {
-	if len(args) < 3 {
-		return errors.New("resource.secret: expected secret RESOURCE {set|stash|unstash|delete|show|check} NAME [VALUE]")
-	}
 	verb := map[string]string{"show": "get"}[args[1]]
 	if verb == "" {
 		verb = args[1]
@@ -308,25 +268,31 @@ func running(root, e *etree.Element) bool {
 		return false
 	}
 	for p := range document.All(e, "primitive") {
-		if slices.ContainsFunc(c.Named(document.ID(p)), func(r *status.Resource) bool { return len(r.ActiveOn) > 0 }) {
+		if len(activeOn(c, document.ID(p))) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// stopFirst stops a resource and waits until it has stopped.
-func (sh *shell) stopFirst(ctx context.Context, e *etree.Element) error {
-	if err := sh.tool(ctx, "crm_resource", "-Q", "-r", document.ID(e), "--meta", "-p", "target-role", "-v", "Stopped"); err != nil {
-		return err
+// activeOn lists the nodes where a primitive runs.
+func activeOn(c *status.Cluster, id string) []string {
+	var out []string
+	for _, r := range c.Named(id) {
+		for _, n := range r.ActiveOn {
+			out = append(out, n.Name)
+		}
 	}
-	return sh.tool(ctx, "crm_resource", "--wait")
+	return out
 }
 
-// await waits until the cluster has done what was asked for, where the user wants that.
-func (sh *shell) await(ctx context.Context) error {
-	if !sh.wait || cibsource.File(sh.io) != "" {
-		return nil
+// stopFirst stops a resource that is to be deleted, and waits until it has stopped.
+func (sh *shell) stopFirst(ctx context.Context, id string) error {
+	if err := sh.writeMeta(ctx, []string{id}, "target-role", "Stopped"); err != nil {
+		return err
 	}
-	return sh.tool(ctx, "crm_resource", "--wait")
+	if err := sh.settle(ctx); err != nil {
+		return err
+	}
+	return sh.catchUp(ctx)
 }

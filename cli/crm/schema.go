@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/value"
-	sim "github.com/quorate/quorate/pengine/simulate"
 )
 
 func getProperty(_ context.Context, sh *shell, args []string) error {
@@ -69,18 +68,15 @@ func schemaCommand(ctx context.Context, sh *shell, args []string) error {
 	case !schema.Known(args[0]):
 		return fmt.Errorf("schema %s does not exist; the newest is %s", args[0], schema.Latest())
 	}
-	trial := document.Clone(conf.Root())
-	document.Set(trial, "validate-with", args[0])
-	if faults := schema.Validate(trial, nil); len(faults) > 0 {
+	changed := document.Clone(conf.Root())
+	document.Set(changed, "validate-with", args[0])
+	if faults := schema.Validate(changed, nil); len(faults) > 0 {
 		return fmt.Errorf("the configuration does not fit %s: %s", args[0], faults[0])
-	}
-	if conf.Changed() {
-		return errors.New("configure.schema: there are changes that are not committed")
 	}
 	if err := sh.send(ctx, cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib validate-with=%q/>`, args[0]))}); err != nil {
 		return err
 	}
-	return sh.beginConfigure(ctx)
+	return sh.catchUp(ctx)
 }
 
 func upgrade(ctx context.Context, sh *shell, args []string) error {
@@ -105,31 +101,4 @@ func upgrade(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	return sh.beginConfigure(ctx)
-}
-
-// ptest shows what the scheduler makes of the configuration as it is now, with the status
-// of the cluster.
-func ptest(_ context.Context, sh *shell, args []string) error {
-	o := sim.Options{Now: time.Now(), Process: true, Simulate: true, Sanitized: true}
-	for _, a := range args {
-		switch {
-		case a == "scores":
-			o.Scores = true
-		case a == "utilization":
-			o.Utilization = true
-		case a == "actions", a == "nograph", strings.Trim(a, "v") == "":
-		default:
-			return fmt.Errorf("configure.ptest: unknown argument %s, expected scores, utilization or actions", a)
-		}
-	}
-	root, err := sim.Prepare(document.Clone(sh.session.conf.Root()), func(w string) { sh.warn("%s", w) })
-	if err != nil {
-		return err
-	}
-	r, err := sim.Simulate(root, o)
-	if err != nil {
-		return err
-	}
-	sh.io.Printf("%s", r.Text)
-	return nil
 }

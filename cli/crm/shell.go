@@ -7,22 +7,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/crm/prefs"
+	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/internal/nearest"
 )
+
+// A handler carries out a command with its arguments.
+type handler = func(ctx context.Context, sh *shell, args []string) error
 
 // A command is one thing that the shell can do at a level, or a level below it.
 type command struct {
 	name    string
 	aliases []string
-	usage   string // what stands behind the name
+	usage   string // what stands behind the name, as package synopsis reads it
 	short   string // one line for people
-	run     func(ctx context.Context, sh *shell, args []string) error
+	checked bool   // only arguments that fit usage reach run
+	run     handler
 	// level makes the level that the command leads to, instead of run.
 	level func() *level
 }
@@ -43,24 +53,42 @@ type shell struct {
 	levels      []*level // where it is, from the top
 	force, deny bool     // all questions are answered with yes, or no
 	wait        bool
-	interactive bool // somebody sits at a terminal
+	interactive bool // somebody types at the prompt
+	single      bool // the command is that of the command line
 	quit        bool
 	failed      bool
-	ask         func(question string) string // "" where nobody answers
+	ask         func(question string) string // nil where nobody answers
 	session     *session                     // of the configure level, nil outside
+
+	prefs   prefs.Values     // the options in effect
+	chosen  prefs.Values     // those to save: not the machine's, nor the command line's
+	agents  *agentBook       // nil until one is asked for
+	undos   []*config.Config // the ways back of the commits to the CIB in use, oldest first
+	whatIf  *whatIf          // of the cibstatus level, nil until it is used
+	scratch string           // the file of a shadow copy that ends with the shell
 }
 
 func (sh *shell) here() *level { return sh.levels[len(sh.levels)-1] }
 
-func (sh *shell) info(format string, args ...any) { sh.io.Printf("INFO: "+format+"\n", args...) }
-func (sh *shell) warn(format string, args ...any) { sh.io.Printf("WARNING: "+format+"\n", args...) }
+func (sh *shell) info(format string, args ...any) {
+	tagLines(sh.io.Stdout, "INFO", fmt.Sprintf(format, args...))
+}
 
-// complain prints each line of an error, and remembers that there was one.
+func (sh *shell) warn(format string, args ...any) {
+	tagLines(sh.io.Stdout, "WARNING", fmt.Sprintf(format, args...))
+}
+
+// tagLines begins every line with a tag, so that scripts can filter them.
+func tagLines(w io.Writer, tag, text string) {
+	for line := range strings.Lines(text) {
+		fmt.Fprintf(w, "%s: %s\n", tag, strings.TrimRight(line, "\n"))
+	}
+}
+
+// complain prints an error, and remembers that there was one.
 func (sh *shell) complain(err error) {
 	sh.failed = true
-	for line := range strings.Lines(err.Error()) {
-		sh.io.Errorf("ERROR: %s\n", strings.TrimRight(line, "\n"))
-	}
+	tagLines(sh.io.Stderr, "ERROR", err.Error())
 }
 
 // confirm asks a question. Nobody to answer it means no.
@@ -79,6 +107,9 @@ func (sh *shell) confirm(format string, args ...any) bool {
 // do carries out the words of one command at the present level. Levels in front of it are
 // entered and left again.
 func (sh *shell) do(ctx context.Context, list []string) error {
+	if topic, ok := sh.asksForHelp(list); ok { // it needs no cluster, so no level is entered
+		return help(ctx, sh, topic)
+	}
 	depth := len(sh.levels)
 	for {
 		c, err := sh.resolve(list[0])
@@ -87,12 +118,8 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 		}
 		list = list[1:]
 		if c.level == nil {
-			if slices.Contains(list, "--help") || len(list) == 1 && list[0] == "-h" {
-				sh.io.Printf("%s\n", helpOn(c))
-				return nil
-			}
 			before := len(sh.levels)
-			err := c.run(ctx, sh, list)
+			err := sh.carryOut(ctx, c, list)
 			if len(sh.levels) != before { // it went elsewhere itself
 				return err
 			}
@@ -105,6 +132,15 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 			return nil
 		}
 	}
+}
+
+func (sh *shell) carryOut(ctx context.Context, c *command, args []string) (err error) {
+	if c.checked {
+		if args, err = sh.checkArguments(c, args); err != nil {
+			return err
+		}
+	}
+	return c.run(ctx, sh, args)
 }
 
 func (sh *shell) enter(ctx context.Context, l *level) error {
@@ -165,18 +201,18 @@ func (sh *shell) resolve(word string) (*command, error) {
 			return &commands[found[0]], nil
 		}
 	}
-	var path, known []string
-	for _, l := range sh.levels[1:] {
-		path = append(path, l.name)
-	}
+	var known, begun []string
 	for _, c := range commands {
 		known = append(known, c.name)
+		if word != "" && strings.HasPrefix(c.name, word) {
+			begun = append(begun, c.name)
+		}
 	}
-	text := strings.Join(append(path, word), ".") + ": No such command"
-	if w := nearest.Word(word, known); w != "" {
-		text += "; did you mean " + w + "?"
+	hint := didYouMean(word, known)
+	if len(begun) > 1 {
+		hint = "; did you mean " + strings.Join(begun, " or ") + "?"
 	}
-	return nil, errors.New(text)
+	return nil, atWord(word, "%s: No such command%s", sh.qualified(word), hint)
 }
 
 // lettersOf reports whether a name has the letters of a word in their order, beginning with
@@ -202,7 +238,7 @@ func (sh *shell) line(ctx context.Context, text string) {
 	case err != nil:
 		sh.complain(fmt.Errorf("syntax: %w", err))
 	case len(list) > 0:
-		sh.report(sh.do(ctx, list))
+		sh.report(marked(sh.do(ctx, list), list))
 	}
 }
 
@@ -223,10 +259,39 @@ func (sh *shell) tool(ctx context.Context, name string, args ...string) error {
 	if !ok {
 		return fmt.Errorf("%s is not part of this program", name)
 	}
+	if sh.prefs.Get("debug") == "yes" {
+		sh.io.Errorf(".EXT %s %s\n", name, words.Join(args))
+	}
 	if code := t.Run(ctx, as(sh.io, name), args); code != 0 {
 		return exit.Silent(exit.Code(code))
 	}
 	return nil
+}
+
+// toolAndWait runs a tool that changes the cluster.
+func (sh *shell) toolAndWait(ctx context.Context, name string, args ...string) error {
+	if err := sh.tool(ctx, name, args...); err != nil {
+		return err
+	}
+	return sh.await(ctx)
+}
+
+// silently runs a tool and returns what it says instead of printing it.
+func (sh *shell) silently(ctx context.Context, name string, args ...string) (string, error) {
+	var said strings.Builder
+	quiet := &shell{io: as(sh.io, name), find: sh.find}
+	quiet.io.Stdout, quiet.io.Stderr = &said, &said
+	err := quiet.tool(ctx, name, args...)
+	return said.String(), err
+}
+
+// present reads the CIB in use.
+func (sh *shell) present(ctx context.Context) (*etree.Element, error) {
+	root, err := cibsource.Load(ctx, as(sh.io, "crm"))
+	if err != nil {
+		return nil, cibsource.Failed("cannot read the configuration", err)
+	}
+	return root, nil
 }
 
 // as returns the IO under which another tool runs on behalf of crm.

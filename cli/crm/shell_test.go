@@ -89,7 +89,6 @@ func TestCompletion(t *testing.T) {
 func TestCommandsOfOtherTools(t *testing.T) {
 	for line, want := range map[string]string{
 		"resource move web alpha PT5M":      "crm_resource -Q -r web --move -N alpha --lifetime PT5M",
-		"resource stop web":                 "crm_resource -Q -r web --meta -p target-role -v Stopped",
 		"resource failcount web show alpha": "crm_failcount -r web -N alpha --query",
 		"node attribute alpha set rack a":   "crm_attribute -t nodes -N alpha -n rack -v a",
 		"site ticket grant north":           "crm_ticket -t north --grant --force",

@@ -4,12 +4,15 @@
 package crm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -17,9 +20,6 @@ import (
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
-
-// obscured are the names whose values show does not show.
-const obscured = "passw*"
 
 // glob reports whether a name fits a pattern of the shell.
 func glob(pattern, name string) bool {
@@ -42,7 +42,7 @@ func (sh *shell) choose(args []string) (choice, error) {
 	if len(args) > 0 && args[0] == "xml" {
 		c.xml, args = true, args[1:]
 	}
-	patterns := []string{obscured}
+	patterns := strings.Split(sh.prefs.Get("obscure-pattern"), "|")
 	objects := conf.Objects()
 	var chosen map[*etree.Element]bool
 	both := false
@@ -73,7 +73,11 @@ func (sh *shell) choose(args []string) (choice, error) {
 	}
 	c.all = chosen == nil
 	c.objects = slices.DeleteFunc(objects, func(o grammar.Object) bool { return !c.all && !chosen[o.Element] })
-	config.Sort(c.objects)
+	if sh.prefs.Get("sort-elements") == "yes" {
+		config.Sort(c.objects)
+	} else {
+		slices.SortStableFunc(c.objects, func(a, b grammar.Object) int { return cmp.Compare(a.Kind.Rank, b.Kind.Rank) })
+	}
 	c.hide = func(name string) bool {
 		return slices.ContainsFunc(patterns, func(p string) bool { return glob(p, name) })
 	}
@@ -123,7 +127,7 @@ func (sh *shell) match(objects []grammar.Object, word string) (map[*etree.Elemen
 // changed finds the objects that are not as they were read.
 func (sh *shell) changed() func(grammar.Object) bool {
 	conf := sh.session.conf
-	before := config.New(conf.Base(), nil)
+	before := config.View(conf.Base())
 	return func(o grammar.Object) bool {
 		old, ok := before.Find(o.ID)
 		return !ok || !document.Equal(old.Element, o.Element)
@@ -141,12 +145,15 @@ func related(o grammar.Object, what string) bool {
 	return slices.ContainsFunc(grammar.Mentions(o), func(id string) bool { return id == what })
 }
 
-func show(_ context.Context, sh *shell, args []string) error {
+func show(ctx context.Context, sh *shell, args []string) error {
+	if sh.interactive && !sh.pending() {
+		_ = sh.catchUp(ctx) // without the cluster the copy is still worth showing
+	}
 	c, err := sh.choose(args)
 	if err != nil {
 		return err
 	}
-	sh.io.Printf("%s", sh.write(c, grammar.Style{Hide: c.hide}))
+	sh.page(ctx, sh.write(c, grammar.Style{Hide: c.hide, Paint: sh.painter()}))
 	return nil
 }
 
@@ -168,8 +175,36 @@ func save(_ context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%w (the file comes last: save [xml] [ID…] FILE)", err)
 	}
-	text := sh.write(c, grammar.Style{IDs: true})
-	if file == "-" {
+	return sh.writeOut(file, sh.write(c, grammar.Style{IDs: true}))
+}
+
+func showDiff(ctx context.Context, sh *shell, _ []string) error {
+	sh.page(ctx, strings.Join(append(sh.session.conf.Diff(sh.obscured), ""), "\n"))
+	return nil
+}
+
+// drawTime bounds the work of Graphviz.
+const drawTime = 2 * time.Minute
+
+func drawGraph(ctx context.Context, sh *shell, args []string) error {
+	text := sh.session.conf.Dot()
+	if format := argument(args, 2); format != "" {
+		ctx, cancel := context.WithTimeout(ctx, drawTime)
+		defer cancel()
+		cmd := exec.CommandContext(ctx, "dot", "-T"+format) //nolint:gosec // one argument, no shell
+		cmd.Stdin, cmd.Stderr = strings.NewReader(text), sh.io.Stderr
+		picture, err := cmd.Output()
+		if err != nil {
+			return fmt.Errorf("configure.graph: %w; a picture needs dot of the package graphviz", err)
+		}
+		text = string(picture)
+	}
+	return sh.writeOut(cmp.Or(argument(args, 1), "-"), text)
+}
+
+// writeOut writes a text to a file, where - is standard output.
+func (sh *shell) writeOut(file, text string) error {
+	if file == "-" || file == "/dev/stdout" {
 		sh.io.Printf("%s", text)
 		return nil
 	}

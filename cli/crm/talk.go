@@ -4,53 +4,54 @@
 package crm
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/peterh/liner"
 
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
 // talk reads commands from a terminal, with a history and completion.
 func (sh *shell) talk(ctx context.Context) int {
-	in := liner.NewLiner()
+	in := newPrompter()
 	defer in.Close()
-	in.SetCtrlCAborts(true)
-	in.SetTabCompletionStyle(liner.TabPrints)
-	in.SetWordCompleter(func(line string, pos int) (string, []string, string) {
-		at := strings.LastIndexAny(line[:pos], " \t") + 1
-		return line[:at], sh.complete(ctx, line[:pos]), line[pos:]
-	})
-	keep := sh.recall(in)
-	defer keep()
-	sh.interactive = true
-	sh.ask = func(question string) string {
-		answer, err := in.Prompt(question)
-		if err != nil {
-			return ""
-		}
-		return strings.TrimSpace(answer)
-	}
 	// Ctrl-C ends what a command does, not the shell with its changes.
 	ctx = context.WithoutCancel(ctx)
+	var j words.Joiner
+	in.SetWordCompleter(func(line string, pos int) (string, []string, string) {
+		head := string([]rune(line)[:pos])
+		_, begun := typedSoFar(head)
+		return head[:len(head)-len(begun)], forPrompt(sh.complete(ctx, j.Begun()+" "+head)), line[len(head):]
+	})
+	keep := sh.recall(in.State)
+	sh.interactive = true
+	sh.ask = func(question string) string {
+		answer, _ := in.line(question) // Ctrl-C and Ctrl-D are no answer
+		return strings.TrimSpace(answer)
+	}
 	alive, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	var j words.Joiner
 	ended := false
 	for !sh.quit && alive.Err() == nil {
 		prompt := sh.prompt()
 		if j.More() {
 			prompt = "   > "
 		}
-		text, err := in.Prompt(prompt)
+		text, err := in.line(prompt)
 		if errors.Is(err, liner.ErrPromptAborted) { // Ctrl-C drops what was typed
 			j = words.Joiner{}
 			continue
@@ -65,8 +66,8 @@ func (sh *shell) talk(ctx context.Context) int {
 			continue
 		}
 		ended = false
-		if strings.TrimSpace(text) != "" && !strings.Contains(text, "passw") {
-			in.AppendHistory(text)
+		if strings.TrimSpace(text) != "" && !sh.hasSecret(text) {
+			keep(text)
 		}
 		for _, cmd := range j.Add(text) {
 			sh.interruptible(ctx, cmd.Text)
@@ -80,45 +81,126 @@ func (sh *shell) talk(ctx context.Context) int {
 func (sh *shell) interruptible(ctx context.Context, text string) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
+	sh.agents = nil // one may have been installed meanwhile
+	if sh.session != nil && sh.session.onTrial {
+		_ = sh.catchUp(ctx) // the command that needs the cluster will say that it is gone
+	}
 	sh.line(ctx, text)
 }
 
-// recall reads the history of earlier sessions and returns what writes it back. It is a
-// comfort: without a home there is none.
-func (sh *shell) recall(in *liner.State) (keep func()) {
-	dir := sh.io.Env("XDG_CACHE_HOME")
-	if dir == "" && sh.io.Env("HOME") != "" {
-		dir = filepath.Join(sh.io.Env("HOME"), ".cache")
+// A prompter reads lines. Between two of them the terminal is as it was found, for editors,
+// pagers and ssh.
+type prompter struct {
+	*liner.State
+
+	plain, editing liner.ModeApplier // nil where the terminal has no modes
+}
+
+func newPrompter() *prompter {
+	plain, noPlain := liner.TerminalMode()
+	p := &prompter{State: liner.NewLiner()}
+	if editing, err := liner.TerminalMode(); err == nil && noPlain == nil {
+		p.plain, p.editing = plain, editing
 	}
-	if dir == "" {
-		return func() {}
+	p.SetCtrlCAborts(true)
+	p.SetMultiLineMode(true)
+	p.SetTabCompletionStyle(liner.TabPrints)
+	return p
+}
+
+func (p *prompter) line(prompt string) (string, error) {
+	if p.plain != nil && p.editing.ApplyMode() == nil {
+		defer func() { _ = p.plain.ApplyMode() }()
 	}
-	path := filepath.Join(dir, "crm", "history")
-	if f, err := os.Open(path); err == nil {
-		_, _ = in.ReadHistory(f)
-		f.Close()
+	text, err := p.Prompt(prompt)
+	if errors.Is(err, liner.ErrNotTerminalOutput) { // as in crm | tee
+		fmt.Fprint(os.Stderr, prompt)
+		if p.plain != nil {
+			_ = p.plain.ApplyMode()
+		}
+		text, err = bufio.NewReader(os.Stdin).ReadString('\n') // a terminal hands over one line at a time
 	}
-	return func() {
-		var text strings.Builder
-		if _, err := in.WriteHistory(&text); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
-			_ = atomicfile.WriteFile(path, []byte(text.String()), 0o600)
+	return strings.TrimSuffix(text, "\n"), err
+}
+
+// readAnswer asks at the terminal where there is no prompt.
+func (sh *shell) readAnswer(ctx context.Context, question string) string {
+	sh.io.Errorf("%s", question)
+	answer := make(chan string, 1)
+	go func() { // a read cannot be cancelled; after Ctrl-C it ends with the program
+		line, _ := bufio.NewReader(sh.io.Stdin).ReadString('\n')
+		answer <- strings.TrimSpace(line)
+	}()
+	select {
+	case line := <-answer:
+		return line
+	case <-ctx.Done():
+		return ""
+	}
+}
+
+// forPrompt shapes what Tab offers. Among several names each stands once, with its
+// description; a word that is complete gets its blank.
+func forPrompt(found []string) []string {
+	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
+		return []string{found[0] + " "}
+	}
+	var out []string
+	for i, w := range found {
+		if len(found) == 2 || !strings.HasPrefix(argument(found, i+1), w+" ") {
+			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// hasSecret reports whether a line is to stay out of the history.
+func (sh *shell) hasSecret(line string) bool {
+	names := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t=.\"'", c) })
+	return strings.Contains(line, "passw") || slices.Contains(names, "secret") || slices.ContainsFunc(names, sh.obscured)
+}
+
+// recall reads the history of earlier sessions and returns what adds a line to it. Each is
+// written at once: sessions end by lost connections, and run side by side. The history is a
+// comfort, so its errors are ignored.
+func (sh *shell) recall(in *liner.State) (keep func(line string)) {
+	path := sh.userFile("XDG_CACHE_HOME", ".cache", "history")
+	if path == "" || os.MkdirAll(filepath.Dir(path), 0o700) != nil {
+		return in.AppendHistory
+	}
+	old, _ := os.ReadFile(path)
+	if n, _ := in.ReadHistory(bytes.NewReader(old)); n > 2*liner.HistoryLimit {
+		var newest bytes.Buffer
+		_, _ = in.WriteHistory(&newest)
+		_ = atomicfile.WriteFile(path, newest.Bytes(), 0o600)
+	}
+	return func(line string) {
+		in.AppendHistory(line)
+		if f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil {
+			fmt.Fprintln(f, line)
+			_ = f.Close()
 		}
 	}
 }
 
-// prompt names the configuration in use, this machine, and the levels.
+// prompt names the configuration in use, this machine, and the levels. A star says that
+// there are changes that are not committed.
 func (sh *shell) prompt() string {
-	where := sh.io.Env("CIB_shadow")
-	if where == "" {
-		where = "live"
+	where := "live"
+	switch file := cibsource.File(sh.io); file {
+	case "":
+	case sh.scratch:
+		where = "@tmp@"
+	default:
+		where = cmp.Or(sh.io.Env("CIB_shadow"), "file:"+filepath.Base(file))
 	}
 	if host, err := os.Hostname(); err == nil {
 		host, _, _ = strings.Cut(host, ".")
 		where += "/" + host
 	}
-	var path []string
-	for _, l := range sh.levels[1:] {
-		path = append(path, l.name)
+	end := "# "
+	if sh.pending() {
+		end = "*# "
 	}
-	return "crm(" + where + ")" + strings.Join(path, " ") + "# "
+	return "crm(" + where + ")" + strings.Join(sh.levelNames(), " ") + end
 }

@@ -78,7 +78,7 @@ func defaultTimeouts(ctx context.Context, sh *shell, args []string) error {
 			wrong = append(wrong, fmt.Errorf("%s is not a primitive", id))
 		default:
 			a, _ := agentOf(conf, o.Element)
-			setTimeouts(conf, o, sh.session.agents.about(ctx, a))
+			setTimeouts(conf, o, sh.book().about(ctx, a))
 		}
 	}
 	return errors.Join(wrong...)

@@ -110,6 +110,25 @@ func (c *Config) Set(path, value string) error {
 	return nil
 }
 
+// Paths lists what Set can change.
+func (c *Config) Paths() []string {
+	var out []string
+	for _, o := range c.Objects() {
+		own := withMembers(o.Element)
+		for nv := range document.All(own, "nvpair") {
+			out = append(out, o.ID+"."+document.Get(nv, "name"))
+		}
+		for op := range document.All(own, "op") {
+			for _, a := range op.Attr {
+				if a.Key != "id" && a.Key != "name" {
+					out = append(out, o.ID+"."+document.Get(op, "name")+"."+a.Key)
+				}
+			}
+		}
+	}
+	return out
+}
+
 func findPair(e *etree.Element, name string) *etree.Element {
 	for nv := range document.All(e, "nvpair") {
 		if document.Get(nv, "name") == name {

@@ -11,7 +11,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/internal/nearest"
@@ -45,17 +44,6 @@ func (c *Config) Root() *etree.Element { return c.root }
 func (c *Config) Base() *etree.Element { return c.base }
 
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
-
-// Patch returns what turns the document that was read into the present one, nil if
-// nothing does. It names no versions: it fits whatever document has the places that it
-// changes, so that what others did to other objects meanwhile survives.
-func (c *Config) Patch() *etree.Element {
-	diff := patch.Make(c.base, c.root)
-	if diff != nil {
-		patch.WithoutVersions(diff)
-	}
-	return diff
-}
 
 // Changed reports whether anything is different from what was read, but for the order in
 // which the objects of a section stand.
@@ -161,11 +149,7 @@ func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	}
 	chosen := map[*etree.Element]bool{}
 	for _, o := range list {
-		e := o.Element
-		for grammar.IsResource(e.Parent()) {
-			e = e.Parent()
-		}
-		chosen[e] = true
+		chosen[outermost(o.Element)] = true
 	}
 	for _, name := range order {
 		section := document.Child(c.configuration(), name)
@@ -223,12 +207,13 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 // A Missing is a name that nothing in the configuration has.
 type Missing struct {
 	ID, Nearest string
+	Kind        string // what was looked for, "" for any object
 	By          string // what refers to it, "" where it was typed itself
 }
 
 // Error implements error.
 func (m *Missing) Error() string {
-	text := fmt.Sprintf("object %s does not exist", m.ID)
+	text := fmt.Sprintf("%s %s does not exist", cmp.Or(m.Kind, "object"), m.ID)
 	if m.By != "" {
 		text = fmt.Sprintf("%s refers to missing object %s", m.By, m.ID)
 	}
@@ -237,6 +222,9 @@ func (m *Missing) Error() string {
 	}
 	return text
 }
+
+// Word returns the name as it was typed.
+func (m *Missing) Word() string { return m.ID }
 
 // Missing returns the complaint that there is no object with an id.
 func (c *Config) Missing(id string) error { return c.missing(id, "") }

@@ -11,7 +11,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/crm/words"
@@ -158,9 +157,9 @@ func mustRead(t *testing.T, c *Config, text string) []grammar.Object {
 	return list
 }
 
-func TestPatchLeavesOthersChangesAlone(t *testing.T) {
+func TestRebaseLeavesOthersChangesAlone(t *testing.T) {
 	c := begin(t)
-	if c.Changed() || c.Patch() != nil {
+	if c.Changed() {
 		t.Fatal("a configuration that nobody touched counts as changed")
 	}
 	if err := c.Define(strings.Fields("primitive mine Dummy")); err != nil {
@@ -171,11 +170,10 @@ func TestPatchLeavesOthersChangesAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	document.SetVersions(other.Root(), 0, 9, 3)
-	root, err := patch.Apply(other.Root(), c.Patch())
-	if err != nil {
-		t.Fatal(err)
+	now, conflicts := c.Rebase(other.Root())
+	if len(conflicts) > 0 {
+		t.Fatal(conflicts)
 	}
-	now := New(root, nil)
 	for _, id := range []string{"mine", "cib-bootstrap-options"} {
 		if _, ok := now.Find(id); !ok {
 			t.Errorf("%s is lost", id)

@@ -6,6 +6,6 @@
 // constraints with it that only it had, one that joins a group hands its constraints over,
 // and a new name reaches whatever refers to the old one.
 //
-// A Config is a copy of the cluster's document. Nothing here reaches the cluster; Patch
-// returns what a commit has to send. The package is pure.
+// A Config is a copy of the cluster's document. Nothing here reaches the cluster; Rebase
+// returns the document that a commit is to make. The package is pure.
 package config

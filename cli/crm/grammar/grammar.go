@@ -4,6 +4,7 @@
 package grammar
 
 import (
+	"cmp"
 	"strings"
 	"unicode/utf8"
 
@@ -36,9 +37,8 @@ type Object struct {
 type Error struct {
 	Kind   string
 	Reason string
-	Near   string // the word at which it went wrong, "" for the end
-	Text   string // the whole command
-	Line   int    // of the file, 0 where there is none
+	Words  []string // the whole command
+	At     int      // the index of the word at which it went wrong; their number for the end
 }
 
 // Error implements error.
@@ -49,10 +49,10 @@ func (e *Error) Error() string {
 		b.WriteString(" in " + e.Kind)
 	}
 	b.WriteString(": " + e.Reason)
-	if e.Near != "" {
-		b.WriteString(" near <" + e.Near + ">")
+	if e.At < len(e.Words) {
+		b.WriteString(" near <" + e.Words[e.At] + ">")
 	}
-	return b.String() + " parsing '" + e.Text + "'"
+	return b.String() + "\n" + words.Mark(e.Words, e.At)
 }
 
 // Split cuts a command into words. XML is one word, quoted or not, so that what Text
@@ -81,12 +81,12 @@ func Parse(ctx *Context, list []string) (Object, error) {
 	}
 	kind, ok := Lookup(list[0])
 	if !ok {
-		return Object{}, &Error{Reason: "unknown kind of object" + hint(list[0], Names()), Near: list[0], Text: words.Join(list)}
+		return Object{}, &Error{Reason: "unknown kind of object" + hint(list[0], Names()), Words: list}
 	}
 	r := &reader{ctx: ctx, kind: kind, words: list[1:], all: list}
 	if len(r.words) < kind.least || kind.least > 1 && r.words[len(r.words)-1] == "" {
 		return Object{}, &Error{
-			Kind: kind.Name, Near: list[0], Text: words.Join(list),
+			Kind: kind.Name, Words: list, At: len(list),
 			Reason: "expected at least " + plural(kind.least, "argument") + ": " + kind.Name + " " + kind.Usage,
 		}
 	}
@@ -95,7 +95,7 @@ func Parse(ctx *Context, list []string) (Object, error) {
 		return Object{}, err
 	}
 	if r.more() {
-		return Object{}, r.fail("unknown arguments: %s", words.Join(r.words[r.at:]))
+		return Object{}, r.fail("unknown arguments: %s%s", words.Join(r.words[r.at:]), cmp.Or(hint(r.word(), kind.ends), "; expected "+kind.Name+" "+kind.Usage))
 	}
 	return ObjectOf(e, kind.Section), nil
 }

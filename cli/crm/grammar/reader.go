@@ -51,7 +51,7 @@ func (r *reader) is(keyword string) bool {
 
 // fail says what is wrong with the next word.
 func (r *reader) fail(format string, args ...any) error {
-	return &Error{Kind: r.kind.Name, Reason: fmt.Sprintf(format, args...), Near: r.word(), Text: words.Join(r.all)}
+	return &Error{Kind: r.kind.Name, Reason: fmt.Sprintf(format, args...), Words: r.all, At: r.at + 1}
 }
 
 // name takes a word that is a name: anything but an assignment.
@@ -168,7 +168,7 @@ func (r *reader) takeNumber(e *etree.Element) (bool, error) {
 		return false, nil
 	}
 	if attr := document.Get(e, "score-attribute"); attr != "" {
-		return false, &ValueError{attr + " is no score; it is a number, inf or -inf"}
+		return false, &ValueError{attr + " is no score; it is a number, inf or -inf\n" + words.Mark(r.all, r.at)}
 	}
 	return true, nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/words"
 )
 
 // A Monitor is a recurring operation for a resource that exists.
@@ -25,18 +24,18 @@ const MonitorUsage = "RESOURCE[:ROLE] INTERVAL[:TIMEOUT]"
 
 // ParseMonitor reads monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT].
 func ParseMonitor(list []string) (Monitor, error) {
-	fail := func(reason, near string) (Monitor, error) {
-		return Monitor{}, &Error{Kind: "monitor", Reason: reason, Near: near, Text: words.Join(list)}
+	fail := func(reason string, at int) (Monitor, error) {
+		return Monitor{}, &Error{Kind: "monitor", Reason: reason, Words: list, At: at}
 	}
 	if len(list) != 3 {
-		return fail("expected 2 arguments: monitor "+MonitorUsage, list[0])
+		return fail("expected 2 arguments: monitor "+MonitorUsage, min(len(list), 3))
 	}
 	op := document.New("op", "name", "monitor")
 	rsc, role, ok := strings.Cut(list[1], ":")
 	if ok {
 		i := slices.IndexFunc(roles, func(r string) bool { return strings.EqualFold(r, role) })
 		if i < 0 {
-			return fail("invalid role '"+role+"' for "+rsc+", expected one of "+strings.Join(roles, ", "), list[1])
+			return fail("invalid role '"+role+"' for "+rsc+", expected one of "+strings.Join(roles, ", "), 1)
 		}
 		document.Set(op, "role", roles[i])
 	}
@@ -54,7 +53,7 @@ const XMLUsage = "<ELEMENT …>"
 // parseXML reads xml <ELEMENT …>.
 func parseXML(list []string) (Object, error) {
 	fail := func(format string, args ...any) (Object, error) {
-		return Object{}, &Error{Kind: "xml", Reason: fmt.Sprintf(format, args...), Text: words.Join(list)}
+		return Object{}, &Error{Kind: "xml", Reason: fmt.Sprintf(format, args...), Words: list}
 	}
 	if len(list) != 2 {
 		return fail("expected 1 argument: xml %s", XMLUsage)

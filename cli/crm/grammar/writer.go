@@ -28,6 +28,8 @@ type Style struct {
 	IDs bool
 	// OneLine leaves out the line ends between clauses.
 	OneLine bool
+	// Paint, where it is set, returns how a word is shown.
+	Paint func(Part, string) string
 }
 
 // A writer gathers the clauses of an object.
@@ -76,6 +78,9 @@ func Text(ctx *Context, o Object, style Style) string {
 	if style.Hide != nil {
 		w.hide, w.clauses = style.Hide, nil
 		o.Kind.write(&w, o.Element)
+	}
+	if style.Paint != nil {
+		w.clauses = painted(o, w.clauses, style.Paint)
 	}
 	parting := " \\\n\t"
 	if style.OneLine {

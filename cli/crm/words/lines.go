@@ -57,6 +57,9 @@ type Joiner struct {
 // More reports whether the command that was begun goes on with the next line.
 func (j *Joiner) More() bool { return j.more }
 
+// Begun returns the lines so far of a command that goes on.
+func (j *Joiner) Begun() string { return j.cmd.Text }
+
 // Add takes the next line and returns the commands that it ends. Who comments out the
 // last clause of a command leaves a backslash before it, so that a comment may end the
 // command or stand inside of it.

@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/synopsis"
+	"github.com/quorate/quorate/cli/crm/words"
+)
+
+// checked has the shell compare the arguments of commands with their usage lines before it
+// runs them, so that they may count on the words that those demand.
+func checked(commands []command) []command {
+	for i := range commands {
+		commands[i].checked = true
+	}
+	return commands
+}
+
+// checkArguments returns the arguments with --option=value taken apart, or what is wrong
+// with them.
+func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
+	var args []string
+	for _, a := range typed {
+		if name, v, ok := strings.Cut(a, "="); ok && strings.HasPrefix(name, "--") && strings.Contains(c.usage, name+" ") {
+			args = append(args, name, v)
+		} else {
+			args = append(args, a)
+		}
+	}
+	at, expected, ok := synopsis.Check(c.usage, args)
+	if ok {
+		return args, nil
+	}
+	text := "expected " + cmp.Or(strings.Join(expected, " or "), "nothing more")
+	if at < len(args) {
+		text += ", not " + args[at] + didYouMean(args[at], expected)
+	}
+	return nil, fmt.Errorf("%s: %s\n%s\nusage: %s %s", sh.qualified(c.name), text,
+		words.Mark(append([]string{c.name}, args...), at+1), c.name, c.usage)
+}
+
+// qualified puts the names of the levels before a word.
+func (sh *shell) qualified(word string) string {
+	return strings.Join(append(sh.levelNames(), word), ".")
+}
+
+func (sh *shell) levelNames() []string {
+	var out []string
+	for _, l := range sh.levels[1:] {
+		out = append(out, l.name)
+	}
+	return out
+}
+
+// argument returns an argument that may be left out, "" where it is.
+func argument(args []string, i int) string {
+	if i < len(args) {
+		return args[i]
+	}
+	return ""
+}
+
+// takeWord returns the arguments without a word in any of its spellings, and whether it was there.
+func takeWord(args []string, spellings ...string) (rest []string, found bool) {
+	rest = slices.DeleteFunc(slices.Clone(args), func(a string) bool { return slices.Contains(spellings, a) })
+	return rest, len(rest) < len(args)
+}
+
+// A wordError is a complaint about one word of a command.
+type wordError struct{ word, text string }
+
+func atWord(word, format string, args ...any) error {
+	return &wordError{word, fmt.Sprintf(format, args...)}
+}
+
+func (e *wordError) Error() string { return e.text }
+func (e *wordError) Word() string  { return e.word }
+
+// marked adds the command to a complaint about one of its words, with that word marked.
+func marked(err error, list []string) error {
+	var about interface{ Word() string }
+	if !errors.As(err, &about) || len(list) < 2 {
+		return err
+	}
+	for at, w := range slices.Backward(list) {
+		name, _, _ := strings.Cut(w, "=")
+		if w == about.Word() || slices.Contains(strings.Split(strings.Trim(name, "@()[]"), ":"), about.Word()) {
+			return fmt.Errorf("%w\n%s", err, words.Mark(list, at))
+		}
+	}
+	return err
+}

@@ -1,0 +1,152 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/simulate"
+)
+
+// findings are what is wrong with a configuration, and what may need a look.
+type findings struct{ errors, warnings []string }
+
+// without takes away what another one has too.
+func (f findings) without(other findings) findings {
+	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
+	return findings{
+		slices.DeleteFunc(f.errors, known(slices.Concat(other.errors, other.warnings))),
+		slices.DeleteFunc(f.warnings, known(slices.Concat(other.errors, other.warnings))),
+	}
+}
+
+// inspect checks a document: the schema, the options, and the scheduler's opinion.
+func inspect(root *etree.Element) findings {
+	var f findings
+	for _, fault := range schema.Validate(root, nil) {
+		f.errors = append(f.errors, faultText(root, fault))
+	}
+	if f.errors != nil {
+		return f
+	}
+	for _, p := range options.Problems(root, time.Now()) {
+		if o, ok := options.Lookup(options.OfCluster, p.Name); ok && p.Place == "" && !o.Valid(p.Value) {
+			f.errors = append(f.errors, p.Text)
+		} else {
+			f.warnings = append(f.warnings, p.Text)
+		}
+	}
+	wrong, hints := simulate.Verify(root)
+	for _, w := range wrong {
+		switch {
+		case strings.Contains(w, " is duplicate of "): // of two operations the first runs, and all is well
+			f.warnings = append(f.warnings, w)
+		case !slices.Contains(f.errors, w):
+			f.errors = append(f.errors, w)
+		}
+	}
+	f.warnings = append(f.warnings, hints...)
+	return f
+}
+
+var unknownID = regexp.MustCompile(`references an unknown ID "([^"]*)"`)
+
+// faultText words what is wrong by the schema: in which object, in which part of it, and
+// what.
+func faultText(root *etree.Element, f schema.Fault) string {
+	steps := strings.Split(strings.TrimPrefix(f.Path, "/cib/configuration/"), "/")
+	id, at := "", 0
+	for i, step := range steps {
+		tag, rest, ok := strings.Cut(step, "[@id='")
+		if ok && (i == 1 || grammar.IsResource(document.New(tag))) {
+			id, at = strings.TrimSuffix(rest, "']"), i
+		}
+	}
+	if id == "" {
+		return f.Path + ": " + f.Msg
+	}
+	if m := unknownID.FindStringSubmatch(f.Msg); m != nil {
+		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1], didYouMean(m[1], resourceIDs(document.Section(root, "resources"))))
+	}
+	if part := strings.Join(steps[at+1:], "/"); part != "" {
+		id += ": " + part
+	}
+	return id + ": " + f.Msg
+}
+
+func joined(list []string) error {
+	if len(list) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(list, "\n"))
+}
+
+func resourceIDs(resources *etree.Element) []string {
+	var out []string
+	if resources == nil {
+		return nil
+	}
+	for _, tag := range []string{"primitive", "group", "clone", "master", "bundle"} {
+		for e := range document.All(resources, tag) {
+			out = append(out, document.ID(e))
+		}
+	}
+	return out
+}
+
+// check finds what changes make wrong. What was wrong before does not hold them up.
+func (sh *shell) check(ctx context.Context, conf *config.Config) findings {
+	ids := conf.ChangedIDs()
+	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, ids))
+	if len(f.errors)+len(f.warnings) > 0 {
+		f = f.without(inspect(conf.Base()).with(sh.checkAgents(ctx, config.View(conf.Base()), ids)))
+	}
+	return f
+}
+
+func (f findings) with(other findings) findings {
+	return findings{slices.Concat(f.errors, other.errors), slices.Concat(f.warnings, other.warnings)}
+}
+
+func verify(ctx context.Context, sh *shell, _ []string) error {
+	conf := sh.session.conf
+	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
+	// What was committed with force is named, and does not fail the scripts that verify.
+	old := sh.checkAgents(ctx, conf, sh.ids(ctx, aPrimitive)).without(f)
+	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
+		sh.warn("%s", w)
+	}
+	return joined(f.errors)
+}
+
+// checkTyped warns of what a commit will refuse in an object that was just typed.
+func (sh *shell) checkTyped(ctx context.Context, list []string) {
+	conf := sh.session.conf
+	o, ok := conf.Find(argument(list, 1))
+	if !ok || !sh.interactive || sh.prefs.Get("check-frequency") != "always" {
+		return
+	}
+	wrong, _ := sh.agentFaults(ctx, conf, o)
+	for _, id := range grammar.Mentions(o) {
+		if _, ok := conf.Find(id); !ok {
+			wrong = append(wrong, conf.Missing(id))
+		}
+	}
+	for _, err := range wrong {
+		sh.warn("%s", marked(err, list))
+	}
+}

@@ -1,0 +1,296 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/internal/value"
+	sim "github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// simulateUsage is what stands behind the commands that ask the policy engine.
+const simulateUsage = "[scores|utilization|actions|nograph|v|vv|vvv|vvvv|vvvvv]…"
+
+// A whatIf is a state of the cluster that exists on paper only.
+type whatIf struct {
+	origin string // live, shadow:NAME or a file
+	root   *etree.Element
+	events []string // what was made up since it was read
+}
+
+func cibstatusLevel() *level {
+	return &level{name: "cibstatus", short: "try out failures on paper; nothing reaches the cluster", commands: checked([]command{
+		{name: "load", usage: "{FILE|shadow:SHADOW|live}", short: "begin again with the status of a CIB", run: func(ctx context.Context, sh *shell, args []string) error {
+			return sh.loadStatus(ctx, args[0])
+		}},
+		{name: "save", usage: "[FILE|shadow:SHADOW]", short: "write the status into a file or a copy", run: onPaper(saveStatus)},
+		{name: "origin", short: "show where the status is from", run: onPaper(func(_ context.Context, sh *shell, _ []string) error {
+			sh.io.Printf("%s\n", sh.whatIf.origin)
+			return nil
+		})},
+		{name: "show", usage: "[changed]", short: "show the status, or what was made up", run: onPaper(showWhatIf)},
+		{name: "quorum", usage: "{true|false|BOOLEAN}", short: "give or take quorum", run: makeUp("quorum", makeUpQuorum)},
+		{name: "node", usage: "NODE {online|offline|unclean}", short: "have a node come, leave or fail", run: makeUp("node", makeUpNode)},
+		{name: "ticket", usage: "TICKET {grant|revoke|activate|standby}", short: "change a ticket", run: makeUp("ticket", makeUpTicket)},
+		{name: "op", usage: "OPERATION PRIMITIVE EXIT [done|pending|cancelled|timeout|notsupported|error] [NODE]", short: "give an operation a result", run: makeUp("op", makeUpResult)},
+		{name: "run", usage: simulateUsage, short: "show what the cluster would do", run: onPaper(simulation(false))},
+		{name: "simulate", usage: simulateUsage, short: "show that, and the state afterwards", run: onPaper(simulation(true))},
+	})}
+}
+
+// onPaper reads the status of the CIB in use for a command, unless one was read before.
+func onPaper(run handler) handler {
+	return func(ctx context.Context, sh *shell, args []string) error {
+		if sh.whatIf == nil {
+			origin := "live"
+			if name := sh.io.Env("CIB_shadow"); name != "" {
+				origin = "shadow:" + name
+			}
+			if err := sh.loadStatus(ctx, origin); err != nil {
+				return err
+			}
+		}
+		return run(ctx, sh, args)
+	}
+}
+
+func (sh *shell) originFile(origin string) string {
+	if name, ok := strings.CutPrefix(origin, "shadow:"); ok {
+		return cibsource.Shadow(sh.io, name)
+	}
+	return origin
+}
+
+func (sh *shell) loadStatus(ctx context.Context, origin string) (err error) {
+	w := &whatIf{origin: origin}
+	if origin == "live" {
+		w.root, err = cibsource.Load(ctx, cibsource.Real(sh.io))
+	} else {
+		w.root, err = readDocument(sh.originFile(origin))
+	}
+	if err != nil {
+		return cibsource.Failed("cibstatus: cannot read the status", err)
+	}
+	sh.whatIf = w
+	return nil
+}
+
+// into returns a copy of a document with this status.
+func (w *whatIf) into(root *etree.Element) *etree.Element {
+	root = document.Clone(root)
+	if old := document.Child(root, "status"); old != nil {
+		root.RemoveChild(old)
+	}
+	root.AddChild(document.Clone(w.section()))
+	if quorum, ok := document.Lookup(w.root, "have-quorum"); ok {
+		document.Set(root, "have-quorum", quorum)
+	}
+	return root
+}
+
+func (w *whatIf) section() *etree.Element {
+	return cmp.Or(document.Child(w.root, "status"), document.New("status"))
+}
+
+// imagined returns a copy of the pending configuration with the status on paper. Either is
+// that of the other's document where there is none.
+func (sh *shell) imagined() *etree.Element {
+	switch {
+	case sh.whatIf == nil:
+		return document.Clone(sh.session.conf.Root())
+	case sh.session == nil:
+		return sh.whatIf.into(sh.whatIf.root)
+	}
+	return sh.whatIf.into(sh.session.conf.Root())
+}
+
+func saveStatus(_ context.Context, sh *shell, args []string) error {
+	to := cmp.Or(argument(args, 0), sh.whatIf.origin)
+	if to == "live" {
+		return errors.New("cibstatus.save: the cluster takes no status that is made up; name a file or shadow:NAME")
+	}
+	file, root := sh.originFile(to), sh.imagined()
+	if _, err := os.Stat(file); err == nil { // it keeps its configuration
+		if root, err = readDocument(file); err != nil {
+			return fmt.Errorf("cibstatus.save: %w", err)
+		}
+	}
+	return writeFile(file, string(document.Format(sh.whatIf.into(root))))
+}
+
+func showWhatIf(ctx context.Context, sh *shell, args []string) error {
+	if len(args) == 0 {
+		sh.page(ctx, string(document.Format(sh.whatIf.section())))
+		return nil
+	}
+	for _, e := range sh.whatIf.events {
+		sh.io.Printf("%s\n", e)
+	}
+	return nil
+}
+
+// makeUp makes a command of an event that changes a document.
+func makeUp(name string, event func(root *etree.Element, c *status.Cluster, args []string) error) handler {
+	return onPaper(func(_ context.Context, sh *shell, args []string) error {
+		root := sh.imagined()
+		c, err := status.Unpack(root, status.Settings{Now: time.Now()})
+		if err == nil {
+			err = event(root, c, args)
+		}
+		if err != nil {
+			return fmt.Errorf("cibstatus.%s: %w", name, err)
+		}
+		w := sh.whatIf
+		w.root, w.events = (&whatIf{root: root}).into(w.root), append(w.events, name+" "+words.Join(args))
+		return nil
+	})
+}
+
+func inject(root *etree.Element, events sim.Injections) error {
+	var out sim.TextOutput
+	if _, err := sim.Simulate(root, sim.Options{Now: time.Now(), Quiet: true, Inject: events, Out: &out}); err != nil {
+		return err
+	}
+	if text := out.Errors.String(); text != "" {
+		return errors.New(text)
+	}
+	return nil
+}
+
+func makeUpQuorum(root *etree.Element, _ *status.Cluster, args []string) error {
+	on, ok := value.Bool(args[0])
+	if !ok {
+		return atWord(args[0], "expected true or false")
+	}
+	document.Set(root, "have-quorum", strconv.FormatBool(on))
+	return nil
+}
+
+func makeUpNode(root *etree.Element, c *status.Cluster, args []string) error {
+	n, err := nodeNamed(c, args[0])
+	if err != nil {
+		return err
+	}
+	one := []string{n.Name}
+	return inject(root, map[string]sim.Injections{"online": {Up: one}, "offline": {Down: one}, "unclean": {Fail: one}}[args[1]])
+}
+
+func makeUpTicket(root *etree.Element, _ *status.Cluster, args []string) error {
+	one := args[:1]
+	return inject(root, map[string]sim.Injections{
+		"grant": {Grant: one}, "revoke": {Revoke: one}, "activate": {TicketOn: one}, "standby": {TicketStandby: one},
+	}[args[1]])
+}
+
+var (
+	// exitNames are the exit codes of agents from 0 on.
+	exitNames = []string{"success", "generic", "args", "unimplemented", "perm", "installed", "configured", "not_running", "master", "failed_master"}
+	// opStates are the values of op-status from -1 on.
+	opStates = []string{"pending", "done", "cancelled", "timeout", "notsupported", "error"}
+)
+
+func makeUpResult(root *etree.Element, c *status.Cluster, args []string) error {
+	r, err := primitiveNamed(c, args[1])
+	if err != nil {
+		return err
+	}
+	code, err := strconv.Atoi(args[2])
+	if err != nil {
+		code = slices.Index(exitNames, args[2])
+	}
+	if code < 0 {
+		return atWord(args[2], "expected a number or one of %s", strings.Join(exitNames, ", "))
+	}
+	where, _ := takeWord(args[3:], opStates...)
+	if len(where) == 0 {
+		where = activeOn(c, args[1])
+	}
+	if len(where) != 1 {
+		return fmt.Errorf("%s runs on %d nodes; name the node", args[1], len(where))
+	}
+	n, err := nodeNamed(c, where[0])
+	if err != nil {
+		return err
+	}
+	key, err := operationKey(r, args[0])
+	key = args[1] + "_" + key
+	if err == nil {
+		err = inject(root, sim.Injections{Ops: []string{fmt.Sprintf("%s@%s=%d", key, n.Name, code)}})
+	}
+	if state := slices.Index(opStates, argument(args, 3)); state >= 0 && err == nil {
+		for op := range document.All(sim.NodeState(root, n.Name, string(n.ID)), "lrm_rsc_op") {
+			if document.Get(op, "operation_key") == key {
+				document.Set(op, "op-status", strconv.Itoa(state-1))
+			}
+		}
+	}
+	return err
+}
+
+// operationKey turns NAME[:INTERVAL] into NAME_MILLISECONDS. Without an interval it is
+// the first such operation that the resource has.
+func operationKey(r *status.Resource, text string) (string, error) {
+	name, interval, _ := strings.Cut(text, ":")
+	if !slices.Contains(operationNames, name) {
+		return "", atWord(name, "expected one of %s", strings.Join(operationNames, ", "))
+	}
+	for _, op := range r.Operations() {
+		if document.Get(op, "name") == name {
+			interval = cmp.Or(interval, document.Get(op, "interval"))
+		}
+	}
+	name, interval = withoutProbe(name, interval)
+	d, ok := value.Duration(cmp.Or(interval, "0"))
+	if !ok {
+		return "", atWord(text, "expected an interval such as 10s")
+	}
+	return fmt.Sprintf("%s_%d", name, d.Milliseconds()), nil
+}
+
+// simulation makes a command that shows what the policy engine decides, and where it is
+// carried out also the state afterwards.
+func simulation(carryOut bool) handler {
+	return func(ctx context.Context, sh *shell, args []string) error {
+		root := sh.imagined()
+		if sh.whatIf == nil {
+			now, err := sh.present(ctx)
+			if err != nil {
+				return err
+			}
+			merged, _ := sh.session.conf.Rebase(now)
+			root = merged.Root()
+		}
+		if sh.whatIf != nil && sh.here().name != "cibstatus" {
+			sh.info("the status is that of cibstatus; refresh returns to the real one")
+		}
+		root, err := sim.Prepare(root, func(w string) { sh.warn("%s", w) })
+		if err != nil {
+			return err
+		}
+		r, err := sim.Simulate(root, sim.Options{
+			Now: time.Now(), Process: true, Simulate: carryOut,
+			Scores: slices.Contains(args, "scores"), Utilization: slices.Contains(args, "utilization"),
+		})
+		if err != nil {
+			return err
+		}
+		sh.page(ctx, r.Text)
+		return nil
+	}
+}

@@ -1,0 +1,171 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/lrmd"
+)
+
+var (
+	clauseWords = []string{"params", "meta", "utilization", "op"}
+	scoreWords  = []string{"inf:", "-inf:", "100:", "0:"}
+	roleWords   = []string{"Started", "Promoted", "Unpromoted"}
+	actionWords = []string{"start", "stop", "promote", "demote"}
+	ruleWords   = []string{"#uname", "#kind", "defined", "not_defined", "date", "eq", "ne", "lt", "gt", "lte", "gte", "and", "or"}
+)
+
+// objectWords completes a word in the definition of an object. What the present clause has
+// already is not offered again.
+func (sh *shell) objectWords(ctx context.Context, kind string, args []string, begun string) []string {
+	clause, used := "", args
+	for i, w := range args {
+		if i > 0 && (slices.Contains(clauseWords, w) || w == "rule" || w == "and" || w == "or") {
+			clause, used = w, args[i+1:]
+		}
+	}
+	var found []string
+	switch of, ok := map[string]options.Kind{"property": options.OfCluster, "rsc_defaults": options.OfPrimitive, "op_defaults": options.OfOperation}[kind]; {
+	case ok:
+		found = optionWords(of, begun)
+	case kind == "primitive" || kind == "rsc_template":
+		found = sh.primitiveWords(ctx, args, clause, used, begun)
+	case clause == "meta":
+		found = append(optionWords(options.OfCollection, begun), optionWords(options.OfPrimitive, begun)...)
+	case clause == "":
+		found = sh.headWords(ctx, kind, len(args), begun)
+	case kind == "location":
+		found = slices.Concat(ruleWords, scoreWords, sh.ids(ctx, aNode))
+	}
+	return fitting(found, begun, used)
+}
+
+// headWords lists what may be the nth word of an object before its first clause.
+func (sh *shell) headWords(ctx context.Context, kind string, n int, begun string) []string {
+	// The last list is for all places that follow.
+	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
+	resources := func(behindColon []string, more ...string) []string {
+		if id, _, ok := strings.Cut(begun, ":"); ok {
+			return framed(id+":", behindColon, "")
+		}
+		return append(sh.ids(ctx, topResource), more...)
+	}
+	switch kind {
+	case "node":
+		return pick(sh.ids(ctx, aNode), []string{"attributes", "utilization"})
+	case "group":
+		return pick(nil, sh.ids(ctx, freePrimitive), append(sh.ids(ctx, freePrimitive), "meta", "params"))
+	case "clone", "ms":
+		return pick(nil, sh.ids(ctx, forClone), []string{"meta", "params"})
+	case "bundle":
+		return pick(nil, []string{"docker", "podman"}, append(sh.ids(ctx, freePrimitive), "image=", "replicas=", "network", "storage", "primitive", "meta"))
+	case "location":
+		return pick(nil, resources(nil), append([]string{"rule"}, scoreWords...), sh.ids(ctx, aNode))
+	case "colocation":
+		return pick(nil, scoreWords, resources(roleWords))
+	case "order":
+		return pick(nil, []string{"Mandatory:", "Optional:", "Serialize:"}, resources(actionWords, "symmetrical="))
+	case "rsc_ticket":
+		return pick(nil, framed("", sh.ticketWords(ctx), ":"), resources(roleWords, "loss-policy="))
+	case grammar.FencingTopology:
+		devices := sh.ids(ctx, func(o grammar.Object) bool { return document.Get(o.Element, "class") == "stonith" })
+		return append(devices, framed("", sh.ids(ctx, aNode), ":")...)
+	case "tag":
+		return pick(nil, sh.ids(ctx, everyObject))
+	case "role":
+		return pick(nil, []string{"read", "write", "deny", "xpath:", "ref:", "type:"})
+	case "acl_target", "acl_group":
+		return pick(nil, sh.ids(ctx, ofKind("role")))
+	case "alert":
+		return pick(nil, fileWords(begun), []string{"attributes", "meta", "select", "to"})
+	}
+	return nil
+}
+
+func framed(before string, list []string, behind string) []string {
+	var out []string
+	for _, w := range list {
+		out = append(out, before+w+behind)
+	}
+	return out
+}
+
+// primitiveWords lists what may follow in a clause of a primitive that has some words so far.
+func (sh *shell) primitiveWords(ctx context.Context, args []string, clause string, sofar []string, begun string) []string {
+	switch {
+	case len(args) == 0:
+		return nil
+	case len(args) == 1:
+		return sh.agentWords(ctx, begun)
+	case clause == "meta":
+		return append(optionWords(options.OfPrimitive, begun), clauseWords...)
+	case clause == "utilization":
+		return clauseWords
+	}
+	m := sh.described(ctx, args[1])
+	if clause != "op" {
+		out := append(assignments(m.Parameters, begun), clauseWords...)
+		if strings.HasPrefix(args[1], "stonith:") {
+			out = append(out, optionWords(options.OfDevice, begun)...)
+		}
+		return out
+	}
+	var out []string
+	for _, a := range m.Actions {
+		if len(sofar) == 0 && slices.Contains(operationNames, a.Name) {
+			out = append(out, a.Name)
+		} else if a.Name == argument(sofar, 0) {
+			out = append(out, adviceOn(a)...)
+		}
+	}
+	if len(sofar) == 0 {
+		return out
+	}
+	return slices.Concat(out, clauseWords, fitting(optionWords(options.OfOperation, begun), begun, out))
+}
+
+// described returns what an agent says of itself, or with @ that of an object; it is empty
+// where that is not known.
+func (sh *shell) described(ctx context.Context, name string) *metadata.Agent {
+	var a lrmd.Agent
+	if id, ok := strings.CutPrefix(name, "@"); ok {
+		conf := sh.configuration(ctx)
+		if o, ok := conf.Find(id); ok {
+			a, _ = agentOf(conf, o.Element)
+		}
+	} else {
+		a = sh.agentNamed(ctx, name)
+	}
+	return cmp.Or(sh.book().about(ctx, a), &metadata.Agent{})
+}
+
+func optionWords(kind options.Kind, begun string) []string {
+	return assignments(asParameters(options.Of(kind)), begun)
+}
+
+// assignments lists parameters as NAME=, each also with what it does. Once a value is begun
+// it lists the values, where there are few.
+func assignments(list []metadata.Parameter, begun string) []string {
+	var out []string
+	name, val, _ := strings.Cut(begun, "=")
+	for _, p := range list {
+		what := typeAndDefault(p)
+		if p.Required {
+			what += ", required"
+		}
+		out = append(out, p.Name+"=", p.Name+"= ("+what+") "+strings.Join(strings.Fields(p.Short), " "))
+		if values := strings.Replace(p.Type, "boolean", "true|false", 1); p.Name == name && val != "" && strings.Contains(values, "|") {
+			out = append(out, framed(name+"=", strings.Split(values, "|"), "")...)
+		}
+	}
+	return out
+}

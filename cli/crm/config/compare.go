@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package config
+
+import (
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/cli/crm/grammar"
+)
+
+// View returns a Config for reading a document, without the cost of a copy.
+func View(root *etree.Element) *Config {
+	if document.Child(root, "configuration") == nil {
+		return New(root, nil)
+	}
+	return &Config{base: root, root: root}
+}
+
+// Between returns the change from one document to another, for reading and for Rebase.
+func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
+
+// Rebase returns the same changes made on a newer document. Where somebody else changed the
+// same thing, the result has the change that was made here.
+func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
+	next := New(now, c.provider)
+	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
+		next.root.InsertChildAt(theirs.Index(), document.Clone(c.configuration()))
+		next.root.RemoveChild(theirs)
+		return next, nil
+	}
+	root, conflicts := merge.Diff(c.base, c.root).Apply(now)
+	next.root = root
+	return next, conflicts
+}
+
+// ChangedIDs lists the objects that are new, different or deleted.
+func (c *Config) ChangedIDs() []string {
+	before := View(c.base)
+	var out []string
+	for _, o := range c.Objects() {
+		if old, ok := before.Find(o.ID); !ok || !document.Equal(withMembers(old.Element), withMembers(o.Element)) {
+			out = append(out, o.ID)
+		}
+	}
+	for _, o := range before.Objects() {
+		if _, ok := c.Find(o.ID); !ok {
+			out = append(out, o.ID)
+		}
+	}
+	return out
+}
+
+// Line returns an object on one line, "" where there is none.
+func (c *Config) Line(id string, hide func(string) bool) string {
+	o, ok := c.Find(id)
+	if !ok {
+		return ""
+	}
+	return grammar.Text(c.Context(), o, grammar.Style{Hide: hide, OneLine: true})
+}
+
+// Diff returns the changed objects as they were, behind -, and as they are, behind +.
+func (c *Config) Diff(hide func(string) bool) []string {
+	before := View(c.base)
+	var out []string
+	for _, id := range c.ChangedIDs() {
+		if text := before.Line(id, hide); text != "" {
+			out = append(out, "- "+text)
+		}
+		if text := c.Line(id, hide); text != "" {
+			out = append(out, "+ "+text)
+		}
+	}
+	return out
+}
+
+// Concerned lists the top-level resources that are, hold or are named by some objects.
+func (c *Config) Concerned(ids []string) []string {
+	var out []string
+	for _, id := range ids {
+		o, ok := c.Find(id)
+		if !ok {
+			continue
+		}
+		for _, id := range append(grammar.Mentions(o), id) {
+			if r, ok := c.Find(id); ok && grammar.IsResource(r.Element) {
+				out = append(out, document.ID(outermost(r.Element)))
+			}
+		}
+	}
+	return out
+}
+
+func outermost(e *etree.Element) *etree.Element {
+	for grammar.IsResource(e.Parent()) {
+		e = e.Parent()
+	}
+	return e
+}

@@ -1,0 +1,165 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package config
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/internal/value"
+)
+
+// Resources returns the resources with these ids. A tag stands for those that it names.
+func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
+	var out []*etree.Element
+	for _, id := range ids {
+		switch o, ok := c.Find(id); {
+		case ok && grammar.IsResource(o.Element):
+			out = append(out, o.Element)
+		case ok && o.Kind.Name == "tag":
+			for _, named := range grammar.Mentions(o) {
+				if r, ok := c.Find(named); ok && grammar.IsResource(r.Element) {
+					out = append(out, r.Element)
+				}
+			}
+		case ok:
+			return nil, fmt.Errorf("%s is a %s, not a resource", id, o.Kind.Name)
+		default:
+			missing := c.missing(id, "")
+			missing.Kind = "resource"
+			return nil, missing
+		}
+	}
+	return out, nil
+}
+
+// SetMeta sets a meta attribute of a resource. Where a resource inside it has that
+// attribute too, it is removed there if the value is the same or overrule agrees.
+func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
+	c.setPair(rsc, "meta_attributes", "", name, value)
+	for _, inner := range slices.Collect(document.All(rsc, "")) {
+		if inner == rsc || !grammar.IsResource(inner) {
+			continue
+		}
+		for _, nv := range pairs(inner, "meta_attributes", name) {
+			if has := document.Get(nv, "value"); has == value || overrule(document.ID(inner), has) {
+				c.dropPair(nv)
+			}
+		}
+	}
+}
+
+// SetNodeAttribute sets a permanent attribute of a node. A node without an entry is a
+// remote one, and gets it now.
+func (c *Config) SetNodeAttribute(node, name, value string) {
+	nodes := c.section("nodes", true)
+	e := document.ChildWith(nodes, "node", "uname", node)
+	if e == nil {
+		e = document.Add(nodes, "node", "id", node, "uname", node, "type", "remote")
+		c.forget()
+	}
+	c.setPair(e, "instance_attributes", "nodes-"+document.ID(e), name, value)
+}
+
+// Trace has the agent of a primitive trace operations, into a folder if one is given. An
+// empty name is start, stop and all that are configured; an empty interval is any.
+func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
+	needed := []string{name}
+	if name == "" {
+		needed = []string{"start", "stop"}
+	}
+	for _, n := range needed {
+		if len(operations(rsc, n, interval)) > 0 {
+			continue
+		}
+		if interval != "0" && (n == "monitor" || interval != "") {
+			return fmt.Errorf("%s has no such %s operation to trace; configure show %[1]s lists them", document.ID(rsc), n)
+		}
+		c.AddOperation(grammar.ObjectOf(rsc, ""), document.New("op", "name", n, "interval", "0"))
+	}
+	for _, op := range operations(rsc, name, interval) {
+		c.setPair(op, "instance_attributes", "", "trace_ra", "1")
+		if dir != "" {
+			c.setPair(op, "instance_attributes", "", "trace_dir", dir)
+		}
+	}
+	return nil
+}
+
+// Untrace undoes Trace, and removes the operations that then say nothing.
+func (c *Config) Untrace(rsc *etree.Element, name, interval string) {
+	for _, op := range operations(rsc, name, interval) {
+		traced := slices.Concat(pairs(op, "instance_attributes", "trace_ra"), pairs(op, "instance_attributes", "trace_dir"))
+		for _, nv := range traced {
+			c.dropPair(nv)
+		}
+		const least = 3 // id, name and interval
+		if all := op.Parent(); len(traced) > 0 && len(op.Child) == 0 && len(op.Attr) == least && document.Get(op, "interval") == "0" {
+			if all.RemoveChild(op); len(all.Child)+len(all.Attr) == 0 {
+				rsc.RemoveChild(all)
+			}
+		}
+	}
+}
+
+func operations(rsc *etree.Element, name, interval string) []*etree.Element {
+	want, valid := value.Duration(interval)
+	return slices.DeleteFunc(slices.Collect(document.All(rsc, "op")), func(op *etree.Element) bool {
+		has, _ := value.Duration(document.Get(op, "interval"))
+		return name != "" && document.Get(op, "name") != name || interval != "" && (!valid || has != want)
+	})
+}
+
+// plainSets returns the sets of an element that are its own and hold always.
+func plainSets(e *etree.Element, tag string) []*etree.Element {
+	return slices.DeleteFunc(slices.Collect(document.Children(e, tag)), func(set *etree.Element) bool {
+		return document.ID(set) == "" || document.Child(set, "rule") != nil
+	})
+}
+
+func pairs(e *etree.Element, tag, name string) []*etree.Element {
+	var out []*etree.Element
+	for _, set := range plainSets(e, tag) {
+		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {
+			out = append(out, nv)
+		}
+	}
+	return out
+}
+
+// setPair sets a value wherever an element has it, else in its first plain set. A new set
+// has setID if that is free, and stands before those with rules or of others, so that it counts.
+func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
+	if found := pairs(e, tag, name); len(found) > 0 {
+		for _, nv := range found {
+			document.Set(nv, "value", value)
+		}
+		return
+	}
+	if len(plainSets(e, tag)) == 0 {
+		set, at := document.New(tag), len(e.Child)
+		if setID != "" && !c.taken(setID) {
+			document.Set(set, "id", setID)
+		}
+		if first := document.Child(e, tag); first != nil {
+			at = first.Index()
+		}
+		e.InsertChildAt(at, set)
+		c.name(e, nil)
+	}
+	document.Add(plainSets(e, tag)[0], "nvpair", "name", name, "value", value)
+	c.name(e, nil)
+}
+
+func (c *Config) dropPair(nv *etree.Element) {
+	set := nv.Parent()
+	if set.RemoveChild(nv); len(set.Child) == 0 && !c.Refs()[document.ID(set)] {
+		set.Parent().RemoveChild(set)
+	}
+	c.forget()
+}

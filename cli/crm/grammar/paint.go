@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package grammar
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/words"
+)
+
+// A Part is a kind of word in the text of an object.
+type Part int
+
+// The parts, in the order of crmsh's colorscheme.
+const (
+	Keyword Part = iota
+	Identifier
+	AttrName
+	AttrValue
+	Reference
+	Score
+)
+
+// painted returns the clauses of an object with each word passed through paint.
+func painted(o Object, clauses []string, paint func(Part, string) string) []string {
+	mentioned := Mentions(o)
+	out := make([]string, len(clauses))
+	for i, clause := range clauses {
+		var list []string
+		for piece := range strings.SplitSeq(clause, " ") {
+			if last := len(list) - 1; last >= 0 && words.Open(list[last]) {
+				list[last] += " " + piece
+			} else {
+				list = append(list, piece)
+			}
+		}
+		for j, w := range list {
+			id, _, colon := strings.Cut(w, ":")
+			_, isScore := score(id)
+			switch name, v, assigns := strings.Cut(w, "="); {
+			case assigns:
+				list[j] = paint(AttrName, name) + "=" + paint(AttrValue, v)
+			case j == 0 && (i == 0 || w == "rule" || slices.Contains(o.Kind.ends, w)):
+				list[j] = paint(Keyword, w)
+			case id == o.ID:
+				list[j] = paint(Identifier, w)
+			case slices.Contains(mentioned, id):
+				list[j] = paint(Reference, w)
+			case colon && isScore:
+				list[j] = paint(Score, w)
+			}
+		}
+		out[i] = strings.Join(list, " ")
+	}
+	return out
+}

@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/forecast"
+	"github.com/quorate/quorate/internal/iso8601"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// moveResource makes move and ban, whose constraint stays until it is cleared.
+func moveResource(verb string) handler {
+	return func(ctx context.Context, sh *shell, args []string) error {
+		id := args[0]
+		args, force := takeWord(args[1:], "force", "--force")
+		args, once := takeWord(args, "--once")
+		c, err := sh.cluster(ctx, false)
+		if err != nil {
+			return err
+		}
+		node, lifetime, err := nodeAndLifetime(c, args, time.Now())
+		if err != nil {
+			return err
+		}
+		if _, err := config.View(c.Root).Resources([]string{id}); err != nil {
+			return err
+		}
+		call, where := []string{"-Q", "-r", id, "--" + verb}, "away from its node"
+		if force || sh.force {
+			call = append(call, "--force")
+		}
+		if node != "" {
+			call, where = append(call, "-N", node), "to "+node
+		}
+		if lifetime != "" {
+			call = append(call, "--lifetime", lifetime)
+		}
+		if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+			return err
+		}
+		if verb == "ban" {
+			sh.info("Ban constraint created for %s", id)
+		} else {
+			sh.info("Move constraint created for %s %s", id, where)
+		}
+		if once {
+			return sh.endMove(ctx, id, config.View(c.Root))
+		}
+		sh.info("Use `crm resource clear %s` to remove this constraint", id)
+		return sh.await(ctx)
+	}
+}
+
+// nodeAndLifetime tells the two apart, and returns the lifetime as an ISO 8601 duration.
+func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lifetime string, err error) {
+	for _, a := range args {
+		n, noNode := nodeNamed(c, a)
+		_, noDuration := iso8601.ParseDuration(a)
+		end, noTime := iso8601.ParseTime(a, time.Local, now)
+		switch {
+		case noNode == nil && node == "":
+			node = n.Name
+		case a == "forever":
+		case noDuration == nil:
+			lifetime = a
+		case noTime == nil && end.After(now):
+			lifetime = fmt.Sprintf("PT%dS", end.Sub(now)/time.Second+1)
+		case node == "" && noTime != nil:
+			return "", "", noNode
+		default:
+			return "", "", atWord(a, "expected a lifetime such as PT5M, or a time that is still to come, not %s", a)
+		}
+	}
+	return node, lifetime, nil
+}
+
+// endMove waits for a move and removes its constraints, unless that would take it back.
+// Bans that were there before stay.
+func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) error {
+	if err := sh.settle(ctx); err != nil {
+		return fmt.Errorf("the move of %s is not finished; its constraint stays until crm resource clear %[1]s", id)
+	}
+	err := sh.amend(ctx, func(conf *config.Config) error {
+		for _, o := range conf.Objects() {
+			if o.ID == "cli-prefer-"+id || strings.HasPrefix(o.ID, "cli-ban-"+id+"-on-") && !before.Taken(o.ID) {
+				if err := conf.Delete(o.ID); err != nil {
+					return err
+				}
+			}
+		}
+		f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
+		if f.Disturbs {
+			return fmt.Errorf("the constraint stays, as resources would move again without it; raise resource-stickiness, then crm resource clear %s", id)
+		}
+		return err
+	})
+	if err == nil {
+		sh.info("Removed migration constraints for %s", id)
+	}
+	return err
+}
+
+func clearResource(ctx context.Context, sh *shell, args []string) error {
+	call := []string{"-Q", "-r", args[0], "--clear"}
+	if len(args) > 1 {
+		call = append(call, "-N", args[1])
+	}
+	if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+		return err
+	}
+	sh.info("Removed migration constraints for %s", args[0])
+	return sh.await(ctx)
+}

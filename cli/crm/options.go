@@ -1,0 +1,211 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/crm/prefs"
+)
+
+func optionsLevel() *level {
+	commands := []command{
+		{name: "show", usage: "[all|OPTION]", short: "show the options", run: showOptions},
+		{name: "set", usage: "OPTION VALUE", short: "change an option", run: setOption},
+		{name: "save", short: "keep the options for later sessions", run: saveOptions},
+		{name: "reset", short: "give all options their defaults", run: func(ctx context.Context, sh *shell, _ []string) error {
+			if sh.prefs["user"] != "" {
+				sh.environment("CIB_user", "")
+			}
+			sh.prefs, sh.chosen, sh.force, sh.wait = nil, nil, false, false
+			return sh.optionsChanged(ctx)
+		}},
+	}
+	for _, o := range prefs.All() {
+		usage := "[VALUE]"
+		if o.Values != nil {
+			usage = "[" + strings.Join(o.Values, "|") + "|VALUE]"
+		}
+		commands = append(commands, command{name: o.Name, usage: usage, short: o.Text, run: func(ctx context.Context, sh *shell, args []string) error {
+			if len(args) == 0 {
+				return showOptions(ctx, sh, []string{o.Name})
+			}
+			return setOption(ctx, sh, []string{o.Name, args[0]})
+		}})
+	}
+	return &level{name: "options", short: "how the shell behaves", commands: checked(commands)}
+}
+
+// userFile returns a file of the user's for the shell, "" where there is no home.
+func (sh *shell) userFile(variable, usual, name string) string {
+	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
+	case dir != "":
+		return filepath.Join(dir, "crm", name)
+	case home != "":
+		return filepath.Join(home, usual, "crm", name)
+	}
+	return ""
+}
+
+func (sh *shell) optionsFile() string { return sh.userFile("XDG_CONFIG_HOME", ".config", "crm.conf") }
+
+// readOptions reads the options of the machine, then those of the user. Both files are optional.
+func (sh *shell) readOptions() {
+	sh.prefs, sh.chosen = prefs.Values{}, prefs.Values{}
+	if text, err := os.ReadFile(sh.io.Paths.Abs("/etc/crm/crm.conf")); err == nil {
+		sh.prefs.Read(string(text))
+	}
+	if text, err := os.ReadFile(sh.optionsFile()); err == nil {
+		sh.chosen.Read(string(text))
+	}
+	maps.Copy(sh.prefs, sh.chosen)
+	for name := range sh.prefs {
+		sh.applyOption(name)
+	}
+}
+
+func (sh *shell) applyOption(name string) {
+	switch v := sh.prefs.Get(name); name {
+	case "force":
+		sh.force = v == "yes"
+	case "wait":
+		sh.wait = v == "yes"
+	case "user":
+		sh.environment("CIB_user", v)
+	}
+}
+
+func optionNamed(name string) (prefs.Option, error) {
+	o, ok := prefs.Lookup(name)
+	if !ok {
+		return o, atWord(name, "option %s does not exist%s", name, didYouMean(name, prefs.Names()))
+	}
+	return o, nil
+}
+
+// prefer sets an option for this run.
+func (sh *shell) prefer(name, text string) (prefs.Option, error) {
+	o, err := optionNamed(name)
+	if err == nil {
+		text, err = o.Parse(text)
+	}
+	if err != nil {
+		return o, err
+	}
+	if sh.prefs == nil {
+		sh.prefs, sh.chosen = prefs.Values{}, prefs.Values{}
+	}
+	sh.prefs[o.Name] = text
+	sh.applyOption(o.Name)
+	return o, nil
+}
+
+func setOption(ctx context.Context, sh *shell, args []string) error {
+	o, err := sh.prefer(args[0], args[1])
+	if err != nil {
+		return err
+	}
+	if o.Idle != "" {
+		sh.warn("%s has no effect: %s", o.Name, o.Idle)
+	}
+	sh.chosen[o.Name] = sh.prefs[o.Name]
+	return sh.optionsChanged(ctx)
+}
+
+// optionsChanged saves at once where no further command follows that they could be for.
+func (sh *shell) optionsChanged(ctx context.Context) error {
+	if !sh.single {
+		return nil
+	}
+	return saveOptions(ctx, sh, nil)
+}
+
+func showOptions(_ context.Context, sh *shell, args []string) error {
+	if args, _ = takeWord(args, "all"); len(args) == 0 {
+		args = prefs.Names()
+	}
+	for _, name := range args {
+		o, err := optionNamed(name)
+		if err != nil {
+			return err
+		}
+		sh.io.Printf("%s %q\n", o.Name, sh.prefs.Get(o.Name))
+	}
+	return nil
+}
+
+func saveOptions(_ context.Context, sh *shell, _ []string) error {
+	file := sh.optionsFile()
+	if file == "" {
+		return errors.New("options.save: there is no place for crm.conf; set HOME")
+	}
+	old, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = os.MkdirAll(filepath.Dir(file), 0o700)
+	}
+	if err != nil {
+		return fmt.Errorf("options.save: %w", err)
+	}
+	return writeFile(file, sh.chosen.Write(string(old)))
+}
+
+// obscured reports whether the value of a name is not to be shown.
+func (sh *shell) obscured(name string) bool {
+	return slices.ContainsFunc(strings.Split(sh.prefs.Get("obscure-pattern"), "|"), func(p string) bool { return glob(p, name) })
+}
+
+// painter returns how show marks words, nil for not at all.
+func (sh *shell) painter() func(grammar.Part, string) string {
+	capable := sh.rows() > 0 && sh.io.Env("TERM") != "dumb" && sh.io.Env("NO_COLOR") == ""
+	switch style := sh.prefs.Get("output"); {
+	case style == "uppercase":
+		return func(p grammar.Part, word string) string {
+			if p == grammar.Keyword {
+				return strings.ToUpper(word)
+			}
+			return word
+		}
+	case style == "color-always", style == "color" && capable:
+		colors := prefs.Colors(sh.prefs.Get("colorscheme"))
+		return func(p grammar.Part, word string) string { return fmt.Sprintf("\x1b[%dm%s\x1b[0m", colors[p], word) }
+	}
+	return nil
+}
+
+// rows is the height of the terminal that output goes to, 0 where it goes elsewhere.
+func (sh *shell) rows() int {
+	if f, ok := sh.io.Stdout.(*os.File); ok {
+		if size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ); err == nil {
+			return int(size.Row)
+		}
+	}
+	return 0
+}
+
+// page prints a text, at the prompt through the user's pager where it is longer than the screen.
+func (sh *shell) page(ctx context.Context, text string) {
+	pager := cmp.Or(sh.prefs.Get("pager"), sh.io.Env("PAGER"))
+	if rows := sh.rows(); sh.interactive && pager != "" && rows > 0 && strings.Count(text, "\n") >= rows {
+		cmd := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", pager) //nolint:gosec // the user's own pager, and Ctrl-C is for it
+		cmd.Env = append([]string{"LESS=R"}, os.Environ()...)
+		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(text), sh.io.Stdout, sh.io.Stderr
+		if cmd.Run() == nil {
+			return
+		}
+	}
+	sh.io.Printf("%s", text)
+}

@@ -1,0 +1,152 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// generalParameters are understood for agents that do not name them.
+var generalParameters = []string{"trace_ra", "trace_dir", "trace_file", "OCF_CHECK_LEVEL"}
+
+// checkAgents compares some objects with what their agents say.
+func (sh *shell) checkAgents(ctx context.Context, conf *config.Config, ids []string) findings {
+	var f findings
+	if sh.prefs.Get("check-frequency") == "never" {
+		return f
+	}
+	for _, id := range ids {
+		o, ok := conf.Find(id)
+		if !ok {
+			continue
+		}
+		wrong, doubts := sh.agentFaults(ctx, conf, o)
+		for _, err := range wrong {
+			f.errors = append(f.errors, err.Error())
+		}
+		f.warnings = append(f.warnings, doubts...)
+	}
+	if sh.prefs.Get("check-mode") == "relaxed" {
+		return findings{warnings: append(f.errors, f.warnings...)}
+	}
+	return f
+}
+
+// agentFaults compares a primitive or a template with what its agent says.
+func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar.Object) (wrong []error, doubts []string) {
+	a, ok := agentOf(conf, o.Element)
+	if !ok || !aPrimitive(o) && o.Kind.Name != "rsc_template" {
+		return nil, nil
+	}
+	m := sh.book().about(ctx, a)
+	switch {
+	case m != nil:
+		wrong, doubts = checkValues(o, m)
+		return append(wrong, checkRequired(conf, o, m)...), append(doubts, checkTimeouts(o, m)...)
+	case !aPrimitive(o) || inUse(conf.Base(), a): // it runs nowhere yet, or perhaps on other nodes only
+		return nil, []string{fmt.Sprintf("%s: cannot check the parameters: %s is not on this node", o.ID, agentName(a))}
+	}
+	return []error{sh.noAgent(ctx, a)}, nil
+}
+
+func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
+	return atWord(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.likely(ctx, a))
+}
+
+func inUse(root *etree.Element, a lrmd.Agent) bool {
+	conf := config.View(root)
+	return slices.ContainsFunc(conf.Objects(), func(o grammar.Object) bool {
+		used, _ := agentOf(conf, o.Element)
+		return aPrimitive(o) && used == a
+	})
+}
+
+// checkValues finds unknown names, and doubts values of another type. Agents are often
+// looser than their metadata, so those are no errors.
+func checkValues(o grammar.Object, m *metadata.Agent) (wrong []error, doubts []string) {
+	names := parameterNames(m.Parameters)
+	for set := range document.Children(o.Element, "instance_attributes") {
+		for nv := range document.Children(set, "nvpair") {
+			name := document.Get(nv, "name")
+			_, device := options.Lookup(options.OfDevice, name)
+			_, meta := options.Lookup(options.OfPrimitive, name)
+			switch i := slices.Index(names, name); {
+			case name == "" || device || strings.HasPrefix(name, "pcmk_") || slices.Contains(generalParameters, name):
+			case i < 0 && meta:
+				wrong = append(wrong, atWord(name, "%s: parameter %q is not known; it is a meta attribute, and stands behind meta", o.ID, name))
+			case i < 0:
+				wrong = append(wrong, atWord(name, "%s: parameter %q is not known%s", o.ID, name, didYouMean(name, names)))
+			case !ofType(m.Parameters[i].Type, document.Get(nv, "value")):
+				doubts = append(doubts, fmt.Sprintf("%s: the value of %s is no %s", o.ID, name, m.Parameters[i].Type))
+			case m.Parameters[i].Deprecated:
+				doubts = append(doubts, fmt.Sprintf("%s: parameter %s is deprecated", o.ID, name))
+			}
+		}
+	}
+	return wrong, doubts
+}
+
+func ofType(typ, text string) bool {
+	ok := true
+	switch typ {
+	case "integer":
+		_, ok = value.Int(text)
+	case "boolean":
+		_, ok = value.Bool(text)
+	}
+	return ok || text == "" || text == "lrm://" // a secret that is kept outside of the CIB
+}
+
+// checkRequired finds the missing parameters. Fence agents require both the old and the new
+// name of a parameter and take either; the two have the same description.
+func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []error {
+	given, foreign := parametersOf(conf, o.Element)
+	if foreign || !aPrimitive(o) {
+		return nil
+	}
+	var wrong []error
+	for _, p := range m.Parameters {
+		byOldName := func(q metadata.Parameter) bool { return q.Deprecated && given[q.Name] && q.Short == p.Short }
+		if p.Required && !p.Deprecated && !given[p.Name] && !slices.ContainsFunc(m.Parameters, byOldName) {
+			wrong = append(wrong, fmt.Errorf("%s: required parameter %q not defined", o.ID, p.Name))
+		}
+	}
+	return wrong
+}
+
+// parametersOf returns the names of the parameters that a resource is given, those of its
+// template and its group among them, and whether there may be others that stand elsewhere.
+func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
+	given = map[string]bool{}
+	from := []*etree.Element{e}
+	if o, ok := conf.Find(document.Get(e, "template")); ok {
+		from = append(from, o.Element)
+	}
+	for above := e.Parent(); grammar.IsResource(above); above = above.Parent() {
+		from = append(from, above)
+	}
+	for _, e := range from {
+		for set := range document.Children(e, "instance_attributes") {
+			foreign = foreign || document.Get(set, "id-ref") != ""
+			for nv := range document.Children(set, "nvpair") {
+				foreign = foreign || document.Get(nv, "id-ref") != ""
+				given[document.Get(nv, "name")] = true
+			}
+		}
+	}
+	return given, foreign
+}

@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/lrmd"
+)
+
+func raLevel() *level {
+	return &level{name: "ra", short: "resource agents and their parameters", commands: checked([]command{
+		{name: "classes", short: "list the classes of agents", run: raClasses},
+		{name: "list", usage: "CLASS [PROVIDER]", short: "list the agents of a class", run: raList},
+		{name: "providers", usage: "TYPE [CLASS]", short: "list who has an agent of a type", run: raProviders},
+		{name: "info", aliases: []string{"meta"}, usage: "{[CLASS:[PROVIDER:]]TYPE|cluster|TYPE CLASS [PROVIDER]}", short: "show what an agent does, and its parameters", run: raInfo},
+		{name: "validate", usage: "[CLASS:[PROVIDER:]]TYPE [NAME=VALUE…]", short: "have an agent check parameters", run: raValidate},
+	})}
+}
+
+func raClasses(ctx context.Context, sh *shell, _ []string) error {
+	for _, class := range sh.book().classes().Names(ctx) {
+		line := class
+		if class == "ocf" {
+			providers, err := sh.book().classes().Providers(ctx, "")
+			if err == nil && len(providers) > 0 {
+				line += " / " + strings.Join(providers, " ")
+			}
+		}
+		sh.io.Printf("%s\n", line)
+	}
+	return nil
+}
+
+func raList(ctx context.Context, sh *shell, args []string) error {
+	class := args[0]
+	if known := sh.book().classes().Names(ctx); !slices.Contains(known, class) {
+		return fmt.Errorf("ra.list: class %s does not exist, there are %s", class, strings.Join(known, ", "))
+	}
+	found, err := sh.book().classes().Agents(ctx, class, strings.Join(args[1:], ""))
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(found, func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) })
+	sh.columns(slices.Compact(found))
+	return nil
+}
+
+func raProviders(ctx context.Context, sh *shell, args []string) error {
+	found, err := sh.book().classes().Providers(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	if class := argument(args, 1); class != "" && class != "ocf" {
+		return atWord(class, "ra.providers: only the class ocf has providers")
+	}
+	sh.io.Printf("%s\n", strings.Join(found, " "))
+	return nil
+}
+
+// agentNamed reads the name of an agent; a class alone may be missing.
+func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
+	parts := strings.Split(spec, ":")
+	a := lrmd.Agent{Class: parts[0], Type: parts[len(parts)-1]}
+	switch {
+	case len(parts) == 3:
+		a.Provider = parts[1]
+	case len(parts) == 1 || parts[0] == "ocf":
+		a.Class, a.Provider = "ocf", sh.book().provider(ctx, a.Type)
+	}
+	if len(parts) > 1 {
+		return a
+	}
+	if sh.book().about(ctx, a) != nil {
+		return a
+	}
+	for _, class := range []string{"stonith", "systemd", "lsb"} {
+		if other := (lrmd.Agent{Class: class, Type: a.Type}); sh.book().about(ctx, other) != nil {
+			return other
+		}
+	}
+	return a
+}
+
+func raInfo(ctx context.Context, sh *shell, args []string) error {
+	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":") // also: meta TYPE CLASS [PROVIDER]
+	m := daemonOptions(name)
+	if m == nil {
+		a := sh.agentNamed(ctx, name)
+		if m, name = sh.book().about(ctx, a), agentName(a); m == nil {
+			return sh.noAgent(ctx, a)
+		}
+	}
+	sh.page(ctx, describeAgent(name, m))
+	return nil
+}
+
+// daemonOptions returns the options that a daemon documents as if it were an agent, nil
+// for the name of none.
+func daemonOptions(name string) *metadata.Agent {
+	if name == "pacemaker-fenced" || name == "stonithd" {
+		return &metadata.Agent{Short: "Parameters of all fence devices", Parameters: asParameters(options.Of(options.OfDevice))}
+	}
+	daemons, ok := map[string]options.Daemon{
+		"pacemaker-controld": options.Controld, "crmd": options.Controld, "pacemaker-schedulerd": options.Schedulerd, "pengine": options.Schedulerd,
+		"pacemaker-based": options.Based, "cib": options.Based, "cluster": options.Controld | options.Schedulerd | options.Based,
+	}[name]
+	if !ok {
+		return nil
+	}
+	list := slices.DeleteFunc(slices.Clone(options.Of(options.OfCluster)), func(o *options.Option) bool { return o.Documents&daemons == 0 })
+	return &metadata.Agent{Short: "Cluster properties", Parameters: asParameters(list)}
+}
+
+func asParameters(list []*options.Option) []metadata.Parameter {
+	var out []metadata.Parameter
+	for _, o := range list {
+		if !o.Generated {
+			out = append(out, metadata.Parameter{Name: o.Name, Type: cmp.Or(strings.Join(o.Values, "|"), string(o.Type)), Default: o.Default, Short: o.Text})
+		}
+	}
+	return out
+}
+
+func typeAndDefault(p metadata.Parameter) string {
+	if p.Default == "" {
+		return p.Type
+	}
+	return p.Type + ", [" + p.Default + "]"
+}
+
+func describeAgent(name string, m *metadata.Agent) string {
+	var b strings.Builder
+	fmt.Fprintln(&b, strings.TrimSpace(m.Short+" ("+name+")\n\n"+strings.TrimSpace(m.Long)))
+	if len(m.Parameters) > 0 {
+		b.WriteString("\nParameters (*: required, []: default):\n")
+	}
+	for _, p := range m.Parameters {
+		if p.Required {
+			p.Name += "*"
+		}
+		fmt.Fprintf(&b, "\n%s (%s): %s\n", p.Name, typeAndDefault(p), p.Short)
+		for line := range strings.Lines(strings.TrimSpace(p.Long)) {
+			fmt.Fprintf(&b, "    %s\n", strings.TrimRight(line, "\n"))
+		}
+	}
+	if len(m.Actions) > 0 {
+		b.WriteString("\nOperations' defaults (advisory minimum):\n\n")
+	}
+	for _, op := range m.Actions {
+		if op.Name != "meta-data" && op.Name != "validate-all" {
+			fmt.Fprintf(&b, "    %-13s %s\n", op.Name, strings.Join(adviceOn(op), " "))
+		}
+	}
+	return b.String()
+}
+
+// adviceOn returns the attributes that an agent advises for an operation.
+func adviceOn(op metadata.Action) []string {
+	var out []string
+	for _, t := range [][2]string{{"timeout", seconds(op.Timeout)}, {"interval", seconds(op.Interval)}, {"role", op.Role}} {
+		if t[1] != "" && t[1] != "0s" {
+			out = append(out, t[0]+"="+t[1])
+		}
+	}
+	return out
+}
+
+func raValidate(ctx context.Context, sh *shell, args []string) error {
+	a := sh.agentNamed(ctx, args[0])
+	call := []string{"--validate", "--class", a.Class, "--agent", a.Type}
+	if a.Provider != "" {
+		call = append(call, "--provider", a.Provider)
+	}
+	for _, p := range args[1:] {
+		call = append(call, "--option", p)
+	}
+	return sh.tool(ctx, "crm_resource", call...)
+}

@@ -1,0 +1,198 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/remote"
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// reachTime is added to the timeout of an action for reaching another node.
+const reachTime = 15 * time.Second
+
+// A bench runs the agents of resources past the cluster, with the parameters of a document
+// that need not be committed.
+type bench struct {
+	sh      *shell
+	root    *etree.Element
+	cluster *status.Cluster
+	here    string // this node
+}
+
+func (sh *shell) newBench(ctx context.Context, root *etree.Element) (*bench, error) {
+	c, err := status.Unpack(root, status.Settings{Now: time.Now()})
+	if err != nil {
+		return nil, err
+	}
+	here, err := sh.localNode(ctx)
+	if err != nil { // agents can be tried before the cluster runs
+		here, err = os.Hostname()
+	}
+	return &bench{sh, root, c, here}, err
+}
+
+// run carries out one action and returns the agent's exit code and what was said.
+func (b *bench) run(ctx context.Context, node, id, action string) (code int, said string) {
+	timeout := usualTimeout
+	if found := b.cluster.Named(id); len(found) > 0 {
+		meta := b.cluster.OpMeta(found[0], nil, action, 0, found[0].Operation(action, 0, false))
+		if ms, ok := value.Int(meta["timeout"]); ok && ms > 0 {
+			timeout = time.Duration(ms) * time.Millisecond
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout+reachTime)
+	defer cancel()
+	verb := cmp.Or(map[string]string{"monitor": "--force-check", "validate-all": "--validate"}[action], "--force-"+action)
+	args := []string{"-r", id, verb, "-V", "--timeout", seconds(timeout)}
+	if node == b.here {
+		return b.runHere(ctx, args)
+	}
+	// The document goes by standard input, so that no parameter shows in a list of processes.
+	var out strings.Builder
+	err := remote.Shell{}.Run(ctx, node, bytes.NewReader(document.Compact(b.root)), &out,
+		append([]string{"sh", "-c", `cat | CIB_file=/dev/stdin crm_resource "$@"`, "sh"}, args...)...)
+	if err == nil {
+		return 0, out.String()
+	}
+	code = int(exit.Error)
+	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
+		code = ended.ExitCode()
+	}
+	return code, out.String() + err.Error() + "\n"
+}
+
+func (b *bench) runHere(ctx context.Context, args []string) (code int, said string) {
+	file, err := temporary("crm-*.xml", string(document.Compact(b.root)))
+	if err != nil {
+		return int(exit.Error), err.Error()
+	}
+	defer func() { _ = os.Remove(file) }()
+	onFile := &shell{io: cibsource.Real(b.sh.io), find: b.sh.find}
+	onFile.environment("CIB_file", file)
+	said, err = onFile.silently(ctx, "crm_resource", args...)
+	return int(exit.Of(err)), said
+}
+
+// expect runs an action and complains of any other exit code than the wanted one.
+func (b *bench) expect(ctx context.Context, node, id, action string, want agents.ExitCode) error {
+	if code, said := b.run(ctx, node, id, action); code != int(want) {
+		return fmt.Errorf("%s of %s on %s: exit code %d instead of %d (%s)\n%s", action, id, node, code, int(want), want, strings.TrimSpace(said))
+	}
+	return nil
+}
+
+// try starts and monitors primitives in their order, and stops them in reverse whatever happens.
+func (b *bench) try(ctx context.Context, node string, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	err := b.expect(ctx, node, ids[0], "start", agents.OK)
+	if err == nil {
+		err = b.expect(ctx, node, ids[0], "monitor", agents.OK)
+	}
+	if err == nil {
+		err = b.try(ctx, node, ids[1:])
+	}
+	return errors.Join(err, b.expect(context.WithoutCancel(ctx), node, ids[0], "stop", agents.OK))
+}
+
+// primitivesOf returns the ids of the primitives that resources are or hold.
+func primitivesOf(conf *config.Config, ids []string) ([]string, error) {
+	resources, err := conf.Resources(ids)
+	var out []string
+	for _, r := range resources {
+		for p := range document.All(r, "primitive") {
+			out = append(out, document.ID(p))
+		}
+	}
+	return out, err
+}
+
+// rsctest tries resources on one node after the other. It ends at the first failure: after
+// one, nobody knows that they are stopped.
+func rsctest(ctx context.Context, sh *shell, args []string) error {
+	b, err := sh.newBench(ctx, sh.session.conf.Root())
+	if err != nil {
+		return err
+	}
+	all := sh.ids(ctx, aNode)
+	named, _ := takeWord(args, all...)
+	nodes, _ := takeWord(args, named...)
+	if len(nodes) == 0 {
+		nodes = all
+	}
+	ids, err := primitivesOf(sh.session.conf, named)
+	if err != nil {
+		return err
+	}
+	if len(ids) == 0 || len(nodes) == 0 {
+		return errors.New("configure.rsctest: expected a resource, and a configuration with nodes")
+	}
+	if err := b.unused(ctx, ids, nodes); err != nil {
+		return fmt.Errorf("configure.rsctest: nothing is started: %w", err)
+	}
+	for _, node := range nodes {
+		sh.io.Printf("testing on %s: %s\n", node, strings.Join(ids, " "))
+		if err := b.try(ctx, node, ids); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unused makes sure that primitives run on none of the nodes, and that the real cluster
+// neither runs nor is about to start them.
+func (b *bench) unused(ctx context.Context, ids, nodes []string) error {
+	c, err := (&shell{io: cibsource.Real(b.sh.io)}).cluster(ctx, true)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		if slices.ContainsFunc(c.Named(id), func(r *status.Resource) bool {
+			return len(r.ActiveOn) > 0 || !r.Disabled() && !r.Is(status.Removed)
+		}) {
+			return fmt.Errorf("the cluster runs %s, or may start it; resource stop %[1]s first", id)
+		}
+		for _, node := range nodes {
+			if err := b.expect(ctx, node, id, "monitor", agents.NotRunning); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func validateAll(ctx context.Context, sh *shell, args []string) error {
+	ids, err := primitivesOf(sh.session.conf, args)
+	if err != nil {
+		return err
+	}
+	b, err := sh.newBench(ctx, sh.session.conf.Root())
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		err = errors.Join(err, b.expect(ctx, b.here, id, "validate-all", agents.OK))
+	}
+	return err
+}

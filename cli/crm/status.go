@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+// statusFlags are the words of crm status and what crm_mon calls them.
+var statusFlags = map[string][]string{
+	"full": {"-r", "-n", "-c", "-o", "-t", "-f"}, "bynode": {"-n"}, "inactive": {"-r"}, "ops": {"-o"}, "timing": {"-t"},
+	"failcounts": {"-f"}, "verbose": {"-V"}, "quiet": {"-Q"}, "simple": {"-s"}, "xml": {"--as-xml"}, "noheaders": {"-D"},
+	"detail": {"-R"}, "brief": {"-b"}, "tickets": {"-c"}, "html": {"--output-as=html"},
+}
+
+func statusUsage() string {
+	return "[" + strings.Join(slices.Sorted(maps.Keys(statusFlags)), "|") + "]…"
+}
+
+func showStatus(ctx context.Context, sh *shell, args []string) error {
+	call, forPeople := []string{"-1"}, true
+	if len(args) == 0 {
+		call = append(call, "-r")
+	}
+	for i, w := range args {
+		if strings.HasPrefix(w, "-") { // from here on the words are crm_mon's own
+			call, forPeople = append(call, args[i:]...), false
+			break
+		}
+		call = append(call, statusFlags[w]...) // other words are ignored, as they always were
+		forPeople = forPeople && !slices.Contains([]string{"xml", "html", "simple"}, w)
+	}
+	if err := sh.tool(ctx, "crm_mon", call...); err != nil {
+		return fmt.Errorf("status: crm_mon (rc=%d)", exit.Of(err))
+	}
+	sh.io.Printf("\n")
+	if forPeople {
+		sh.remind(ctx)
+	}
+	return nil
+}
+
+// remind names what people forget: a commit on trial, and what move and ban left behind.
+// It is an addition to the status, and silent where the user may not read that.
+func (sh *shell) remind(ctx context.Context) {
+	store, err := cibsource.Open(as(sh.io, "crm"))
+	if err != nil {
+		return
+	}
+	defer func() { _ = store.Close() }()
+	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery, Section: "configuration"})
+	if err != nil {
+		return
+	}
+	section, err := document.Parse(res.Output)
+	if err != nil {
+		return
+	}
+	root := document.New("cib")
+	root.AddChild(section)
+	for l := range document.Children(document.Section(root, "constraints"), "rsc_location") {
+		id := document.ID(l)
+		if node := document.Get(l, "node"); node != "" && (strings.HasPrefix(id, "cli-prefer-") || strings.HasPrefix(id, "cli-ban-")) {
+			sh.info("%s is left from a move or a ban; `crm resource clear` removes it", id)
+		}
+	}
+	sh.tellTrial(root)
+}
+
+func verifyCluster(ctx context.Context, sh *shell, args []string) error {
+	if err := sh.tool(ctx, "crm_verify", "-LV"); err != nil || len(args) == 0 {
+		return err
+	}
+	return sh.tool(ctx, "crm_simulate", "-sL")
+}

@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Package synopsis reads the usage line of a command, so that help, completion and the check
+// of arguments come from one text. It is pure.
+//
+//	RESOURCE {show NAME|set NAME VALUE} [NODE…]
+//
+// Braces hold alternatives, brackets what may be left out, and … repeats. A word with a
+// capital letter is a placeholder; any other stands for itself.
+package synopsis
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// IsPlaceholder reports whether a word of a usage line stands for something of the user's.
+func IsPlaceholder(term string) bool {
+	return !strings.HasPrefix(term, "-") && strings.ContainsFunc(term, unicode.IsUpper)
+}
+
+// Next returns the words and placeholders that may follow the arguments.
+func Next(usage string, args []string) []string {
+	m := matcher{args, map[int][]string{}}
+	m.alternatives(usage, []int{0})
+	return m.wanted[len(args)]
+}
+
+// Check reports whether the arguments fit. If not, at is the index of the first that does
+// not, or their number where one is missing, and expected is what may stand there.
+func Check(usage string, args []string) (at int, expected []string, ok bool) {
+	m := matcher{args, map[int][]string{}}
+	ends := m.alternatives(usage, []int{0})
+	at = slices.Max(slices.AppendSeq(ends, maps.Keys(m.wanted)))
+	return at, m.wanted[at], slices.Contains(ends, len(args))
+}
+
+// A matcher follows all readings at once: each method takes the places in the arguments
+// where its part may begin, and returns those where it may end.
+type matcher struct {
+	args   []string
+	wanted map[int][]string
+}
+
+func (m matcher) alternatives(text string, from []int) []int {
+	var ends []int
+	for _, sequence := range split(text, '|') {
+		at := from
+		for _, item := range split(sequence, ' ') {
+			at = m.item(item, at)
+		}
+		ends = append(ends, at...)
+	}
+	slices.Sort(ends)
+	return slices.Compact(ends)
+}
+
+func (m matcher) item(text string, from []int) []int {
+	var ends []int
+	switch one, repeats := strings.CutSuffix(text, "…"); {
+	case one == "":
+		return from
+	case repeats:
+		for len(from) > 0 {
+			from = slices.DeleteFunc(m.item(one, from), func(at int) bool { return slices.Contains(ends, at) })
+			ends = append(ends, from...)
+		}
+		return ends
+	case text[0] == '[' && text[len(text)-1] == ']' && enclosed(text):
+		return m.alternatives(text[1:len(text)-1]+"|", from)
+	case text[0] == '{' && text[len(text)-1] == '}' && enclosed(text):
+		return m.alternatives(text[1:len(text)-1], from)
+	}
+	for _, at := range from {
+		if !slices.Contains(m.wanted[at], text) {
+			m.wanted[at] = append(m.wanted[at], text)
+		}
+		if at < len(m.args) && (m.args[at] == text || IsPlaceholder(text)) {
+			ends = append(ends, at+1)
+		}
+	}
+	return ends
+}
+
+// nesting is how a character changes the depth of brackets.
+func nesting(c rune) int {
+	switch c {
+	case '[', '{':
+		return 1
+	case ']', '}':
+		return -1
+	}
+	return 0
+}
+
+// enclosed reports whether the first bracket closes only at the end, unlike in [A:]B[:C].
+func enclosed(text string) bool {
+	depth := 0
+	return strings.IndexFunc(text, func(c rune) bool { depth += nesting(c); return depth == 0 }) == len(text)-1
+}
+
+// split cuts a text at the separators that stand outside of brackets.
+func split(text string, separator rune) []string {
+	var out []string
+	depth, begin := 0, 0
+	for i, c := range text {
+		if depth += nesting(c); c == separator && depth == 0 {
+			out, begin = append(out, text[begin:i]), i+1
+		}
+	}
+	return append(out, text[begin:])
+}

@@ -1,0 +1,81 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli/crm/config"
+)
+
+// traceFolder is where agents write traces unless they are told another place.
+const traceFolder = "/var/lib/heartbeat/trace_ra"
+
+// operationNames are the operations that the cluster runs.
+var operationNames = []string{"start", "stop", "monitor", "probe", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent"}
+
+// withoutProbe returns an operation as the CIB has it, where a probe is a monitor without interval.
+func withoutProbe(name, interval string) (string, string) {
+	if name == "probe" {
+		return "monitor", "0"
+	}
+	return name, interval
+}
+
+func traceResource(ctx context.Context, sh *shell, args []string) error {
+	dir := ""
+	if last := len(args) - 1; last > 0 && filepath.IsAbs(args[last]) {
+		args, dir = args[:last], args[last]
+	}
+	if len(args) > 3 {
+		return atWord(args[3], "resource.trace: expected a folder that begins with /")
+	}
+	err := sh.onOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
+		return conf.Trace(p, name, interval, dir)
+	})
+	if err == nil {
+		sh.info("Trace for %s is written to %s on the node that runs it", args[0], cmp.Or(dir, traceFolder))
+	}
+	return err
+}
+
+func untraceResource(ctx context.Context, sh *shell, args []string) error {
+	return sh.onOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
+		conf.Untrace(p, name, interval)
+		return nil
+	})
+}
+
+// onOperations changes each primitive of RESOURCE [OPERATION [INTERVAL]]. That is a commit
+// like any other: new parameters of a start restart the resource.
+func (sh *shell) onOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
+	name, interval := withoutProbe(argument(args, 1), argument(args, 2))
+	if name != "" && !slices.Contains(operationNames, name) {
+		return atWord(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
+	}
+	now, err := sh.present(ctx)
+	if err != nil {
+		return err
+	}
+	conf := config.New(trial.Without(now), nil)
+	ids, err := primitivesOf(conf, args[:1])
+	for _, id := range ids {
+		o, _ := conf.Find(id)
+		err = errors.Join(err, change(conf, o.Element, name, interval))
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := sh.submit(ctx, conf, commitMode{}); err != nil {
+		return err
+	}
+	return sh.await(ctx)
+}

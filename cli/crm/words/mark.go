@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package words
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+// around is how many words Mark shows on each side, so that its lines do not wrap.
+const around = 5
+
+// Mark returns two lines: the words, and carets under the one with the index, or behind
+// the last.
+func Mark(list []string, at int) string {
+	at = max(0, min(at, len(list)))
+	first, end := max(0, at-around), min(len(list), at+around)
+	indent, more := "  ", ""
+	if first > 0 {
+		indent += "… "
+	}
+	if end < len(list) {
+		more = " …"
+	}
+	before := utf8.RuneCountInString(indent+Join(list[first:at])) + min(at, 1)
+	width := max(1, utf8.RuneCountInString(Join(list[at:min(at+1, end)])))
+	return indent + Join(list[first:end]) + more + "\n" + strings.Repeat(" ", before) + strings.Repeat("^", width)
+}
