@@ -97,6 +97,8 @@ type Engine struct {
 	slots chan struct{} // one per write in flight
 	bytes atomic.Int64  // of data in flight
 	size  atomic.Int64  // of the document, as it was when it was last written or read
+	// requests are the writes in flight but those of attributes, which gather by themselves.
+	requests atomic.Int32
 	// failing is why the document cannot be stored, "" if it can.
 	failing atomic.Pointer[string]
 	out     queue[[]byte]

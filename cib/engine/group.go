@@ -96,7 +96,7 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 		if !ok {
 			return
 		}
-		if len(e.slots) >= lingerFrom {
+		if e.requests.Load() >= lingerFrom {
 			rest(ctx, e.clk, lingerFor, nil)
 			bodies = append(bodies, e.out.all()...)
 		}

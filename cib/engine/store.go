@@ -62,6 +62,8 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		out, err := operation.Apply(p.root, req, meta)
 		return out.Result, err
 	}
+	e.requests.Add(1)
+	defer e.requests.Add(-1)
 	return e.submit(ctx, req.Op, len(req.Data), &replica.Write{Req: req, Meta: meta})
 }
 
