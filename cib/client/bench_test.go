@@ -7,10 +7,10 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/internal/testkit"
 )
 
 // BenchmarkAttributes updates transient attributes over the socket, through one
@@ -34,7 +34,7 @@ func BenchmarkAttributes(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
-				before := cpu(b)
+				before := testkit.Used(b).Microseconds()
 				b.ResetTimer()
 				b.RunParallel(func(pb *testing.PB) {
 					for pb.Next() {
@@ -44,7 +44,7 @@ func BenchmarkAttributes(b *testing.B) {
 						}
 					}
 				})
-				b.ReportMetric(float64(cpu(b)-before)/float64(b.N), "cpu-µs/op")
+				b.ReportMetric(float64(testkit.Used(b).Microseconds()-before)/float64(b.N), "cpu-µs/op")
 				b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "updates/s")
 			})
 		}
@@ -68,14 +68,4 @@ func follow(b *testing.B, c *Client) {
 		}
 	}()
 	b.Cleanup(func() { _ = w.Close(); <-done })
-}
-
-// cpu is the time that the process has used, in microseconds.
-func cpu(b *testing.B) int64 {
-	b.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return u.Utime.Nano()/1000 + u.Stime.Nano()/1000
 }
