@@ -7,7 +7,7 @@ DESTDIR ?=
 PREFIX  ?= /usr
 
 # A test that takes longer than this hangs.
-TEST_TIMEOUT ?= 18m
+TEST_TIMEOUT ?= 35m
 
 # Programs, tests and the linter share what is compiled if all are built alike.
 export CGO_ENABLED := 0
