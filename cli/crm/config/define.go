@@ -163,14 +163,36 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	c.resolve(o.Element)
 	c.name(o.Element, nil)
 	for _, set := range o.Element.ChildElements() {
-		have := document.Child(old.Element, set.Tag)
-		if have == nil || document.Child(have, "rule") != nil || document.Child(set, "rule") != nil || document.Get(set, "id-ref") != "" {
+		if have := counterpart(old.Element, set); have == nil {
 			old.Element.AddChild(set)
-			continue
+		} else if document.Get(set, "id-ref") == "" {
+			c.mergePairs(have, set)
 		}
-		c.mergePairs(have, set)
 	}
 	return nil
+}
+
+// counterpart returns the set of a node that holds under the same rule as a new one, so that
+// saying the same twice adds nothing.
+func counterpart(node, set *etree.Element) *etree.Element {
+	for have := range document.Children(node, set.Tag) {
+		if document.Get(have, "id-ref") == document.Get(set, "id-ref") && sameButIDs(document.Child(have, "rule"), document.Child(set, "rule")) {
+			return have
+		}
+	}
+	return nil
+}
+
+// sameButIDs compares rules or pairs, which may be nil, but for their ids.
+func sameButIDs(have, typed *etree.Element) bool {
+	if have == nil || typed == nil {
+		return have == typed
+	}
+	typed = document.Clone(typed)
+	for e := range document.All(typed, "") {
+		document.Unset(e, "id")
+	}
+	return grammar.Alike(have, typed)
 }
 
 // mergePairs takes the names and values of one set over into another.
@@ -178,12 +200,21 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	document.Set(from, "id", document.ID(into))
 	c.name(from, nil)
 	for _, x := range from.ChildElements() {
-		have := document.ChildWith(into, x.Tag, "name", document.Get(x, "name"))
-		if x.Tag != "nvpair" || have == nil {
-			into.AddChild(x)
-			continue
+		have := document.Child(into, "rule")
+		if ref := document.Get(x, "id-ref"); x.Tag == "nvpair" && document.Get(x, "name") == "" {
+			have = document.ChildWith(into, x.Tag, "id-ref", ref)
+		} else if x.Tag != "rule" {
+			have = document.ChildWith(into, x.Tag, "name", document.Get(x, "name"))
 		}
-		document.Set(have, "value", document.Get(x, "value"))
+		switch value, valued := document.Lookup(x, "value"); {
+		case have == nil:
+			into.AddChild(x)
+		case valued && document.Get(have, "id-ref") == "":
+			document.Set(have, "value", value)
+		case !sameButIDs(have, x):
+			into.InsertChildAt(have.Index(), x)
+			into.RemoveChild(have)
+		}
 	}
 }
 
