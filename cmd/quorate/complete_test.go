@@ -37,6 +37,9 @@ func TestShellsAskOnlyToolsThatAnswer(t *testing.T) {
 			t.Errorf("there is no tool %s", name)
 			continue
 		}
+		if name == "crm" || strings.HasPrefix(name, "corosync-") {
+			continue // asked in other ways; see completion.txtar
+		}
 		var out, errs bytes.Buffer
 		stdio := &cli.IO{Stdout: &out, Stderr: &errs, Env: func(string) string { return "" }, Tool: name}
 		stdio.Paths.Root = t.TempDir()

@@ -33,7 +33,9 @@ func TestScripts(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("TZ", "UTC")
 			env.Setenv("QUORATE_ROOT", env.WorkDir)
-			return nil
+			completions, err := filepath.Abs("../../dist/completions")
+			env.Setenv("COMPLETIONS", completions)
+			return err
 		},
 	})
 }
