@@ -38,12 +38,20 @@ func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
 	if ok {
 		return args, nil
 	}
-	text := "expected " + cmp.Or(strings.Join(expected, " or "), "nothing more")
+	text := "expected " + cmp.Or(eitherOf(expected), "nothing more")
 	if at < len(args) {
 		text += ", not " + args[at] + didYouMean(args[at], expected)
 	}
 	return nil, fmt.Errorf("%s: %s\n%s\nusage: %s %s", sh.qualified(c.name), text,
 		words.Mark(append([]string{c.name}, args...), at+1), c.name, c.usage)
+}
+
+// eitherOf joins words as in "a, b or c".
+func eitherOf(list []string) string {
+	if last := len(list) - 1; last > 0 {
+		return strings.Join(list[:last], ", ") + " or " + list[last]
+	}
+	return argument(list, 0)
 }
 
 // qualified puts the names of the levels before a word.

@@ -203,7 +203,7 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	sh.info("committed '%s' shadow CIB to the cluster", name)
-	if sh.live() {
+	if sh.io.Env("CIB_shadow") == "" {
 		sh.undos = append(sh.undos, onCluster.undos...)
 	}
 	if sh.scratch == cibsource.Shadow(sh.io, name) && !sh.pending() {

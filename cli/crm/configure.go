@@ -71,6 +71,11 @@ func configureLevel() *level {
 		command{name: "cibstatus", short: "try out failures on paper", level: cibstatusLevel},
 		command{name: "ra", short: "resource agents", level: raLevel},
 	)
+	for _, c := range operatingLevels() {
+		if c.name == "template" || c.name == "history" {
+			l.commands = append(l.commands, c)
+		}
+	}
 	return l
 }
 

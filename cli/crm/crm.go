@@ -47,6 +47,8 @@ Options:
   -w, --wait          after each change, wait until the cluster has done it
   -c, --cib NAME      work on a shadow copy of the configuration
       --timeout TIME  wait no longer than this, then fail
+  -H, --history REPORT
+                      have the history level look at a report
   -D, --display STYLE plain, color, color-always or uppercase
   -o, --opt NAME=VALUE
                       set an option for this run; crm help options lists them
@@ -57,7 +59,7 @@ Options:
 
 // call is what the command line asks for.
 type call struct {
-	file, shadow           string
+	file, shadow, report   string
 	help, version, compgen bool
 	rest                   []string
 }
@@ -74,8 +76,11 @@ func (sh *shell) options(args []string) (call, error) {
 	flags.BoolVarP(&c.help, "help", "h", false, "")
 	flags.BoolVar(&c.version, "version", false, "")
 	flags.BoolVar(&c.compgen, "compgen", false, "")
-	flags.StringP("history", "H", "", "")
-	flags.String("scriptdir", "", "")
+	flags.StringVarP(&c.report, "history", "H", "", "")
+	flags.Func("scriptdir", "", func(string) error {
+		sh.io.Errorf("WARNING: --scriptdir has no effect: the scripts are built in\n")
+		return nil
+	})
 	flags.StringP("profile", "X", "", "") // of crmsh's Python
 	sets := func(name string) func(string) error {
 		return func(text string) error {
@@ -131,9 +136,13 @@ func (sh *shell) serve(ctx context.Context, c call) int {
 		}
 	}()
 	if c.shadow != "" {
-		if sh.report(sh.useShadow(ctx, c.shadow)); sh.failed {
-			return sh.code()
-		}
+		sh.report(sh.useShadow(ctx, c.shadow))
+	}
+	if c.report != "" {
+		sh.report(sh.do(ctx, []string{"history", "source", c.report}))
+	}
+	if sh.failed {
+		return sh.code()
 	}
 	if len(c.rest) > 0 {
 		if sh.single = true; isTerminal(sh.io.Stdin) {

@@ -7,5 +7,7 @@
 // A level is a table of commands. Most of them are carried out by the tool that they stand
 // for, so that both answer alike. The configure level holds a copy of the configuration
 // (package config), whose objects are written in the language of package grammar; a commit
-// checks it, shows what the cluster will do, and sends the difference.
+// merges it with the present one, checks that, shows what the cluster will do (package
+// forecast), and sends the difference. The usage line of a command (package synopsis) is its
+// help, its completion and the check of its arguments.
 package crm

@@ -210,7 +210,7 @@ func (sh *shell) resolve(word string) (*command, error) {
 	}
 	hint := didYouMean(word, known)
 	if len(begun) > 1 {
-		hint = "; did you mean " + strings.Join(begun, " or ") + "?"
+		hint = "; did you mean " + eitherOf(begun) + "?"
 	}
 	return nil, atWord(word, "%s: No such command%s", sh.qualified(word), hint)
 }

@@ -106,6 +106,7 @@ func TestProtobufStopsAtServersAndClients(t *testing.T) {
 var cores = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg", "messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs", "cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
+	"cli/crm/config", "cli/crm/forecast", "cli/crm/grammar", "cli/crm/prefs", "cli/crm/synopsis", "cli/crm/words",
 	"transition/graph", "transition/machine", "transition/throttle",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing",

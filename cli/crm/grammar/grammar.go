@@ -4,7 +4,6 @@
 package grammar
 
 import (
-	"cmp"
 	"strings"
 	"unicode/utf8"
 
@@ -52,7 +51,11 @@ func (e *Error) Error() string {
 	if e.At < len(e.Words) {
 		b.WriteString(" near <" + e.Words[e.At] + ">")
 	}
-	return b.String() + "\n" + words.Mark(e.Words, e.At)
+	b.WriteString("\n" + words.Mark(e.Words, e.At))
+	if kind, ok := Lookup(e.Kind); ok && !strings.Contains(e.Reason, "expected") {
+		b.WriteString("\nusage: " + kind.Name + " " + kind.Usage)
+	}
+	return b.String()
 }
 
 // Split cuts a command into words. XML is one word, quoted or not, so that what Text
@@ -95,7 +98,7 @@ func Parse(ctx *Context, list []string) (Object, error) {
 		return Object{}, err
 	}
 	if r.more() {
-		return Object{}, r.fail("unknown arguments: %s%s", words.Join(r.words[r.at:]), cmp.Or(hint(r.word(), kind.ends), "; expected "+kind.Name+" "+kind.Usage))
+		return Object{}, r.fail("unknown arguments: %s%s", words.Join(r.words[r.at:]), hint(r.word(), kind.ends))
 	}
 	return ObjectOf(e, kind.Section), nil
 }

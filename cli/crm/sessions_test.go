@@ -1,0 +1,242 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+	"pgregory.net/rapid"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/crm/synopsis"
+	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/cli/quick"
+	sim "github.com/quorate/quorate/pengine/simulate"
+)
+
+const twoNodes = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>
+<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes><resources/><constraints/></configuration><status>
+<node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"/>
+<node_state id="2" uname="beta" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
+
+// A desk is a shell with the real tools, a CIB in a file and the agent ocf:test:svc.
+type desk struct {
+	t     *testing.T
+	io    *cli.IO
+	sh    *shell
+	out   bytes.Buffer
+	agent string
+}
+
+func newDesk(t *testing.T) *desk {
+	t.Helper()
+	dir := t.TempDir()
+	env := map[string]string{"CIB_file": filepath.Join(dir, "cib.xml"), "CIB_shadow_dir": dir, "HOME": dir}
+	d := &desk{t: t}
+	d.io = &cli.IO{Stdin: strings.NewReader(""), Stdout: &d.out, Stderr: &d.out, Tool: "crm", Env: func(name string) string { return env[name] }}
+	d.io.Paths.Root = dir
+	d.agent = filepath.Join(dir, "usr/lib/ocf/resource.d/test/svc")
+	agent, err := os.ReadFile("testdata/agent")
+	d.must(errors.Join(err, os.MkdirAll(filepath.Dir(d.agent), 0o755), os.WriteFile(d.agent, agent, 0o755), writeFile(env["CIB_file"], twoNodes)))
+	tools := quick.Tools()
+	d.sh = &shell{io: d.io, levels: []*level{top()}, interactive: true, find: func(name string) (cli.Tool, bool) {
+		i := slices.IndexFunc(tools, func(t cli.Tool) bool { return t.Name == name })
+		return tools[max(i, 0)], i >= 0
+	}}
+	return d
+}
+
+func (d *desk) must(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+// typeIn types lines at the prompt; a question takes the next one for its answer.
+func (d *desk) typeIn(lines ...string) {
+	d.sh.ask = func(prompt string) string {
+		line := argument(lines, 0)
+		lines = lines[min(1, len(lines)):]
+		fmt.Fprintln(&d.out, prompt+line)
+		return line
+	}
+	for len(lines) > 0 {
+		prompt := regexp.MustCompile(`(file:cib.xml)?/[^)]*`).ReplaceAllString(d.sh.prompt(), "")
+		d.sh.line(d.t.Context(), d.sh.ask(prompt))
+	}
+}
+
+// crm runs another shell to its end.
+func (d *desk) crm(input string, args ...string) {
+	other := as(d.io, "crm")
+	other.Stdin = strings.NewReader(input)
+	if code := run(d.t.Context(), other, Options{Find: d.sh.find}, args); code != 0 {
+		fmt.Fprintln(&d.out, "exit code", code)
+	}
+}
+
+// settle does on paper what the cluster would.
+func (d *desk) settle() {
+	root, err := readDocument(d.io.Env("CIB_file"))
+	d.must(err)
+	r, err := sim.Simulate(root, sim.Options{Now: time.Now(), Simulate: true})
+	d.must(err)
+	d.must(writeFile(d.io.Env("CIB_file"), string(document.Format(r.Output))))
+}
+
+// TestSessions runs the transcripts of testdata/sessions:
+//
+//	given   lines for the configure level, after which the cluster comes to rest
+//	type    lines at the prompt of the one shell that lasts
+//	script  lines on the standard input of another shell
+//	call    command lines, each of another shell
+//	tab     lines that end with | where Tab is pressed
+//
+// With grep=PATTERN only such lines of the output count. DIR is a scratch folder.
+func TestSessions(t *testing.T) {
+	datadriven.Walk(t, "testdata/sessions", func(t *testing.T, path string) {
+		d := newDesk(t)
+		datadriven.RunTest(t, path, func(t *testing.T, data *datadriven.TestData) string {
+			d.out.Reset()
+			d.step(data.Cmd, strings.ReplaceAll(data.Input, "DIR", d.io.Paths.Root))
+			pattern := "."
+			data.MaybeScanArgs(t, "grep", &pattern)
+			lines := regexp.MustCompile(`(?m).*(`+pattern+`).*\n`).FindAllString(d.out.String(), -1)
+			return strings.ReplaceAll(strings.Join(lines, ""), d.io.Paths.Root, "DIR")
+		})
+	})
+}
+
+func (d *desk) step(verb, input string) {
+	switch lines := strings.Split(input, "\n"); verb {
+	case "given":
+		if d.crm(input, "configure"); !strings.Contains(d.out.String(), "ERROR") {
+			d.out.Reset()
+		}
+		d.settle()
+	case "type":
+		d.typeIn(lines...)
+	case "script":
+		d.crm(input)
+	case "call":
+		for _, line := range lines {
+			fmt.Fprintln(&d.out, "$ crm", line)
+			d.crm("", strings.Fields(line)...)
+		}
+	case "tab":
+		for _, line := range lines {
+			fmt.Fprintf(&d.out, "%s %q\n", line, forPrompt(d.sh.complete(d.t.Context(), strings.TrimSuffix(line, "|"))))
+		}
+	default:
+		d.t.Fatalf("unknown step %s", verb)
+	}
+}
+
+func TestRsctestStopsWhatItStartedInReverse(t *testing.T) {
+	d := newDesk(t)
+	here, err := os.Hostname()
+	d.must(err)
+	d.typeIn("configure", "node 9: "+here, "primitive a ocf:test:svc port=1", "primitive b ocf:test:svc port=2 fails=start", "group g a b", "rsctest g "+here)
+	calls, err := os.ReadFile(d.agent + ".log")
+	d.must(err)
+	if string(calls) != "monitor a\nmonitor b\nstart a\nmonitor a\nstart b\nstop b\nstop a\n" || !strings.Contains(d.out.String(), "ERROR: start of b on") {
+		t.Errorf("%s%s", calls, &d.out)
+	}
+	if d.typeIn("commit", "rsctest g "+here); !strings.Contains(d.out.String(), "the cluster runs a, or may start it") {
+		t.Errorf("a resource of the cluster is tried:\n%s", &d.out)
+	}
+}
+
+func TestAChangeDuringTheQuestionIsNotOverwritten(t *testing.T) {
+	d := newDesk(t)
+	d.step("given", "primitive a ocf:test:svc port=1")
+	d.typeIn("configure", "set a.port 2")
+	d.sh.ask = func(string) string {
+		d.crm("set a.port 3", "configure")
+		return "y"
+	}
+	if d.sh.line(t.Context(), "commit"); !strings.Contains(d.out.String(), "theirs: primitive a ocf:test:svc params port=3") {
+		t.Errorf("%s", &d.out)
+	}
+}
+
+func TestATrialOutlastsOtherCommitsAndIsNoObject(t *testing.T) {
+	d := newDesk(t)
+	d.typeIn("configure", "primitive tried ocf:test:svc port=1")
+	d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))
+	d.crm("primitive later ocf:test:svc port=2\nrole watcher read cib\ncommit replace\nshow", "configure")
+	d.crm("undo", "configure")
+	now, err := d.sh.present(t.Context())
+	d.must(err)
+	if ids := resourceIDs(now); !slices.Equal(ids, []string{"later"}) || trial.Without(now) != now || strings.Contains(d.out.String(), trial.SetID) {
+		t.Errorf("%v\n%s", ids, &d.out)
+	}
+}
+
+func TestLoadFromAURL(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/site", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "primitive a ocf:test:svc port=1") })
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	for page, want := range map[string]string{"/site": "INFO: changed: a", "/none": "404 Not Found"} {
+		d := newDesk(t)
+		if d.crm("load update "+server.URL+page, "configure"); !strings.Contains(d.out.String(), want) {
+			t.Errorf("%s: %s", page, &d.out)
+		}
+	}
+}
+
+func TestHelpIsTrue(t *testing.T) {
+	sh := newDesk(t).sh
+	for _, p := range helpPages() {
+		if text, err := sh.helpFor(strings.Split(p.name, ".")); err != nil || !strings.Contains(text, p.text) {
+			t.Errorf("%s cannot be reached: %v", p.name, err)
+		}
+		for line := range strings.Lines(p.text) {
+			if list := strings.Fields(line); strings.HasPrefix(line, "  ") && isKind(list[0]) {
+				if _, err := grammar.Parse(&grammar.Context{}, list); err != nil {
+					t.Errorf("%s: %v", p.name, err)
+				}
+			}
+		}
+	}
+}
+
+// Commands count on their usage lines, so each is run with whatever its line lets through.
+func TestNoArgumentsMakeACommandPanic(t *testing.T) {
+	d := newDesk(t)
+	t.Chdir(t.TempDir())
+	d.step("given", "primitive a ocf:test:svc port=1")
+	d.sh.find = func(string) (cli.Tool, bool) { return cli.Tool{}, false }
+	levels := []*level{resourceLevel(), nodeLevel(), cibLevel(), cibstatusLevel(), siteLevel(), assistLevel(), optionsLevel()}
+	rapid.Check(t, func(t *rapid.T) {
+		l := rapid.SampledFrom(levels).Draw(t, "level")
+		for _, c := range l.commands {
+			list := []string{l.name, c.name}
+			for range rapid.IntRange(0, 6).Draw(t, "words") {
+				pool := append(synopsis.Next(c.usage, list[2:]), "a", "alpha", "", "0")
+				list = append(list, rapid.SampledFrom(pool).Draw(t, "word"))
+			}
+			d.crm("", list...)
+			d.sh.complete(t.Context(), words.Join(list))
+		}
+	})
+}
