@@ -181,22 +181,23 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
 	var wrong []error
+	active := sh.runningNow(ctx, args)
 	for _, id := range args {
-		if err := sh.removeOne(ctx, id, force); err != nil {
+		if err := sh.removeOne(ctx, id, slices.Contains(active, id), force); err != nil {
 			wrong = append(wrong, err)
 		}
 	}
 	return errors.Join(wrong...)
 }
 
-func (sh *shell) removeOne(ctx context.Context, id string, force bool) error {
+func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) error {
 	conf := sh.session.conf
 	o, ok := conf.Find(id)
 	if !ok && sh.force {
 		return nil
 	}
 	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle") // what others hold goes on without them
-	if stops && sh.runsNow(ctx, o.Element) {
+	if stops && active {
 		if !force {
 			return fmt.Errorf("resource %s is running, can't delete it; stop it first, or use delete --force", id)
 		}
@@ -208,16 +209,18 @@ func (sh *shell) removeOne(ctx context.Context, id string, force bool) error {
 	return sh.session.conf.Delete(id)
 }
 
-// runsNow reports whether a resource of the session is active, by the newest status there is.
-func (sh *shell) runsNow(ctx context.Context, e *etree.Element) bool {
-	ran := running(sh.session.conf.Base(), e)
+// runningNow returns those of the session's resources that are active, by the newest status
+// there is.
+func (sh *shell) runningNow(ctx context.Context, ids []string) []string {
+	conf := sh.session.conf
+	ran := running(conf.Base(), conf, ids)
 	now, err := sh.present(ctx)
 	if err != nil {
 		return ran
 	}
-	runs := running(now, e)
-	if ran && !runs { // the stop that made way for this command is no conflict
-		sh.session.conf = rebased(sh.session.conf, now)
+	runs := running(now, conf, ids)
+	if len(runs) < len(ran) { // the stop that made way for this command is no conflict
+		sh.session.conf = rebased(conf, now)
 	}
 	return runs
 }
@@ -226,7 +229,7 @@ func rename(ctx context.Context, sh *shell, args []string) error {
 	if len(args) != 2 {
 		return errors.New("configure.rename: expected 2 arguments: rename ID NEW-ID")
 	}
-	if o, ok := sh.session.conf.Find(args[0]); ok && sh.runsNow(ctx, o.Element) {
+	if len(sh.runningNow(ctx, args[:1])) > 0 {
 		return fmt.Errorf("cannot rename %s while it is running", args[0])
 	}
 	return sh.session.conf.Rename(args[0], args[1])

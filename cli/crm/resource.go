@@ -258,21 +258,24 @@ func resourceSecret(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
 }
 
-// running reports whether a resource, or one inside of it, is active somewhere.
-func running(root, e *etree.Element) bool {
-	if s := document.Child(root, "status"); s == nil || len(s.ChildElements()) == 0 {
-		return false
-	}
+// running returns those of some objects that are or hold a primitive that is active in a document.
+func running(root *etree.Element, conf *config.Config, ids []string) []string {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now(), Sanitized: true})
 	if err != nil {
-		return false
+		return nil
 	}
-	for p := range document.All(e, "primitive") {
-		if len(activeOn(c, document.ID(p))) > 0 {
-			return true
+	var out []string
+	for _, id := range ids {
+		if o, ok := conf.Find(id); ok {
+			for p := range document.All(o.Element, "primitive") {
+				if len(activeOn(c, document.ID(p))) > 0 {
+					out = append(out, id)
+					break
+				}
+			}
 		}
 	}
-	return false
+	return out
 }
 
 // activeOn lists the nodes where a primitive runs.
