@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/forecast"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -180,11 +181,30 @@ func whyResource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
 		return sh.tool(ctx, "crm_resource", "--why")
 	}
-	call := []string{"-r", args[0], "--explain"}
+	c, err := sh.cluster(ctx, true)
+	if err != nil {
+		return err
+	}
+	call := []string{"-r", stuckMember(c, args[0]), "--explain"}
 	if len(args) > 1 {
 		call = append(call, "-N", args[1])
 	}
-	return sh.tool(ctx, "crm_resource", call...)
+	if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+		return err
+	}
+	sh.io.Printf("%s", forecast.ExitReasons(c, args[0]))
+	return nil
+}
+
+// stuckMember returns the member at which a group that runs in part ends, as that is what
+// people ask about. For any other resource it returns the id.
+func stuckMember(c *status.Cluster, id string) string {
+	if r := c.FindResource(id, status.MatchExact); r != nil && r.Variant == status.Group {
+		if i := slices.IndexFunc(r.Children, func(m *status.Resource) bool { return len(m.ActiveOn) == 0 }); i > 0 {
+			return r.Children[i].ID
+		}
+	}
+	return id
 }
 
 func resourceOperations(ctx context.Context, sh *shell, args []string) error {

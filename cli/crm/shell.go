@@ -233,6 +233,9 @@ func lettersOf(name, word string) bool {
 
 // line carries out a line of text.
 func (sh *shell) line(ctx context.Context, text string) {
+	if len(sh.levels) == 1 {
+		text = strings.TrimPrefix(text, "crm ") // as it is pasted from a tutorial
+	}
 	list, err := grammar.Split(text)
 	switch {
 	case err != nil:

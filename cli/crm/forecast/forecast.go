@@ -6,6 +6,7 @@
 package forecast
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -103,9 +104,25 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 		if err != nil {
 			return out, err
 		}
-		out = append(out, answer.Text())
+		out = append(out, answer.Text()+ExitReasons(r.Cluster, id))
 	}
 	return out, nil
+}
+
+// ExitReasons returns what the agents said when a resource, or another of its group, failed.
+func ExitReasons(c *status.Cluster, id string) string {
+	r := c.FindResource(id, status.MatchBasename)
+	var lines []string
+	for _, f := range c.Failed {
+		if r != nil && f.Rsc != nil && f.Rsc.Top(true) == r.Top(true) && f.Reason != "" {
+			lines = append(lines, fmt.Sprintf("  * %s: %s of %s: %q\n", f.Node.Name, f.Task, f.Rsc.ID, f.Reason))
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	slices.Sort(lines)
+	return "What the agents said:\n" + strings.Join(slices.Compact(lines), "")
 }
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
