@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/savedtext"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/cmap"
 )
@@ -38,11 +39,16 @@ func Load(path string) (*Config, error) {
 
 // Read parses and builds text; file is the name used in messages.
 func Read(file string, text []byte) (*Config, error) {
+	text, form := savedtext.Decode(text)
 	root, err := Parse(file, text)
 	if err != nil {
 		return nil, err
 	}
-	return Build(file, root)
+	c, err := Build(file, root)
+	if err == nil && form != "" {
+		c.Warnings = append(c.Warnings, Warning{file, 1, "the file was saved " + form + ", which other programs cannot read: save it as UTF-8 with line feeds"})
+	}
+	return c, err
 }
 
 // Build gives a parsed file its meaning. The error joins all faults found.
@@ -118,6 +124,10 @@ func (b *builder) section(s *Section, path, prefix string) {
 		case "uidgid", "totem.interface.member":
 			b.fault(sub.Line, "%s: Subsections are not allowed within %s section", subPath, s.Name)
 			continue
+		}
+		if miscased(subPath) {
+			b.fault(sub.Line, "unknown section %q%s", subPath, meant(sub.Name, subsections(path)))
+			subPath = strings.ToLower(subPath) // so that it is not reported as missing too
 		}
 		if _, ok := b.lines[subPath]; !ok {
 			b.lines[subPath] = sub.Line
@@ -199,10 +209,11 @@ func (b *builder) key(k Key, path, prefix string) {
 		b.warn(k.Line, "unknown key %q%s is stored and otherwise ignored", join(path, k.Name), meant(k.Name, keysOf(path)))
 	default:
 		if fault := r.check(join(path, k.Name), k.Value); fault != "" {
-			b.fault(k.Line, "%s", fault)
+			b.fault(k.Line, "%s", because(fault, slip(k.Value)))
 			return
 		}
 		typ = r.typ
+		b.warnOfSlip(k, path)
 	}
 	if why := idleKeys[join(path, k.Name)]; why != "" && !slices.Contains([]string{"", "off", "no", "auto"}, k.Value) {
 		b.warn(k.Line, "%s has no effect: %s", join(path, k.Name), why)

@@ -17,8 +17,11 @@ var facilities = map[string]int{
 	"local0": 16, "local1": 17, "local2": 18, "local3": 19, "local4": 20, "local5": 21, "local6": 22, "local7": 23,
 }
 
+// Facilities returns the names of syslog's facilities, sorted.
+func Facilities() []string { return slices.Sorted(maps.Keys(facilities)) }
+
 var (
-	facility = rule{typ: "str", enum: slices.Sorted(maps.Keys(facilities)), bad: "Unknown syslog facility"}
+	facility = rule{typ: "str", enum: Facilities(), bad: "Unknown syslog facility"}
 	severity = rule{
 		typ: "str", enum: []string{"alert", "crit", "debug", "emerg", "err", "error", "info", "notice", "warning"},
 		bad: "Unknown priority. Should be emerg, alert, crit, err, warning, notice, info or debug",

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/savedtext"
 )
 
 // Bounds of the file.
@@ -45,10 +47,15 @@ type Key struct {
 }
 
 // Parse reads the text of a file. It checks the grammar alone: what the keys
-// mean is for [Build].
+// mean is for [Build]. Unlike [Read] it refuses UTF-16, because its callers edit the
+// text by the line numbers.
 func Parse(file string, text []byte) (*Section, error) {
 	if len(text) > maxFileSize {
 		return nil, &SyntaxError{file, 1, "File too long"}
+	}
+	text, form := savedtext.Decode(text)
+	if form != "" {
+		return nil, &SyntaxError{file, 1, "The file was saved " + form + ": save it as UTF-8 with line feeds"}
 	}
 	p := parser{file: file, stack: []*Section{{}}}
 	for text != nil {
@@ -125,7 +132,7 @@ func (p *parser) parseLine(raw []byte) error {
 	case strings.Contains(line, "}"):
 		return p.close(line)
 	}
-	return p.fault("Line is not opening or closing section or key value")
+	return p.fault(because("Line is not opening or closing section or key value", lineSlip(line)))
 }
 
 func (p *parser) open(line string) error {
@@ -135,7 +142,7 @@ func (p *parser) open(line string) error {
 	case name == "":
 		return p.fault("Missing section name before opening bracket '{'")
 	case trim([]byte(after)) != "":
-		return p.fault("Extra characters after opening bracket '{'")
+		return p.fault(because("Extra characters after opening bracket '{'", lineSlip(line)))
 	case len(p.stack) > maxDepth || len(strings.Join(p.path, "."))+1+len(name) > maxKeyPath:
 		return p.fault("Start of section makes total cmap path too long")
 	}
@@ -164,7 +171,7 @@ func (p *parser) key(line string) error {
 func (p *parser) close(line string) error {
 	switch {
 	case line != "}":
-		return p.fault("Extra characters before or after closing bracket '}'")
+		return p.fault(because("Extra characters before or after closing bracket '}'", lineSlip(line)))
 	case len(p.stack) == 1:
 		return p.fault("Unexpected closing brace")
 	}

@@ -249,6 +249,10 @@ func (b *builder) checkQuorum() {
 	q := &c.Quorum
 	switch q.Provider {
 	case "":
+		if len(c.Nodes) == 0 {
+			b.warn(b.at("quorum", "totem"), "no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
+				"add a quorum section with provider: corosync_votequorum and expected_votes")
+		}
 		return
 	case "corosync_votequorum":
 	default:

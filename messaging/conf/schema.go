@@ -44,6 +44,7 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 		"totem": {
 			"version":        number("u32", 0, 1<<32-1),
 			"cluster_name":   text,
+			"cluster_uuid":   text,
 			"config_version": number("u64", 0, 1<<63-1),
 			"transport":      {typ: "str", enum: []string{"knet", "udpu", "udp", "iba"}, bad: "Invalid transport type. Should be udpu, knet or udp"},
 			"crypto_model":   {typ: "str", enum: []string{"nss", "openssl", "gcrypt"}, bad: "Invalid crypto model. Should be nss, openssl or gcrypt"},
@@ -203,7 +204,7 @@ func subsections(section string) []string {
 // meant asks whether the candidate that is most like name was meant; it is empty
 // where none is like it.
 func meant(name string, candidates []string) string {
-	best := nearest.Word(name, candidates)
+	best := nearest.Word(strings.ToLower(name), candidates)
 	if best == "" {
 		return ""
 	}

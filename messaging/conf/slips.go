@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package conf
+
+import (
+	"strings"
+	"unicode"
+)
+
+const ownLine = "a comment needs a line of its own"
+
+// slip names what an editor, or the habits of another file format, left in a value.
+// The value stays as corosync reads it, because a node's name must not change with an upgrade.
+func slip(value string) string {
+	for i := 1; i < len(value); i++ {
+		if value[i] == '#' && (value[i-1] == ' ' || value[i-1] == '\t') {
+			return "\"" + value[i:] + "\" is part of the value: " + ownLine
+		}
+	}
+	switch {
+	case strings.ContainsAny(value, "“”„‘’«»"):
+		return "the typographic quotes are part of the value: take them out"
+	case len(value) > 1 && (value[0] == '"' || value[0] == '\'') && value[len(value)-1] == value[0]:
+		return "the quotes are part of the value: take them out"
+	case strings.HasSuffix(value, ";") || strings.HasSuffix(value, ","):
+		return "the \"" + value[len(value)-1:] + "\" at the end is part of the value: take it out"
+	case strings.ContainsAny(value, "‐‑–—−"):
+		return "the value has a typographic dash: type - instead"
+	case strings.ContainsFunc(value, func(r rune) bool { return unicode.Is(unicode.Cf, r) }):
+		return "the value has an invisible character: type it again"
+	}
+	return ""
+}
+
+// lineSlip names the likely cause of a line that does not parse.
+func lineSlip(line string) string {
+	switch {
+	case strings.ContainsRune(line, 0):
+		return "this is not text: save the file as UTF-8"
+	case strings.HasPrefix(line, "//") || strings.HasPrefix(line, ";"):
+		return "a comment begins with #"
+	case strings.Contains(line, "#"):
+		return ownLine
+	case strings.ContainsAny(line, "=："):
+		return `write "key: value"`
+	}
+	return ""
+}
+
+// because adds a cause, if there is one, to corosync's sentence.
+func because(fault, cause string) string {
+	if cause == "" {
+		return fault
+	}
+	return fault + " (" + cause + ")"
+}
+
+// warnOfSlip remarks on a value that is taken but hardly meant. Secrets and command lines
+// may hold anything.
+func (b *builder) warnOfSlip(k Key, path string) {
+	if cause := slip(k.Value); cause != "" && k.Name != "key" && !strings.HasPrefix(k.Name, "exec_") {
+		b.warn(k.Line, "%s: %s", join(path, k.Name), cause)
+	}
+}
+
+// miscased reports whether an unknown section differs only in case from one that decides
+// who is a member. To ignore it would start a different cluster than the file describes.
+func miscased(path string) bool {
+	lower := strings.ToLower(path)
+	top, _, _ := strings.Cut(lower, ".")
+	_, known := schema()[lower]
+	return known && lower != path && (top == "totem" || top == "nodelist" || top == "quorum")
+}

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package conf
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+const tidy = "totem {\ncluster_name: mail\ntoken: 900\n}\nnodelist {\nnode {\nname: mx1\nring0_addr: 192.0.2.1\n}\n}\n"
+
+func TestFileMeansTheSameHoweverItWasSaved(t *testing.T) {
+	want, err := Read("f", []byte(tidy))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wide := "\xff\xfe" + strings.Join(strings.Split(tidy, ""), "\x00") + "\x00"
+	for text, warnings := range map[string]int{"\uFEFF" + tidy: 0, wide: 1, strings.ReplaceAll(tidy, "\n", "\r"): 1} {
+		got, err := Read("f", []byte(text))
+		if err != nil {
+			t.Fatalf("%q: %v", text, err)
+		}
+		if diff := cmp.Diff(want.Entries, got.Entries); diff != "" || len(got.Warnings) != warnings {
+			t.Errorf("%q: warnings %v\n%s", text, got.Warnings, diff)
+		}
+	}
+	if _, err := Parse("f", []byte(wide)); err == nil || !strings.Contains(err.Error(), "UTF-16") {
+		t.Errorf("an editor of lines is given UTF-16: %v", err)
+	}
+}
+
+func TestSlipsAreToldWithLineAndCause(t *testing.T) {
+	for _, c := range []struct{ old, typed, want string }{
+		{"totem", "Totem", `error: f:1: unknown section "Totem" (did you mean "totem"?)`},
+		{"nodelist", "NODELIST", `error: f:5: unknown section "NODELIST" (did you mean "nodelist"?)`},
+		{"token", "TOKEN", `(did you mean "token"?) is stored`},
+		{"mx1", "mx1  # old", `f:7: nodelist.node.name: "# old" is part of the value`},
+		{"mail", "“mail”", "f:2: totem.cluster_name: the typographic quotes"},
+		{"mx1", "mx–1", "typographic dash"},
+		{"mx1", "mx1\u200b", "invisible"},
+		{"900", `"900"`, "was given (the quotes are part"},
+		{"900", "900;", `was given (the ";" at the end`},
+		{"token:", "token =", `(write "key: value")`},
+		{"node {", "node { # first", "(" + ownLine + ")"},
+		{"token: 900", "cluster_uuid: 5e1f", "[]"},
+		{tidy, "totem {\ninterface {\nbindnetaddr: 192.0.2.0\n}\n}\n", "every partition counts as quorate"},
+	} {
+		cfg, err := Read("f", []byte(strings.Replace(tidy, c.old, c.typed, 1)))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint(cfg.Warnings)
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%q: got %s, want %s", c.typed, got, c.want)
+		}
+	}
+}
