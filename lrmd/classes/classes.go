@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/agents/heartbeat"
 	"github.com/quorate/quorate/agents/lsb"
 	"github.com/quorate/quorate/agents/ocf"
 	"github.com/quorate/quorate/agents/service"
@@ -40,6 +41,7 @@ func New(cfg Config) *Table {
 		Row{"lsb", scripts},
 		Row{"service", service.New(scripts, units)},
 		Row{"systemd", units},
+		Row{"heartbeat", heartbeat.New(heartbeat.Config{Dir: paths.Abs("/etc/ha.d/resource.d"), Env: base, Exec: run})},
 		Row{"stonith", Fence(cfg)},
 	)
 }

@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package heartbeat
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/agents/lsb"
+)
+
+// MaxArguments bounds the positional parameters of a script.
+const MaxArguments = 32
+
+// Config says where the scripts are.
+type Config struct {
+	Dir  string
+	Env  []string
+	Exec exec.Runner
+}
+
+// A Class runs heartbeat's scripts. It is safe for concurrent use.
+type Class struct {
+	cfg    Config
+	folder *lsb.Class // lists and describes the scripts, which look like init scripts
+}
+
+// New returns the class.
+func New(cfg Config) *Class { return &Class{cfg, lsb.New(lsb.Config{Dir: cfg.Dir})} }
+
+// Available reports whether the machine has any such script.
+func (c *Class) Available(ctx context.Context) bool {
+	names, _ := c.List(ctx, "") // a folder that cannot be read offers none
+	return len(names) > 0
+}
+
+// List returns the names of the scripts, sorted.
+func (c *Class) List(ctx context.Context, _ string) ([]string, error) { return c.folder.List(ctx, "") }
+
+// Metadata describes a script and its numbered parameters.
+func (c *Class) Metadata(ctx context.Context, _, name string) (string, error) {
+	text, err := c.folder.Metadata(ctx, "", name)
+	if err != nil {
+		return "", fmt.Errorf("heartbeat: script in %s: %w", c.cfg.Dir, err)
+	}
+	var params strings.Builder
+	for i := 1; i <= MaxArguments; i++ {
+		fmt.Fprintf(&params, `    <parameter name="%d"><shortdesc lang="en">Argument %[1]d</shortdesc><content type="string"/></parameter>`+"\n", i)
+	}
+	return strings.Replace(text, "<parameters/>", "<parameters>\n"+params.String()+"  </parameters>", 1), nil
+}
+
+// Run runs an action of a script; a monitor asks for its status.
+func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
+	if !agents.ValidName(req.Type) {
+		return agents.NoSuchName(req.Action, "heartbeat: no such script: %q", req.Type)
+	}
+	path, err := exec.Find([]string{c.cfg.Dir}, req.Type)
+	if err != nil {
+		return exec.Missing(filepath.Join(c.cfg.Dir, req.Type), err)
+	}
+	s := script{cfg: c.cfg, path: path, req: req, left: req.Timeout}
+	switch req.Action {
+	case "monitor", "status":
+		return s.call(ctx, "status")
+	case "start":
+		if r := s.call(ctx, "status"); r.Exit != agents.NotRunning {
+			return r
+		}
+		return s.call(ctx, "start")
+	case "stop":
+		r := s.call(ctx, "stop")
+		if r.Status == agents.StatusDone && r.Exit != agents.OK && s.call(ctx, "status").Exit == agents.NotRunning {
+			r.Exit, r.Reason = agents.OK, ""
+		}
+		return r
+	}
+	return agents.Failed(agents.Unimplemented, agents.StatusDone, "heartbeat's scripts have no action %q", req.Action)
+}
+
+// A script is one request under way. Its calls share the request's timeout.
+type script struct {
+	cfg  Config
+	path string
+	req  agents.Request
+	left time.Duration
+}
+
+func (s *script) call(ctx context.Context, action string) agents.Result {
+	o := s.cfg.Exec.Run(ctx, exec.Command{
+		Path: s.path, Args: append(arguments(s.req.Params), action), Dir: "/", Env: slices.Concat(s.cfg.Env, s.req.Env),
+		Timeout: s.left, Started: s.req.Started,
+	})
+	if s.left > 0 {
+		s.left = max(s.left-o.Ended.Sub(o.Started), time.Millisecond)
+	}
+	return o.Result("Resource agent", s.path, s.req.Timeout, func(code int) agents.ExitCode {
+		switch {
+		case action == "status" && !running(string(o.Stdout)):
+			return agents.NotRunning
+		case action == "status" || code == 0:
+			return agents.OK
+		}
+		return agents.GenericError
+	})
+}
+
+// arguments returns the numbered parameters, each in its place.
+func arguments(params map[string]string) []string {
+	var args []string
+	for i := range MaxArguments {
+		if v, ok := params[strconv.Itoa(i+1)]; ok {
+			args = append(append(args, make([]string, i-len(args))...), v)
+		}
+	}
+	return args
+}
+
+func running(output string) bool {
+	if strings.Contains(strings.ToLower(output), "not running") {
+		return false
+	}
+	return strings.Contains(output, "running") || strings.Contains(output, "Running") || strings.Contains(output, "OK")
+}

@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package heartbeat
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+func TestScriptsAreCalledAndJudgedAsByHeartbeat(t *testing.T) {
+	dir := t.TempDir()
+	const text = "#!/bin/sh\nprintf '%s,' \"$@\" >>\"$LOG\"\necho \"$SAYS\"\nexit $CODE\n"
+	if err := os.WriteFile(filepath.Join(dir, "pump"), []byte(text), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	class := New(Config{Dir: dir, Exec: exec.Runner{Clock: clock.Boottime()}})
+	for _, c := range []struct {
+		action, says, code, calls string
+		want                      agents.ExitCode
+	}{
+		{"monitor", "pump is running", "3", "a b,,c,status,", agents.OK},
+		{"monitor", "NOT running", "0", "a b,,c,status,", agents.NotRunning},
+		{"monitor", "ok", "0", "a b,,c,status,", agents.NotRunning},
+		{"start", "OK", "1", "a b,,c,status,", agents.OK},
+		{"start", "stopped", "0", "a b,,c,status,a b,,c,start,", agents.OK},
+		{"start", "stopped", "7", "a b,,c,status,a b,,c,start,", agents.GenericError},
+		{"stop", "stopped", "1", "a b,,c,stop,a b,,c,status,", agents.OK},
+		{"stop", "Running", "1", "a b,,c,stop,a b,,c,status,", agents.GenericError},
+		{"promote", "", "0", "", agents.Unimplemented},
+	} {
+		log := filepath.Join(t.TempDir(), "log")
+		r := class.Run(t.Context(), agents.Request{
+			Type: "pump", Action: c.action, Timeout: time.Minute, Params: map[string]string{"1": "a b", "3": "c", "CRM_meta_x": "y"},
+			Env: []string{"LOG=" + log, "SAYS=" + c.says, "CODE=" + c.code},
+		})
+		if calls, _ := os.ReadFile(log); r.Exit != c.want || string(calls) != c.calls {
+			t.Errorf("%+v: got %v after %s", c, r.Exit, calls)
+		}
+	}
+	if r := class.Run(t.Context(), agents.Request{Type: "absent", Action: "start"}); r.Exit != agents.NotInstalled {
+		t.Errorf("a missing script: %+v", r)
+	}
+	described, err := class.Metadata(t.Context(), "", "pump")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a, err := metadata.Parse([]byte(described)); err != nil || len(a.Parameters) != MaxArguments {
+		t.Errorf("metadata: %v\n%s", err, described)
+	}
+}
