@@ -201,11 +201,17 @@ const laterLimit = 20
 // resources must neither be lost nor count twice.
 func (e *Engine) writer(ctx context.Context) {
 	numbered := numbering()
+	var last lastWrite
 	for {
 		eff, ok := e.writes.pop(ctx)
 		if !ok {
 			return
 		}
+		if wait := last.linger(eff, e.cfg.Clock.Now()); wait > 0 && !e.sleep(ctx, wait) {
+			return
+		}
+		last.began = e.cfg.Clock.Now()
+		eff, along := joined(eff, e.writes)
 		eff = numbered(eff)
 		for attempt := 0; ; attempt++ {
 			t, v, err := e.write(ctx, eff)
@@ -222,7 +228,10 @@ func (e *Engine) writer(ctx context.Context) {
 			if outcome == cib.OutcomeMade {
 				err = nil
 			}
-			e.post(step.WriteDone{Token: t, Version: v, Err: err})
+			last.ended = e.cfg.Clock.Now()
+			for _, t := range append([]step.Token{t}, along...) {
+				e.post(step.WriteDone{Token: t, Version: v, Err: err})
+			}
 			break
 		}
 	}

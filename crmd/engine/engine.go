@@ -333,6 +333,11 @@ func (e *Engine) pause(ctx context.Context, attempt int) bool {
 	if attempt < 6 {
 		d = min(firstRetry<<attempt, longRetry)
 	}
+	return e.sleep(ctx, d)
+}
+
+// sleep reports whether a time has passed before the context ended.
+func (e *Engine) sleep(ctx context.Context, d time.Duration) bool {
 	t := e.cfg.Clock.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -52,6 +52,17 @@ func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	}
 }
 
+// popIf takes the next one if there is one and it fits.
+func (q *queue[T]) popIf(fits func(T) bool) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.list) == 0 || !fits(q.list[0]) {
+		return false
+	}
+	q.list = q.list[1:]
+	return true
+}
+
 // clear drops what waits.
 func (q *queue[T]) clear() {
 	q.mu.Lock()

@@ -141,8 +141,7 @@ func (l *Node) begin(op lrmd.Op) {
 	}
 	l.askMetadata(op)
 	if record, said := value.Bool(op.Params["CRM_meta_record_pending"]); (record || !said) && op.Action != "notify" {
-		records := l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
-		l.ownUpdate(l.history.Update(op.Resource, records, history.OriginUpdate), nil)
+		l.writeResult(history.Pending(op, l.Now.Wall), nil)
 	}
 }
 

@@ -117,7 +117,7 @@ func (l *Node) writeHistory(then func(cib.Version, error)) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf("//node_state[@id='%s']/lrm", l.UUID())}, nil)
 	state := document.New("node_state", "id", l.UUID(), "uname", l.Cfg.Name)
 	state.AddChild(l.history.LRM())
-	l.ownUpdate(state, then)
+	l.ownWrite(update(state), then)
 }
 
 func lostResult(op lrmd.Op, now time.Time, why string) lrmd.Result {

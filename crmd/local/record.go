@@ -109,8 +109,7 @@ func (l *Node) record(res lrmd.Result) {
 	}
 	l.Log(step.Info, fmt.Sprintf("Result of %s operation for %s on %s: %d", res.Op.Action, res.Op.Resource, l.Cfg.Name, res.ExitCode),
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
-	records := l.history.Add(res, history.OriginUpdate, l.agent(res.Op.Agent).meta)
-	l.ownUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate), nil)
+	l.writeResult(res, l.agent(res.Op.Agent).meta)
 	l.stoppedAlone(res)
 	l.tell(res)
 }
@@ -133,18 +132,30 @@ func (l *Node) tell(res lrmd.Result) {
 	}
 }
 
-// ownUpdate writes a fragment of this node's state.
-func (l *Node) ownUpdate(state *etree.Element, then func(cib.Version, error)) {
+// writeResult adds a result to the history, here and in the CIB.
+func (l *Node) writeResult(res lrmd.Result, meta *history.Metadata) {
+	records := l.history.Add(res, history.OriginUpdate, meta)
+	l.emitWrite(step.Write{
+		Req:     update(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
+		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending,
+	}, nil)
+}
+
+// update returns the request that writes a fragment of this node's state.
+func update(state *etree.Element) cib.Request {
 	st := document.New("status")
 	st.AddChild(state)
-	l.ownWrite(cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}, then)
+	return cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}
 }
 
 func (l *Node) ownWrite(req cib.Request, then func(cib.Version, error)) {
-	req.Client = "crmd"
-	t := l.NextToken()
-	l.writes[t] = then
-	l.Emit(step.Write{Token: t, Req: req})
+	l.emitWrite(step.Write{Req: req}, then)
+}
+
+func (l *Node) emitWrite(w step.Write, then func(cib.Version, error)) {
+	w.Token, w.Req.Client = l.NextToken(), "crmd"
+	l.writes[w.Token] = then
+	l.Emit(w)
 }
 
 // WriteDone answers a write of this half. What was refused, or may not be in

@@ -51,6 +51,11 @@ type (
 	Write struct {
 		Token Token
 		Req   cib.Request
+		// History names the resource where the request is a <status> to modify with records
+		// of that one alone. Such writes may be done as one.
+		History string
+		// Pending: the records say that an operation has begun, which nobody has to see.
+		Pending bool
 	}
 	// Attr changes a node attribute; WriteDone answers it.
 	Attr struct {
