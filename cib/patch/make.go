@@ -132,7 +132,7 @@ func (m *maker) children(w, b *etree.Element) {
 	wanted := b.Child[same : len(b.Child)-tail]
 	now := slices.Clone(w.Child)
 	partner := m.pair(&now, same, tail, wanted)
-	stay := steady(now, partner)
+	stay := steady(now[same:len(now)-tail], partner)
 	for i, t := range wanted {
 		mate := partner[i]
 		switch {

@@ -442,3 +442,11 @@ func millis(v string) time.Duration {
 	}
 	return time.Duration(n) * time.Millisecond
 }
+
+// Flying returns the action with an id if it is in flight, else nil.
+func (m *Machine) Flying(id int) *graph.Action {
+	if a := m.actions[id]; a != nil && a.fired && !a.done {
+		return a.src
+	}
+	return nil
+}

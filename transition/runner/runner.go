@@ -156,7 +156,7 @@ func (r *run) serve(c call) error {
 		r.emit(r.m.Abort(now, *c.abort))
 		return nil
 	}
-	inFlight := r.action(c.confirm.ActionID)
+	inFlight := r.m.Flying(c.confirm.ActionID)
 	out, err := r.m.Confirm(now, *c.confirm)
 	if err != nil {
 		return err
@@ -165,15 +165,6 @@ func (r *run) serve(c call) error {
 		r.observe(inFlight, result(*c.confirm))
 	}
 	r.emit(out)
-	return nil
-}
-
-func (r *run) action(id int) *graph.Action {
-	for _, a := range r.m.InFlight() {
-		if a.ID == id {
-			return a
-		}
-	}
 	return nil
 }
 
