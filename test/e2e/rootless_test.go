@@ -54,10 +54,11 @@ type bareCluster struct {
 
 func startBare(t *testing.T) *bareCluster {
 	t.Helper()
-	return startBareOf(t, 3)
+	return startBareOf(t, 3, "../..")
 }
 
-func startBareOf(t *testing.T, nodes int) *bareCluster {
+// startBareOf starts nodes with the agents of a source tree.
+func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("no cluster in a short run")
@@ -66,7 +67,7 @@ func startBareOf(t *testing.T, nodes int) *bareCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree, err := filepath.Abs("../..")
+	tree, err = filepath.Abs(tree)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,8 +4,10 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,12 +22,12 @@ func TestFiguresOfSixteenNodes(t *testing.T) {
 		t.Skip("set E2E_FIGURES=1 to measure")
 	}
 	const resources = 300
-	b := startBareOf(t, 16)
+	b := startBareOf(t, 16, lightTree(t))
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	var list strings.Builder
 	for i := range resources {
-		fmt.Fprintf(&list, `<primitive id="r%d" class="ocf" provider="pacemaker" type="Dummy"/>`, i)
+		fmt.Fprintf(&list, `<primitive id="r%d" class="ocf" provider="test" type="light"/>`, i)
 	}
 	began := time.Now()
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", "<resources>"+list.String()+"</resources>")
@@ -45,4 +47,28 @@ func TestFiguresOfSixteenNodes(t *testing.T) {
 	slices.Sort(answers)
 	t.Logf("FIGURE %d resources started on 16 nodes: %v; crm_mon meanwhile: median %v, longest %v",
 		resources, time.Since(began), answers[len(answers)/2], answers[len(answers)-1])
+}
+
+// lightAgent starts no program besides its shell.
+const lightAgent = `#!/bin/sh
+state=$HA_RSCTMP/light-$OCF_RESOURCE_INSTANCE
+case $1 in
+meta-data) echo '<resource-agent name="light"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
+start) echo up >"$state" ;;
+stop) : >"$state" ;;
+monitor) [ -s "$state" ] || exit 7 ;;
+esac
+`
+
+// lightTree returns a tree whose only agent is ocf:test:light.
+func lightTree(t *testing.T) string {
+	t.Helper()
+	tree := t.TempDir()
+	dir := filepath.Join(tree, "agents/scripts/ocf/test")
+	err := errors.Join(os.Chmod(filepath.Dir(tree), 0o755), os.MkdirAll(dir, 0o755),
+		os.WriteFile(filepath.Join(dir, "light"), []byte(lightAgent), 0o755))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tree
 }
