@@ -21,10 +21,9 @@ const folderVariable = "QUORATE_TEST_STORE"
 
 const versionsStored = 6
 
-func init() { runtime.LockOSThread() } //nolint:gochecknoinits // strace follows the first thread
-
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(folderVariable); dir != "" {
+		runtime.LockOSThread() // strace counts the calls of each thread
 		storeAll(dir)
 		return
 	}
@@ -81,7 +80,7 @@ func TestNoSystemCallCostsWhatWasAcknowledged(t *testing.T) {
 func storeUnder(t *testing.T, dir string, expressions ...string) (acked uint64, calls int) {
 	t.Helper()
 	trace := filepath.Join(dir, "trace")
-	args := []string{"-qq", "-o", trace, "-e", "signal=none"}
+	args := []string{"-f", "-qq", "-o", trace, "-e", "signal=none"}
 	for _, e := range expressions {
 		args = append(args, "-e", e)
 	}
@@ -95,5 +94,5 @@ func storeUnder(t *testing.T, dir string, expressions ...string) (acked uint64, 
 	if len(out) > 0 {
 		acked = uint64(out[len(out)-1] - '0')
 	}
-	return acked, bytes.Count(traced, []byte("\n"))
+	return acked, bytes.Count(traced, []byte("\n")) - bytes.Count(traced, []byte(" resumed>"))
 }
