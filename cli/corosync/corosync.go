@@ -5,11 +5,13 @@ package corosync
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/node"
 )
 
@@ -58,29 +60,51 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 		io.Errorf("Can't read file %s: %s\n", file, reason(err))
 		return exitConfig
 	}
-	hostnameFile := ""
-	if io.Paths.Root != "" {
-		hostnameFile = io.Paths.Abs("/etc/hostname")
-	}
-	m, err := node.ThisMachine(ctx, hostnameFile, io.Env("QUORATE_NODE"))
-	if err != nil {
-		io.Errorf("%s\n", err)
-		return exitConfig
-	}
-	s := node.Source{
-		ConfPath: file, KeyPath: io.Paths.Authkey(), StateDir: io.Paths.StateDir(), Abs: io.Paths.Abs, Machine: m,
-		Clock: clock.Boottime(), Log: slog.New(slog.DiscardHandler),
-	}
-	c, err := node.Load(s)
-	if err == nil {
+	c, err := tryConfig(ctx, io, file)
+	if c != nil {
 		for _, w := range c.Warnings {
 			io.Errorf("warning: %s\n", w)
 		}
-		_, err = node.Build(s, c)
 	}
 	if err != nil {
 		io.Errorf("%s\n", err)
 		return exitConfig
 	}
 	return exitOK
+}
+
+// Obstacle says what in its files keeps this node out of any ring, and what to do. It is
+// "" where nothing does, or this user may not look.
+func Obstacle(ctx context.Context, io *cli.IO) string {
+	file := io.Paths.CorosyncConf()
+	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
+		return "there is no " + file + ": quorate init makes a cluster, crm cluster join -c NODE joins one"
+	}
+	if _, err := tryConfig(ctx, io, file); err != nil && !errors.Is(err, os.ErrPermission) {
+		return err.Error() + " (corosync -t checks the files again)"
+	}
+	return ""
+}
+
+// tryConfig does what the daemon does before it opens sockets. It returns the file as far as
+// it could be read.
+func tryConfig(ctx context.Context, io *cli.IO, file string) (*conf.Config, error) {
+	hostnameFile := ""
+	if io.Paths.Root != "" {
+		hostnameFile = io.Paths.Abs("/etc/hostname")
+	}
+	m, err := node.ThisMachine(ctx, hostnameFile, io.Env("QUORATE_NODE"))
+	if err != nil {
+		return nil, err
+	}
+	s := node.Source{
+		ConfPath: file, KeyPath: io.Paths.Authkey(), StateDir: io.Paths.StateDir(), Abs: io.Paths.Abs, Machine: m,
+		Clock: clock.Boottime(), Log: slog.New(slog.DiscardHandler),
+	}
+	c, err := node.Load(s)
+	if err != nil {
+		return nil, err
+	}
+	_, err = node.Build(s, c)
+	return c, err
 }

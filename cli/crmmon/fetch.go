@@ -5,6 +5,7 @@ package crmmon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/corosync"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/statusview"
@@ -92,6 +94,18 @@ func (s *source) askController(ctx context.Context, v *statusview.View) {
 	}
 	events, err := s.control.FenceHistory(ask, "*")
 	v.Fencing, v.FencingUnknown = events, err != nil
+}
+
+// advice says why this node is in no cluster, "" where it is or only time is missing.
+func (s *source) advice(ctx context.Context, io *cli.IO, v *statusview.View, err error) string {
+	switch {
+	case !s.cluster:
+	case errors.Is(err, ipc.ErrUnavailable):
+		return cmp.Or(corosync.Obstacle(ctx, io), "systemctl start quorate.target starts this node; root and members of haclient may look at it")
+	case err == nil && v.Cluster.DC == nil:
+		return corosync.Obstacle(ctx, io)
+	}
+	return ""
 }
 
 // explain gives the exit code and the lines for an error of the source.

@@ -297,6 +297,11 @@ func (o *options) oneShot(ctx context.Context, io *cli.IO) error {
 	}
 	defer src.close()
 	v, err := src.view(ctx, o.show)
+	if forPeople := !o.simple && !o.legacyXML && o.as != "xml" && o.as != "html"; forPeople {
+		if text := src.advice(ctx, io, v, err); text != "" {
+			defer io.Errorf("hint: %s\n", text)
+		}
+	}
 	return o.emit(io, v, err)
 }
 

@@ -21,8 +21,32 @@ import (
 
 // shownFailures are the failures of the nodes and resources that are shown.
 func (v *View) shownFailures() []*status.FailedOp {
+	return v.chosen(show.ShownFailures(v.Cluster))
+}
+
+// missingEverywhere returns the probes that found no agent or service, for resources that have
+// no other node to go to. Where one is left, such a probe is no failure.
+func (v *View) missingEverywhere() []*status.FailedOp {
+	told := show.ShownFailures(v.Cluster)
+	type place struct {
+		rsc  string
+		node *status.Node
+	}
+	missing := map[place]bool{}
+	var probes []*status.FailedOp
+	for _, f := range v.Cluster.Failed {
+		if !slices.Contains(told, f) {
+			probes, missing[place{opResource(f), f.Node}] = append(probes, f), true
+		}
+	}
+	return v.chosen(slices.DeleteFunc(probes, func(f *status.FailedOp) bool {
+		return slices.ContainsFunc(v.Cluster.Nodes, func(n *status.Node) bool { return n.Online && !missing[place{opResource(f), n}] })
+	}))
+}
+
+func (v *View) chosen(list []*status.FailedOp) []*status.FailedOp {
 	o := v.shown()
-	return slices.DeleteFunc(show.ShownFailures(v.Cluster), func(f *status.FailedOp) bool {
+	return slices.DeleteFunc(list, func(f *status.FailedOp) bool {
 		return !o.Nodes.Has(nameOf(f.Node)) || !o.Resources.Has(opResource(f))
 	})
 }
@@ -36,7 +60,7 @@ func opResource(f *status.FailedOp) string {
 }
 
 func (v *View) failures(s sink) {
-	list := v.shownFailures()
+	list := append(v.shownFailures(), v.missingEverywhere()...)
 	if len(list) == 0 {
 		return
 	}
