@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/paths"
 )
 
@@ -169,7 +170,7 @@ func prepare(io *IO, cmd *cobra.Command) {
 		fs.BoolP("version", free(fs, "$"), false, "Display software version and exit")
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return exit.Errorf(exit.Usage, "%s: %s", cmd.Name(), complaint(err))
+		return exit.Errorf(exit.Usage, "%s: %s%s", cmd.Name(), complaint(err), meant(fs, err))
 	})
 	cmd.SetHelpFunc(func(*cobra.Command, []string) { printHelp(io, cmd) })
 	if run := cmd.RunE; run != nil {
@@ -221,6 +222,24 @@ func complaint(err error) string {
 		return fmt.Sprintf("Cannot parse integer value “%s” for %s", invalid.GetValue(), name)
 	}
 	return err.Error()
+}
+
+// meant returns a line with the option that an unknown one is most like, or nothing.
+func meant(fs *pflag.FlagSet, err error) string {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok || unknown.GetSpecifiedShortnames() != "" {
+		return ""
+	}
+	var names []string
+	fs.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	if name := nearest.Word(unknown.GetSpecifiedName(), names); name != "" {
+		return "\nDid you mean --" + name + "?"
+	}
+	return ""
 }
 
 func spelling(name, shorts string) string {

@@ -35,7 +35,12 @@ func dispatch(ctx context.Context, argv []string) int {
 		list(os.Stderr)
 		return int(exit.Usage)
 	}
+	if len(args) == 2 && args[0] == "help" {
+		args = []string{args[1], "--help"}
+	}
 	switch args[0] {
+	case "status":
+		args = append([]string{"crm_mon", "--one-shot", "--inactive"}, args[1:]...)
 	case "help", "--help", "-h":
 		list(os.Stdout)
 		return int(exit.OK)
@@ -53,6 +58,7 @@ func dispatch(ctx context.Context, argv []string) int {
 	tool, ok := find(args[0])
 	if !ok {
 		fmt.Fprintf(os.Stderr, "quorate: no tool is named %q; quorate help lists them\n", args[0])
+		suggest(os.Stderr, args[0])
 		return int(exit.Usage)
 	}
 	return quick.CarryOut(ctx, tool, cli.OS(args[0]), args[1:])

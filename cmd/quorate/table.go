@@ -4,6 +4,8 @@
 package main
 
 import (
+	"fmt"
+	"io"
 	"slices"
 
 	"github.com/quorate/quorate/cli"
@@ -11,10 +13,12 @@ import (
 	"github.com/quorate/quorate/cli/corosync"
 	"github.com/quorate/quorate/cli/crm"
 	"github.com/quorate/quorate/cli/crmmon"
+	"github.com/quorate/quorate/cli/firstrun"
 	"github.com/quorate/quorate/cli/quick"
 	"github.com/quorate/quorate/cli/report"
 	"github.com/quorate/quorate/cli/run"
 	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // tools lists every tool that the program answers to: one line for each
@@ -28,6 +32,18 @@ func tools() []cli.Tool {
 		simulate.Tools(),
 		crmmon.Tools(),
 		report.Tools(),
+		firstrun.Tools(find),
 		crm.Tools(crm.Options{Find: find}),
 	)
+}
+
+// suggest names the tool that a word is most like.
+func suggest(w io.Writer, word string) {
+	names := []string{"help", "status", "version"}
+	for _, t := range tools() {
+		names = append(names, t.Name)
+	}
+	if name := nearest.Word(word, names); name != "" {
+		fmt.Fprintf(w, "Did you mean %s?\n", name)
+	}
 }

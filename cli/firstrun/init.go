@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package firstrun
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+const (
+	short       = "make a cluster of this machine and others, start it and show it"
+	defaultName = "hacluster"
+	maxAnswer   = 4096
+)
+
+// A Finder returns the tool of a name.
+type Finder func(name string) (cli.Tool, bool)
+
+type options struct {
+	name              string
+	nodes, interfaces []string
+	yes               bool
+}
+
+// Tools lists the tools of this package.
+func Tools(find Finder) []cli.Tool {
+	return []cli.Tool{{Name: "init", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
+		var o options
+		cmd := &cobra.Command{Use: "init [HOST…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, hosts []string) error {
+			o.nodes = append(o.nodes, hosts...)
+			return o.run(ctx, io, find)
+		}}
+		fs := cmd.Flags()
+		fs.StringVarP(&o.name, "name", "n", "", "`name` of the cluster")
+		fs.StringArrayVarP(&o.nodes, "node", "N", nil, "another `host`, which root reaches by ssh")
+		fs.StringArrayVarP(&o.interfaces, "interface", "i", nil, "`interface` or address of a link; by default that of the default route")
+		fs.BoolVarP(&o.yes, "yes", "y", false, "ask nothing")
+		return cli.Execute(ctx, io, cmd, args)
+	}}}
+}
+
+func (o *options) run(ctx context.Context, io *cli.IO, find Finder) error {
+	setUp := []string{"crm", "cluster", "init"}
+	if o.yes {
+		setUp = append(setUp, "--yes")
+	} else if err := o.askRest(ctx, io); err != nil {
+		return err
+	}
+	if o.name != "" {
+		setUp = append(setUp, "--name="+o.name)
+	}
+	for _, n := range o.nodes {
+		setUp = append(setUp, "--node="+n)
+	}
+	for _, i := range o.interfaces {
+		setUp = append(setUp, "--interface="+i)
+	}
+	for _, line := range [][]string{setUp, {"crm_mon", "--one-shot"}} {
+		tool, ok := find(line[0])
+		if !ok {
+			return exit.Errorf(exit.Error, "quorate init: this program has no %s", line[0])
+		}
+		if code := tool.Run(ctx, io, line[1:]); code != 0 {
+			return exit.Silent(exit.Code(code))
+		}
+	}
+	return nil
+}
+
+// askRest asks for what the command line has left open.
+func (o *options) askRest(ctx context.Context, io *cli.IO) error {
+	if o.name == "" {
+		name, err := ask(ctx, io, "Name of the cluster ["+defaultName+"]: ")
+		if err != nil {
+			return err
+		}
+		o.name = cmp.Or(name, defaultName)
+	}
+	if len(o.nodes) > 0 {
+		return nil
+	}
+	hosts, err := ask(ctx, io, "The other machines, as ssh knows them [none]: ")
+	o.nodes = strings.Fields(strings.ReplaceAll(hosts, ",", " "))
+	return err
+}
+
+// ask reads one line and no more, because the shell asks next.
+func ask(ctx context.Context, io *cli.IO, question string) (string, error) {
+	io.Printf("%s", question)
+	answer := make(chan string, 1)
+	go func() { // a read cannot be interrupted; the process ends instead
+		defer close(answer)
+		var line []byte
+		for c := make([]byte, 1); len(line) < maxAnswer; line = append(line, c[0]) {
+			if n, _ := io.Stdin.Read(c); n == 0 {
+				return
+			}
+			if c[0] == '\n' {
+				answer <- strings.TrimSpace(string(line))
+				return
+			}
+		}
+	}()
+	select {
+	case line, ok := <-answer:
+		if ok {
+			return line, nil
+		}
+	case <-ctx.Done():
+	}
+	return "", exit.Errorf(exit.Usage, "\nquorate init: no answer, nothing was changed; --yes asks nothing")
+}
