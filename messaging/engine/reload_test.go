@@ -234,6 +234,23 @@ func TestReloadGivesASingleNodeItsPartner(t *testing.T) {
 	})
 }
 
+func TestTwoNodeWorksAfterAReloadFromThree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newFileLab(t, three(), 1, 2)
+		defer l.StopAll()
+		awaitAll(l, 1, 2)
+		f := three()
+		f.nodes, f.pair = f.nodes[:2], true
+		l.write(f, 1, 2)
+		if err := l.reload(1); err != nil {
+			t.Fatal(err)
+		}
+		l.expected(2, 1, 2)
+		l.Stop(2)
+		awaitAll(l, 1)
+	})
+}
+
 func TestReloadRemovesANodeThatIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)

@@ -55,6 +55,10 @@ func (c *Core) twoNodeNow() bool {
 	return c.cfg.TwoNode && nodes <= 2
 }
 
+// isPair reports whether two_node holds and no third vote is configured. Either node is
+// then enough, also where the cluster was larger before a reload.
+func (c *Core) isPair() bool { return c.twoNodeNow() && c.full == 2 }
+
 // expect makes all members count with v expected votes.
 func (c *Core) expect(v uint32) {
 	for _, n := range c.nodes {
@@ -112,7 +116,7 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 		}
 		c.wfa = false
 	}
-	ok := (c.quorum <= total || c.tieWon(total)) && c.inside.carries(c.tieHere()) || c.masterWins()
+	ok := (c.quorum <= total || c.tieWon(total)) && (c.inside.carries(c.tieHere()) || c.isPair()) || c.masterWins()
 	if c.cfg.WaitForAll {
 		c.wfa = !ok
 	}

@@ -89,7 +89,9 @@ func (c *Core) admit() {
 	c.expect(max(c.nodes[c.cfg.Self].info.Expected, grown))
 	c.inside.votes += c.inside.outside
 	c.inside.expected, c.inside.outside = grown, 0
-	c.quorum = max(c.quorum, (grown+2)/2)
+	if !c.isPair() {
+		c.quorum = max(c.quorum, (grown+2)/2)
+	}
 }
 
 // rebased notes that the expected votes may have been lowered in this view.
