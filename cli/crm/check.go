@@ -53,7 +53,7 @@ func inspect(root *etree.Element) findings {
 	wrong, hints := simulate.Verify(root)
 	for _, w := range wrong {
 		switch {
-		case strings.Contains(w, " is duplicate of "): // of two operations the first runs, and all is well
+		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"): // the resource runs without that operation
 			f.warnings = append(f.warnings, w)
 		case !slices.Contains(f.errors, w):
 			f.errors = append(f.errors, w)

@@ -6,6 +6,7 @@ package crm
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -55,9 +56,9 @@ func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar
 	m := sh.book().about(ctx, a)
 	switch {
 	case m != nil:
-		wrong, doubts = checkValues(o, m)
-		return append(wrong, checkRequired(conf, o, m)...), append(doubts, checkTimeouts(o, m)...)
-	case !aPrimitive(o) || inUse(conf.Base(), a): // it runs nowhere yet, or perhaps on other nodes only
+		wrong, doubts = checkValues(o, m, a.Class == "stonith")
+		return append(wrong, checkRequired(conf, o, m)...), slices.Concat(doubts, checkTimeouts(o, m), checkUnique(conf, o, m))
+	case inUse(conf.Base(), a): // it may be on other nodes only
 		return nil, []string{fmt.Sprintf("%s: cannot check the parameters: %s is not on this node", o.ID, agentName(a))}
 	}
 	return []error{sh.noAgent(ctx, a)}, nil
@@ -71,13 +72,13 @@ func inUse(root *etree.Element, a lrmd.Agent) bool {
 	conf := config.View(root)
 	return slices.ContainsFunc(conf.Objects(), func(o grammar.Object) bool {
 		used, _ := agentOf(conf, o.Element)
-		return aPrimitive(o) && used == a
+		return used == a
 	})
 }
 
 // checkValues finds unknown names, and doubts values of another type. Agents are often
 // looser than their metadata, so those are no errors.
-func checkValues(o grammar.Object, m *metadata.Agent) (wrong []error, doubts []string) {
+func checkValues(o grammar.Object, m *metadata.Agent, fences bool) (wrong []error, doubts []string) {
 	names := parameterNames(m.Parameters)
 	for set := range document.Children(o.Element, "instance_attributes") {
 		for nv := range document.Children(set, "nvpair") {
@@ -85,7 +86,7 @@ func checkValues(o grammar.Object, m *metadata.Agent) (wrong []error, doubts []s
 			_, device := options.Lookup(options.OfDevice, name)
 			_, meta := options.Lookup(options.OfPrimitive, name)
 			switch i := slices.Index(names, name); {
-			case name == "" || device || strings.HasPrefix(name, "pcmk_") || slices.Contains(generalParameters, name):
+			case name == "" || fences && (device || strings.HasPrefix(name, "pcmk_")) || slices.Contains(generalParameters, name):
 			case i < 0 && meta:
 				wrong = append(wrong, atWord(name, "%s: parameter %q is not known; it is a meta attribute, and stands behind meta", o.ID, name))
 			case i < 0:
@@ -109,6 +110,32 @@ func ofType(typ, text string) bool {
 		_, ok = value.Bool(text)
 	}
 	return ok || text == "" || text == "lrm://" // a secret that is kept outside of the CIB
+}
+
+// checkUnique finds another resource of the agent that has the same values in all parameters
+// that tell its resources apart, such as an address.
+func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []string {
+	identity := func(e *etree.Element) map[string]string {
+		out := map[string]string{}
+		for nv := range document.Children(document.Child(e, "instance_attributes"), "nvpair") {
+			name := document.Get(nv, "name")
+			if slices.ContainsFunc(m.Parameters, func(p metadata.Parameter) bool { return p.Unique && p.Name == name }) {
+				out[name] = document.Get(nv, "value")
+			}
+		}
+		return out
+	}
+	own := identity(o.Element)
+	if len(own) == 0 {
+		return nil
+	}
+	agent, _ := agentOf(conf, o.Element)
+	for other := range document.All(document.Section(conf.Root(), "resources"), "primitive") {
+		if a, _ := agentOf(conf, other); other != o.Element && a == agent && maps.Equal(own, identity(other)) {
+			return []string{fmt.Sprintf("%s has the same %s as %s; the agent takes the two for one", o.ID, strings.Join(slices.Sorted(maps.Keys(own)), ", "), document.ID(other))}
+		}
+	}
+	return nil
 }
 
 // checkRequired finds the missing parameters. Fence agents require both the old and the new

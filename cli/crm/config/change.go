@@ -11,6 +11,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
@@ -71,7 +72,7 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 }
 
 // Set changes a value that exists: ID.NAME, ID.OPERATION.ATTRIBUTE or
-// ID.OPERATION.INTERVAL.ATTRIBUTE.
+// ID.OPERATION.INTERVAL.ATTRIBUTE. An operation also takes an attribute that it lacks.
 func (c *Config) Set(path, value string) error {
 	o, rest, ok := c.owner(path)
 	if !ok {
@@ -103,7 +104,8 @@ func (c *Config) Set(path, value string) error {
 		document.Set(nv, "value", value)
 		return nil
 	}
-	if _, ok := document.Lookup(op, name); !ok {
+	_, known := options.Lookup(options.OfOperation, name)
+	if _, has := document.Lookup(op, name); !has && !known {
 		return fmt.Errorf("Attribute not found: %s", path)
 	}
 	document.Set(op, name, value)

@@ -104,13 +104,16 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	var out []*etree.Element
 	for m := range document.Children(o.Element, grammar.Member) {
 		rsc, ok := c.Find(document.ID(m))
-		if !ok || !grammar.IsResource(rsc.Element) {
+		if !ok || rsc.Kind.Section != "resources" {
 			return nil, c.missing(document.ID(m), o.ID)
 		}
 		above := rsc.Element.Parent()
 		if above.Tag != "resources" && above != old {
 			in := grammar.ObjectOf(above, "")
 			return nil, fmt.Errorf("Cannot create %s:%s: Child %s:%s already in %s:%s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID, in.Kind.Name, in.ID)
+		}
+		if rsc.Kind.Name != "primitive" && rsc.Kind.Name != "group" {
+			return nil, fmt.Errorf("%s %s: expected a resource that it can hold, not the %s %s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID)
 		}
 		out = append(out, rsc.Element)
 	}
@@ -232,10 +235,8 @@ func (c *Config) AddMonitor(list []string) error {
 		return fmt.Errorf("%s is not a primitive", m.Resource)
 	}
 	interval := document.Get(m.Op, "interval")
-	for op := range document.All(o.Element, "op") {
-		if document.Get(op, "name") == "monitor" && document.Get(op, "interval") == interval {
-			return fmt.Errorf("%s already has a monitor op with interval %s", m.Resource, interval)
-		}
+	if len(operations(o.Element, "monitor", interval)) > 0 {
+		return fmt.Errorf("%s already has a monitor op with interval %s", m.Resource, interval)
 	}
 	c.AddOperation(o, m.Op)
 	return nil
