@@ -48,6 +48,9 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if err := operation.CheckCost(p.root, req); err != nil {
 		return cib.Result{}, err
 	}
+	if err := operation.CheckAgents(p.root, req); err != nil {
+		return cib.Result{}, err
+	}
 	ctx, cancel := e.patient(ctx)
 	defer cancel()
 	_, name := e.self(ctx)
