@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nearest"
+)
+
+// A Place is a line of a file, or the whole file where Line is 0.
+type Place struct {
+	File string
+	Line int
+}
+
+// String returns FILE or FILE:LINE.
+func (p Place) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return fmt.Sprintf("%s:%d", p.File, p.Line)
+}
+
+// A Level says how much a message weighs.
+type Level string
+
+// The levels of messages.
+const (
+	Note    Level = "note"    // good to know
+	Warning Level = "warning" // the cluster differs from what the files ask for
+	Error   Level = "error"   // no cluster comes of the files
+)
+
+// A Message is one remark about the files.
+type Message struct {
+	At    Place
+	Level Level
+	Text  string
+}
+
+// String returns the message as a compiler would print it.
+func (m Message) String() string { return fmt.Sprintf("%s: %s: %s", m.At, m.Level, m.Text) }
+
+// Notef adds a note.
+func (p *Plan) Notef(at Place, format string, args ...any) {
+	p.Messages = append(p.Messages, Message{at, Note, fmt.Sprintf(format, args...)})
+}
+
+// Warnf adds a warning.
+func (p *Plan) Warnf(at Place, format string, args ...any) {
+	p.Messages = append(p.Messages, Message{at, Warning, fmt.Sprintf(format, args...)})
+}
+
+// Errorf adds an error.
+func (p *Plan) Errorf(at Place, format string, args ...any) {
+	p.Messages = append(p.Messages, Message{at, Error, fmt.Sprintf(format, args...)})
+}
+
+// Refused reports whether there is an error.
+func (p *Plan) Refused() bool {
+	return slices.ContainsFunc(p.Messages, func(m Message) bool { return m.Level == Error })
+}
+
+// Meant returns " (did you mean …?)" with the candidate that is most like word, or "".
+func Meant(word string, candidates []string) string {
+	if best := nearest.Word(strings.ToLower(word), candidates); best != "" {
+		return fmt.Sprintf(" (did you mean %q?)", best)
+	}
+	return ""
+}

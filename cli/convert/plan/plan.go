@@ -1,0 +1,205 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+)
+
+// A Plan is a converted cluster. The zero value is ready to be filled.
+type Plan struct {
+	Messages []Message
+	// Obstacle says why the result can be looked at but not used on this machine.
+	Obstacle string
+
+	Nodes []Node
+	Ring  Settings // of corosync.conf, by their dotted path
+	Port  int      // of all links; 0 is the default
+	Key   []byte   // nil where the files hold no secret
+
+	Options  Settings
+	Services []*Service
+	Clones   []*Resource
+	Fences   []*Fence
+	Levels   []FenceLevel
+	Slots    int // what each node offers to services; 0 is no bound
+	// Existing is a CIB that is used in place of the fields above.
+	Existing *etree.Element
+
+	ids idSet
+}
+
+// A Setting is a name, its value, and the reason for it.
+type Setting struct{ Name, Value, Why string }
+
+// Settings are kept in the order in which they were first set.
+type Settings []Setting
+
+// Set adds or replaces a setting. An empty value sets nothing.
+func (s *Settings) Set(name string, value any, why string) {
+	next := Setting{name, fmt.Sprint(value), why}
+	if d, ok := value.(time.Duration); ok {
+		next.Value = Duration(d)
+	}
+	switch i := slices.IndexFunc(*s, func(x Setting) bool { return x.Name == name }); {
+	case next.Value == "":
+	case i >= 0:
+		(*s)[i] = next
+	default:
+		*s = append(*s, next)
+	}
+}
+
+// Get returns a setting's value, or "".
+func (s *Settings) Get(name string) string {
+	for _, x := range *s {
+		if x.Name == name {
+			return x.Value
+		}
+	}
+	return ""
+}
+
+// Duration writes a time as the CIB has them.
+func Duration(d time.Duration) string {
+	if d%time.Second == 0 {
+		return fmt.Sprintf("%ds", d/time.Second)
+	}
+	return fmt.Sprintf("%dms", d.Milliseconds())
+}
+
+// A Node is a member of the cluster.
+type Node struct {
+	Name, Why string
+	ID, Votes int
+	Links     Settings // ringN_addr
+}
+
+// AddLink gives the node its address on the next link.
+func (n *Node) AddLink(address, why string) {
+	n.Links.Set(fmt.Sprintf("ring%d_addr", len(n.Links)), address, why)
+}
+
+// A Resource is a primitive.
+type Resource struct {
+	ID, Why               string
+	Class, Provider, Type string
+	Description           string
+	Params, Meta          Settings
+	Start, Stop, Monitor  Op
+}
+
+// An Op is an operation of a resource. One without a timeout is left out.
+type Op struct {
+	Interval, Timeout time.Duration
+	OnFail            string
+}
+
+// OCF returns a resource for an agent of resource-agents.
+func OCF(agent string) *Resource { return &Resource{Class: "ocf", Provider: "heartbeat", Type: agent} }
+
+// Watch monitors the resource and gives all of its operations one timeout.
+func (r *Resource) Watch(interval, timeout time.Duration) {
+	r.Start.Timeout, r.Stop.Timeout, r.Monitor.Timeout, r.Monitor.Interval = timeout, timeout, timeout, interval
+}
+
+// A Service is resources that run on one node and start in order.
+type Service struct {
+	ID, Why   string
+	Placement string // in words, for the summary
+	Members   []*Resource
+	Meta      Settings
+	Locations []Location
+	After     string // the id of a service that starts first
+	Soft      bool   // this service runs on when that one stops
+	Slots     int
+}
+
+// A Location is a score on a node or, without Node, wherever an attribute compares so.
+type Location struct {
+	Score, Why                  string
+	Node                        string
+	Attribute, Operation, Value string
+}
+
+// A Fence is a fence device and where it may not run.
+type Fence struct {
+	Resource
+	Locations []Location
+}
+
+// A FenceLevel is one way to fence a node: all of its devices must succeed.
+type FenceLevel struct {
+	Target, Why string
+	Index       int
+	Devices     []string
+}
+
+// ID returns an unused id made of the words.
+func (p *Plan) ID(words ...string) string {
+	if p.ids == nil {
+		p.ids = idSet{}
+	}
+	return p.ids.next(words...)
+}
+
+// An idSet counts how often each id was asked for.
+type idSet map[string]int
+
+func (s idSet) next(words ...string) string {
+	letter := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r == '_' }
+	base := strings.Join(strings.FieldsFunc(strings.Join(words, " "), func(r rune) bool {
+		return !letter(r) && !strings.ContainsRune("0123456789.-", r)
+	}), "-")
+	if base == "" || !letter(rune(base[0])) {
+		base = "_" + base
+	}
+	id := base
+	for s[id] > 0 {
+		s[base]++
+		id = fmt.Sprintf("%s-%d", base, s[base])
+	}
+	s[id] = 1
+	return id
+}
+
+// Names returns the names of the nodes.
+func (p *Plan) Names() []string {
+	var names []string
+	for _, n := range p.Nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// Summary says in words what cluster will come.
+func (p *Plan) Summary() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Nodes: %s\n", strings.Join(p.Names(), ", "))
+	if p.Existing != nil {
+		return b.String() + "Services and fencing: as in the existing CIB\n"
+	}
+	for _, s := range p.Services {
+		var ids []string
+		for _, r := range s.Members {
+			ids = append(ids, r.ID)
+		}
+		fmt.Fprintf(&b, "Service %s: %s; %s\n", s.ID, strings.Join(ids, ", then "), s.Placement)
+	}
+	for _, r := range p.Clones {
+		fmt.Fprintf(&b, "On each node: %s\n", r.ID)
+	}
+	for _, f := range p.Fences {
+		fmt.Fprintf(&b, "Fencing: %s (%s) for %s\n", f.ID, f.Type, f.Params.Get("pcmk_host_list"))
+	}
+	if len(p.Fences) == 0 {
+		b.WriteString("Fencing: none\n")
+	}
+	return b.String()
+}
