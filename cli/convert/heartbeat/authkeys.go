@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package heartbeat
+
+import (
+	"crypto/hkdf"
+	"crypto/sha256"
+	"io/fs"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+const (
+	maxKeyNumber = 15
+	shortSecret  = 16 // characters
+	keySize      = 256
+	// keyLabel must never change: nodes that convert with different releases need one key.
+	keyLabel = "quorate authkey from heartbeat authkeys"
+)
+
+// A secret is a numbered line of authkeys.
+type secret struct {
+	at           plan.Place
+	method, text string
+}
+
+// key derives the ring's key from the secret that authkeys selects.
+func (c *converter) key() {
+	text, ok := c.read(keysFile)
+	if !ok {
+		return
+	}
+	auth := plan.Place{File: keysFile}
+	if st, err := fs.Stat(c.in.Dir, keysFile); err == nil && st.Mode().Perm()&0o077 != 0 {
+		c.Errorf(auth, "bad permissions on keyfile (%o), 600 recommended: chmod 600 authkeys", st.Mode().Perm())
+	}
+	chosen, secrets := -1, map[int]secret{}
+	for i, line := range text {
+		at := plan.Place{File: keysFile, Line: i + 1}
+		switch words := append(strings.Fields(line), "", ""); {
+		case words[0] == "" || words[0][0] == '#':
+		case words[0] == "auth":
+			auth, chosen = at, c.keyNumber(at, words[1])
+		default:
+			if n := c.keyNumber(at, words[0]); n >= 0 {
+				secrets[n] = c.secret(at, strings.ToLower(words[1]), words[2:])
+			}
+		}
+	}
+	switch s, found := secrets[chosen]; {
+	case auth.Line == 0:
+		c.Errorf(auth, "missing auth directive: add a line `auth N` with the number of the key to use")
+	case found:
+		c.derive(s)
+	case chosen >= 0:
+		c.Errorf(auth, "auth key [%d] not found: add a line `%[1]d sha1 SECRET`", chosen)
+	}
+}
+
+// keyNumber returns -1 for a bad number. A word that is none is not repeated in the
+// message, since it may be a secret that slipped onto a line of its own.
+func (c *converter) keyNumber(at plan.Place, word string) int {
+	word, _, _ = strings.Cut(word, "#")
+	switch n, err := strconv.ParseInt(word, 10, 16); {
+	case err != nil:
+		c.Errorf(at, "a line is `auth NUMBER` or `NUMBER METHOD KEY`")
+	case n < 0 || n > maxKeyNumber:
+		c.Errorf(at, "invalid authnum %d: give 0 to %d", n, maxKeyNumber)
+	default:
+		return int(n)
+	}
+	return -1
+}
+
+func (c *converter) secret(at plan.Place, method string, words []string) secret {
+	text, _, _ := strings.Cut(" "+strings.Join(words, " "), " #")
+	text = strings.TrimSpace(text)
+	switch known := method == "crc" || method == "md5" || method == "sha1"; {
+	case !known && text == "":
+		c.Errorf(at, "the method is missing: write `NUMBER sha1 KEY`")
+	case !known:
+		c.Errorf(at, "invalid authtype %q: give sha1, md5 or crc", method)
+	case method == "crc" && text != "":
+		c.Errorf(at, "crc takes no key: write sha1 to use it")
+	case method != "crc" && text == "":
+		c.Errorf(at, "%s requires a key behind it", method)
+	}
+	return secret{at, method, text}
+}
+
+func (c *converter) derive(s secret) {
+	if s.method == "crc" {
+		c.Warnf(s.at, "crc has no secret: a random authkey is made, which you must copy to the other nodes; with sha1 and a key nothing needs copying")
+	}
+	if s.text == "" {
+		return
+	}
+	if len(s.text) < shortSecret {
+		c.Warnf(s.at, "the %s key is short (below %d characters), and whoever guesses it controls the cluster: choose a long random one", s.method, shortSecret)
+	}
+	var err error
+	if c.Key, err = hkdf.Key(sha256.New, []byte(s.text), nil, keyLabel, keySize); err != nil {
+		c.Errorf(s.at, "derive the key: %v", err)
+	}
+}

@@ -1,0 +1,116 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package heartbeat
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+const (
+	configFile    = "ha.cf"
+	keysFile      = "authkeys"
+	resourcesFile = "haresources"
+	oldCIB        = "var/lib/heartbeat/crm/cib.xml"
+)
+
+// An Input is heartbeat's files and the machine that converts them.
+type Input struct {
+	Dir  fs.FS // /etc/ha.d
+	Root fs.FS // the machine's files, for init scripts and units
+	// Hostname tells whether the machine is a node. Only then are Devices and Resolve
+	// used, to find the addresses that the files leave out.
+	Hostname string
+	Devices  map[string][]netip.Prefix
+	Resolve  func(name string) []netip.Addr
+	// Ping makes ping nodes move services although ipfail is not configured.
+	Ping bool
+}
+
+type converter struct {
+	*plan.Plan
+	in     Input
+	config directives
+	self   int // this machine's index in Nodes, or -1
+}
+
+// Convert returns the cluster that behaves as the files ask, or the reasons against it.
+func Convert(in Input) *plan.Plan {
+	c := &converter{Plan: &plan.Plan{}, in: in, self: -1}
+	if !c.readConfig() {
+		return c.Plan
+	}
+	c.nodes()
+	c.links()
+	deadping := c.timers()
+	c.logging()
+	ipfail := c.programs()
+	c.key()
+	if crm := c.config.last("crm", "pacemaker", "release2"); c.choice(crm, "respawn", "manual") != off {
+		c.keepCIB(crm)
+		return c.Plan
+	}
+	c.fencing()
+	c.services(c.failback(), c.pings(ipfail, deadping))
+	return c.Plan
+}
+
+// keepCIB takes over the configuration of a heartbeat that ran Pacemaker.
+func (c *converter) keepCIB(crm directive) {
+	if _, err := fs.Stat(c.in.Dir, resourcesFile); err == nil {
+		c.Warnf(plan.Place{File: resourcesFile}, "haresources is not used, because %s turns the crm on", crm.at)
+	}
+	for _, d := range c.config.all("stonith", "stonith_host", "ping", "ping6", "ping_group") {
+		c.Warnf(d.at, "%s has no effect with a crm: configure it as a resource", d.name)
+	}
+	at := plan.Place{File: "cib.xml"}
+	data, err := fs.ReadFile(c.in.Dir, at.File)
+	for _, path := range []string{"var/lib/pacemaker/cib/cib.xml", oldCIB} {
+		if errors.Is(err, fs.ErrNotExist) && c.self >= 0 {
+			at.File = "/" + path
+			data, err = fs.ReadFile(c.in.Root, path)
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		c.Warnf(crm.at, "the crm's configuration was not found, so there are no services: put /%s beside ha.cf", oldCIB)
+		return
+	}
+	if err == nil {
+		err = c.upgrade(at, data)
+	}
+	if err != nil {
+		c.Errorf(at, "%v", err)
+	}
+}
+
+func (c *converter) upgrade(at plan.Place, data []byte) error {
+	root, err := document.Parse(data)
+	if err != nil {
+		return err
+	}
+	up, err := schema.Upgrade(root, schema.Target(schema.Of(root)))
+	if err != nil {
+		return fmt.Errorf("%w; crm_verify -V -x on the file has the details", err)
+	}
+	for _, note := range up.Notes {
+		c.Notef(at, "%s", note)
+	}
+	// Heartbeat knew nodes by UUID. Their attributes must follow them to their numbers.
+	for n := range document.Children(document.Section(up.CIB, "nodes"), "node") {
+		if i := slices.Index(c.Names(), strings.ToLower(document.Get(n, "uname"))); i >= 0 {
+			document.Set(n, "id", strconv.Itoa(c.Nodes[i].ID))
+		}
+	}
+	c.Existing = up.CIB
+	return nil
+}

@@ -1,0 +1,238 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package heartbeat
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+const defaultPort = 694
+
+// A medium is a network device that heartbeat used.
+type medium struct {
+	directive // the first that names it
+	device    string
+	peers     []string // of its ucast lines
+}
+
+// links gives each node an address on each device. Heartbeat needed none for broadcast
+// and only the peer's for unicast, so a node fills in what it knows of its networks.
+func (c *converter) links() {
+	media := c.media()
+	if len(media) == 0 {
+		at := c.config.last("serial", "rds", "tipc").at
+		c.Errorf(at, "no heartbeat media defined that can be used (serial, rds and tipc cannot): add a bcast, mcast or ucast line")
+	}
+	if len(media) == 0 || len(c.Nodes) == 0 {
+		return
+	}
+	named := false
+	for _, m := range media {
+		switch addrs := c.addresses(m); {
+		case !slices.Contains(addrs, ""):
+			c.addLink(m, addrs)
+		case c.self >= 0:
+			c.Warnf(m.at, "%s is left out, because not every node's address on it is known: add a line `ucast %[1]s ADDRESS` for each node", m.device)
+		case !named:
+			named = true
+			c.addLink(m, c.Names())
+			if len(m.peers) > 0 {
+				c.Warnf(m.at, "ucast %s %s is not one address for each node, so their names are used: list all, or convert on a node", m.device, strings.Join(m.peers, " "))
+			}
+		default:
+			for i, n := range c.Nodes {
+				addrs[i] = linkName(n.Name, m.device)
+			}
+			c.addLink(m, addrs)
+			c.Warnf(m.at, "the link on %s needs addresses: put %s into /etc/hosts, or add a ucast line for each node", m.device, strings.Join(addrs, " and "))
+		}
+	}
+	if len(c.Nodes[0].Links) == 0 {
+		c.linkByNames(media[0].at)
+	}
+}
+
+// linkByNames is the last resort: whichever network the names of the nodes are on.
+func (c *converter) linkByNames(at plan.Place) {
+	for i, name := range c.Names() {
+		if !slices.ContainsFunc(c.resolve(name), netip.Addr.IsGlobalUnicast) {
+			c.Errorf(at, "node %s has no address that others can reach: put it into /etc/hosts, or add a ucast line for each node", name)
+		}
+		c.Nodes[i].AddLink(name, "no device of ha.cf has known addresses, so the name is used")
+	}
+}
+
+// linkName is the name in /etc/hosts for a node's address on a further device.
+func linkName(node, device string) string {
+	short, _, _ := strings.Cut(node, ".")
+	return short + "-" + device
+}
+
+func (c *converter) addLink(m *medium, addrs []string) {
+	if slices.ContainsFunc(c.Nodes[0].Links, func(s plan.Setting) bool { return s.Value == addrs[0] }) {
+		c.Warnf(m.at, "%s is left out: it has the addresses of another link", m.device)
+		return
+	}
+	for i, a := range addrs {
+		c.Nodes[i].AddLink(a, m.why(m.name+" "+m.device))
+	}
+}
+
+// addresses returns each node's address on a medium, "" where it is not known.
+func (c *converter) addresses(m *medium) []string {
+	addrs := make([]string, len(c.Nodes))
+	var unclaimed []string
+	for _, peer := range m.peers {
+		if i := c.owner(m, peer); i >= 0 && addrs[i] == "" {
+			addrs[i] = peer
+		} else {
+			unclaimed = append(unclaimed, peer)
+		}
+	}
+	complete := len(m.peers) == len(addrs)
+	peersOnly := c.self >= 0 && addrs[c.self] == "" && len(m.peers) == len(addrs)-1
+	for i, n := range c.Nodes {
+		switch {
+		case addrs[i] != "":
+		case complete || peersOnly && i != c.self:
+			addrs[i], unclaimed = unclaimed[0], unclaimed[1:]
+		case c.self >= 0:
+			addrs[i] = c.onDevice(m.device, n.Name, i == c.self)
+		}
+	}
+	if c.self >= 0 && addrs[c.self] == "" {
+		addrs[c.self] = c.ownAddress(m.device, addrs[(c.self+1)%len(addrs)])
+	}
+	return addrs
+}
+
+// owner returns the node that is known to have a ucast address, or -1.
+func (c *converter) owner(m *medium, peer string) int {
+	for _, a := range c.resolve(peer) {
+		if slices.ContainsFunc(c.in.Devices[m.device], func(p netip.Prefix) bool { return p.Addr() == a }) {
+			return c.self
+		}
+		if i := slices.IndexFunc(c.Nodes, func(n plan.Node) bool { return slices.Contains(c.resolve(n.Name), a) }); i >= 0 {
+			return i
+		}
+	}
+	return slices.Index(c.Names(), strings.ToLower(peer))
+}
+
+// onDevice returns the address of a node's name that lies in a network of the device.
+func (c *converter) onDevice(device, node string, own bool) string {
+	for _, name := range []string{node, linkName(node, device)} {
+		for _, a := range c.resolve(name) {
+			near := func(p netip.Prefix) bool { return p.Addr() == a || !own && p.Contains(a) }
+			if !a.IsLinkLocalUnicast() && slices.ContainsFunc(c.in.Devices[device], near) {
+				return a.String()
+			}
+		}
+	}
+	return ""
+}
+
+// ownAddress returns the device's first address in the peer's network, or else its first
+// of that family. Floating addresses come behind the machine's own.
+func (c *converter) ownAddress(device, peer string) string {
+	routed := ""
+	for _, a := range c.resolve(peer) {
+		for _, p := range c.in.Devices[device] {
+			if p.Contains(a) {
+				return p.Addr().String()
+			}
+			if routed == "" && p.Addr().Is4() == a.Is4() && p.Addr().IsGlobalUnicast() {
+				routed = p.Addr().String()
+			}
+		}
+	}
+	return routed
+}
+
+// resolve returns a host's addresses, sorted so that all nodes pick the same.
+func (c *converter) resolve(host string) []netip.Addr {
+	if a, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{a}
+	}
+	if c.self < 0 || host == "" {
+		return nil
+	}
+	return slices.SortedFunc(slices.Values(c.in.Resolve(host)), netip.Addr.Compare)
+}
+
+func (c *converter) media() []*medium {
+	var media []*medium
+	use := func(d directive, device string) *medium {
+		if i := slices.IndexFunc(media, func(m *medium) bool { return m.device == device }); i >= 0 {
+			return media[i]
+		}
+		if _, ok := c.in.Devices[device]; !ok && c.self >= 0 {
+			c.Errorf(d.at, "IP interface [%s] does not exist: `ip link` lists those of this machine", device)
+		}
+		media = append(media, &medium{directive: d, device: device})
+		return media[len(media)-1]
+	}
+	for _, d := range c.config {
+		switch d.name {
+		case "bcast", "udp":
+			for _, device := range d.args {
+				use(d, device)
+			}
+		case "mcast", "mcast6":
+			use(d, d.value())
+			c.multicast(d)
+		case "ucast", "ucast6":
+			if m := use(d, d.value()); len(d.args) < 2 {
+				c.Errorf(d.at, "%s %s is missing the peer's address or host name", d.name, d.value())
+			} else if c.host(d, d.args[1]) && !slices.Contains(m.peers, d.args[1]) {
+				m.peers = append(m.peers, d.args[1])
+			}
+		case "udpport":
+			c.port(d, d.value())
+		case "serial", "rds", "tipc", "baud", "hopfudge":
+			c.Warnf(d.at, "%s %s has no effect: all links are UDP; for a second path add a second network", d.name, d.rest)
+		}
+	}
+	if c.Port == 0 && len(media) > 0 {
+		c.Notef(media[0].at, "a firewall must let UDP port 5405 through, and the next port for each further link, in place of %d", defaultPort)
+	}
+	return media
+}
+
+// host reports whether a word is an address or can be a name, and complains if not.
+func (c *converter) host(d directive, word string) bool {
+	_, err := netip.ParseAddr(word)
+	ok := err == nil || strings.Trim(strings.ToLower(word), hostCharacters) == "" && strings.Trim(word, "0123456789.") != ""
+	if !ok {
+		c.Errorf(d.at, "%s: %+q is neither an address nor a host name", d.name, word)
+	}
+	return ok
+}
+
+func (c *converter) multicast(d directive) {
+	if len(d.args) > 1 {
+		if a, err := netip.ParseAddr(d.args[1]); err != nil || !a.IsMulticast() {
+			c.Errorf(d.at, "%s: %q is no multicast address, such as 239.0.0.1", d.name, d.args[1])
+		}
+	}
+	if len(d.args) < 3 {
+		c.Errorf(d.at, "%s is missing its group address or port: write %[1]s DEVICE GROUP PORT TTL 0", d.name)
+		return
+	}
+	c.port(d, d.args[2])
+}
+
+func (c *converter) port(d directive, word string) {
+	switch n, err := strconv.ParseUint(word, 10, 16); {
+	case err != nil || n == 0:
+		c.Errorf(d.at, "%s: %q is no port: give 1 to 65535", d.name, word)
+	case n != defaultPort:
+		c.Port = int(n)
+	}
+}

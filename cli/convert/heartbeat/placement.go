@@ -1,0 +1,121 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package heartbeat
+
+import (
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+// Each score outweighs the sum of those before it.
+const (
+	homeScore     = "100"
+	stickiness    = 1000 // of each member of a service
+	handOverScore = "50000"
+	pingScore     = "100000"
+	maxPings      = 9 // more would add up to INFINITY
+)
+
+// hb_standby and hb_takeover hand services over through transient node attributes, one
+// for the services of each home node.
+const (
+	// HandOver and the name of a home node are the name of the attribute.
+	HandOver = "heartbeat-"
+	// Gives is its value on the node that gives those services up.
+	Gives = "gives"
+	// Takes is its value on the node that takes them.
+	Takes = "takes"
+)
+
+func (c *converter) failback() bool {
+	for _, d := range c.config.all("nice_failback") {
+		c.Warnf(d.at, "nice_failback is obsolete: heartbeat 1 did not fail back with it on, heartbeat 3 does; say which you mean with auto_failback on or off")
+	}
+	d := c.config.last("auto_failback")
+	choice := c.choice(d, "legacy")
+	if d.name == "" || choice == "legacy" {
+		c.Warnf(d.at, "auto_failback is missing or legacy, so services fail back: set it to on or off")
+		return true
+	}
+	return choice == on
+}
+
+// place ties a service to its home node.
+//
+// The rule for handing over adds to a score and never subtracts, because a node with a
+// negative one could not take over when its peer dies. It ends with a restart: of the
+// giver where services fail back, and of the taker where they do not.
+func place(s *plan.Service, home string, failback bool) {
+	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
+	if failback {
+		s.Placement = "at home on " + home + ", fails back"
+		s.Meta.Set("resource-stickiness", 0, "auto_failback on: nothing holds it away from home")
+		handOver.Operation, handOver.Value = "ne", Gives
+	} else {
+		s.Placement = "at home on " + home + ", does not fail back"
+		s.Meta.Set("resource-stickiness", stickiness, "auto_failback off: more than home counts, less than a ping node")
+		handOver.Operation, handOver.Value = "eq", Takes
+	}
+	s.Locations = []plan.Location{{Score: homeScore, Node: home, Why: "the first word of its line"}, handOver}
+}
+
+// pings adds a clone for each ping node and returns the rules that each service gets.
+func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Location {
+	var rules []plan.Location
+	seen := map[string]bool{}
+	add := func(d directive, name string, hosts ...string) {
+		if !seen[name] {
+			seen[name] = true
+			rules = append(rules, c.ping(d, name, hosts, deadping))
+		}
+	}
+	for _, d := range c.config.all("ping", "ping6", "ping_group") {
+		switch {
+		case d.name == "ping_group" && len(d.args) < 2:
+			c.Errorf(d.at, "ping_group needs a name and at least one address")
+		case ipfail.name == "" && !c.in.Ping:
+			c.Warnf(d.at, "%s moves nothing without ipfail, as under heartbeat: add `respawn hacluster ipfail`, or give --ping", d.name)
+		case d.name == "ping_group":
+			add(d, d.args[0], d.args[1:]...)
+		default:
+			for _, host := range d.args {
+				add(d, host, host)
+			}
+		}
+	}
+	switch {
+	case ipfail.name != "" && len(rules) == 0:
+		c.Warnf(ipfail.at, "ipfail has no effect without a ping or ping_group line")
+	case len(rules) > maxPings:
+		c.Errorf(c.config.last("ping", "ping6", "ping_group").at, "more than %d ping nodes cannot be compared: join some in a ping_group", maxPings)
+	}
+	return rules
+}
+
+func (c *converter) ping(d directive, name string, hosts []string, deadping time.Duration) plan.Location {
+	for _, host := range hosts {
+		if c.host(d, host) && c.self >= 0 && len(c.resolve(host)) == 0 {
+			c.Errorf(d.at, "ping node %q does not resolve: give its address", host)
+		}
+	}
+	const attempts = 2 // of a second each
+	interval := max(deadping/4, time.Second).Truncate(time.Second)
+	r := &plan.Resource{ID: c.ID("ping", name), Class: "ocf", Provider: "pacemaker", Type: "ping", Description: name, Why: d.why("a ping node")}
+	r.Params.Set("name", r.ID, "")
+	r.Params.Set("host_list", strings.Join(hosts, " "), "")
+	r.Params.Set("attempts", attempts, "")
+	r.Params.Set("timeout", 1, "")
+	// Each node must notice a dead router before the first report counts, or services
+	// would flee to the node that merely looks later.
+	round := interval + attempts*time.Second
+	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second), "with the attempts it adds up to deadping, but is at least one round of all nodes")
+	r.Watch(interval, time.Minute)
+	c.Clones = append(c.Clones, r)
+	return plan.Location{
+		Score: pingScore, Attribute: r.ID, Operation: "gt", Value: "0",
+		Why: d.why("ipfail: the node that reaches more ping nodes wins; equal counts change nothing"),
+	}
+}
