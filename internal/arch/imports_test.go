@@ -112,6 +112,7 @@ var cores = []string{
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing",
 	"lrmd/queue",
 	"cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
+	"cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
 // impure are imports that a core has no use for. A generator of math/rand/v2 that

@@ -1,0 +1,172 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cman
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/convert/plan"
+	"github.com/quorate/quorate/internal/value"
+)
+
+const file = "cluster.conf"
+
+type converter struct {
+	*plan.Plan
+	root   *etree.Element
+	lines  document.Lines
+	read   map[*etree.Element]map[string]bool // the attributes that were asked for
+	usedBy map[*etree.Element]string          // the service of each shared resource
+}
+
+// Convert returns the cluster that behaves as the folder's cluster.conf asks, or the
+// reasons against it.
+func Convert(dir fs.FS) *plan.Plan {
+	c := &converter{Plan: &plan.Plan{}, read: map[*etree.Element]map[string]bool{}, usedBy: map[*etree.Element]string{}}
+	if c.parse(dir) {
+		c.nodes()
+		c.totem()
+		c.quorum()
+		c.logging()
+		c.services()
+		c.fencing()
+	}
+	if !c.Refused() {
+		c.leftOver(c.root)
+	}
+	return c.Plan
+}
+
+func (c *converter) parse(dir fs.FS) bool {
+	data, err := fs.ReadFile(dir, file)
+	if err == nil {
+		c.root, c.lines, err = document.ParseLines(data)
+	}
+	switch fault, malformed := errors.AsType[*document.SyntaxError](err); {
+	case malformed:
+		c.Errorf(plan.Place{File: file, Line: fault.Line}, "%s", fault.Msg)
+	case err != nil:
+		c.Errorf(c.at(nil), "cannot %v: copy it from a node, or name its folder with --from", err)
+	case c.root.Tag != "cluster":
+		c.Errorf(c.at(c.root), "the outermost element is <%s>, not <cluster>", c.root.Tag)
+	}
+	return !c.Refused()
+}
+
+// leftOver warns of all that nothing asked for.
+func (c *converter) leftOver(e *etree.Element) {
+	read, visited := c.read[e]
+	if !visited {
+		c.Warnf(c.at(e), "<%s> has no effect: nothing uses it, or it has no counterpart", e.Tag)
+		return
+	}
+	for _, a := range e.Attr {
+		if !read[a.FullKey()] && a.Value != "" {
+			c.Warnf(c.at(e), "%s of <%s> has no effect", a.FullKey(), e.Tag)
+		}
+	}
+	for _, child := range e.ChildElements() {
+		c.leftOver(child)
+	}
+}
+
+func (c *converter) at(e *etree.Element) plan.Place { return plan.Place{File: file, Line: c.lines[e]} }
+
+func (c *converter) why(e *etree.Element, reason string) string {
+	return fmt.Sprintf("%s: %s", c.at(e), reason)
+}
+
+// tick marks an element and some of its attributes as dealt with.
+func (c *converter) tick(e *etree.Element, attrs ...string) {
+	if c.read[e] == nil {
+		c.read[e] = map[string]bool{}
+	}
+	for _, name := range attrs {
+		c.read[e][name] = true
+	}
+}
+
+// all returns the elements at a path below e.
+func (c *converter) all(e *etree.Element, path ...string) []*etree.Element {
+	if len(path) == 0 {
+		return []*etree.Element{e}
+	}
+	c.tick(e)
+	var found []*etree.Element
+	for child := range document.Children(e, path[0]) {
+		found = append(found, c.all(child, path[1:]...)...)
+	}
+	return found
+}
+
+// section returns a child of <cluster>, or an empty element where there is none.
+func (c *converter) section(tag string) *etree.Element {
+	return append(c.all(c.root, tag), document.New(tag))[0]
+}
+
+// find returns the element whose attribute has a value, without regard to case, or nil.
+func find(list []*etree.Element, attr, want string) *etree.Element {
+	i := slices.IndexFunc(list, func(e *etree.Element) bool { return document.Get(e, attr) == want })
+	if i < 0 {
+		i = slices.IndexFunc(list, func(e *etree.Element) bool { return strings.EqualFold(document.Get(e, attr), want) })
+	}
+	if i < 0 {
+		return nil
+	}
+	return list[i]
+}
+
+func (c *converter) text(e *etree.Element, name string) string {
+	c.tick(e, name)
+	return strings.TrimSpace(document.Get(e, name))
+}
+
+func (c *converter) required(e *etree.Element, name string) string {
+	text := c.text(e, name)
+	if text == "" {
+		c.Errorf(c.at(e), "<%s> needs the attribute %s", e.Tag, name)
+	}
+	return text
+}
+
+func (c *converter) number(e *etree.Element, name string, absent int) int {
+	text := c.text(e, name)
+	n, err := strconv.ParseUint(text, 10, 31)
+	if err == nil {
+		return int(n)
+	}
+	if text != "" {
+		c.Errorf(c.at(e), "%s=%q of <%s> is no whole number from 0 up", name, text, e.Tag)
+	}
+	return absent
+}
+
+func (c *converter) flag(e *etree.Element, name string, absent bool) bool {
+	text := c.text(e, name)
+	if yes, ok := value.Bool(text); ok {
+		return yes
+	}
+	if text != "" {
+		c.Errorf(c.at(e), "%s=%q of <%s> is neither 1 nor 0", name, text, e.Tag)
+	}
+	return absent
+}
+
+func (c *converter) duration(e *etree.Element, name string) time.Duration {
+	text := c.text(e, name)
+	d, ok := value.Duration(text)
+	if !ok && text != "" {
+		c.Errorf(c.at(e), "%s=%q of <%s> is no time: give seconds", name, text, e.Tag)
+	}
+	return d
+}

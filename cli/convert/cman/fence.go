@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cman
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+// A device is a <fencedevice> with the nodes that use it with the same parameters.
+type device struct {
+	*plan.Fence
+	source  *etree.Element
+	targets []string
+	ports   map[string][]string
+	delays  map[string]time.Duration
+}
+
+type fencer struct {
+	*converter
+	devices []*device
+	delay   time.Duration // post_fail_delay
+}
+
+func (c *converter) fencing() {
+	daemon := c.section("fence_daemon")
+	f := fencer{converter: c, delay: c.duration(daemon, "post_fail_delay")}
+	if wait := c.duration(daemon, "post_join_delay"); wait > 0 {
+		c.Options.Set("dc-deadtime", wait, c.why(daemon, "post_join_delay"))
+	}
+	if c.flag(daemon, "clean_start", false) {
+		c.Options.Set("startup-fencing", false, c.why(daemon, "clean_start"))
+		c.Warnf(c.at(daemon), "clean_start becomes startup-fencing=false: a node that is not seen at the start counts as off, although it may run services")
+	}
+	for _, e := range c.all(c.root, "fencedevices", "fencedevice") {
+		if manual(e) {
+			c.tick(e, "name", "agent")
+			c.Warnf(c.at(e), "fence_manual is no device: where fencing is on, a person says that a node is off with stonith_admin --confirm NODE")
+		}
+	}
+	unfenced := slices.DeleteFunc(c.all(c.root, "clusternodes", "clusternode"), f.node)
+	for _, d := range f.devices {
+		c.Fences = append(c.Fences, d.finish())
+	}
+	c.Options.Set("stonith-enabled", len(c.Fences) > 0, "whether cluster.conf has a fence device")
+	if len(c.Fences) == 0 {
+		c.Warnf(c.at(nil), "no fence device, so fencing is off: a lost node's services start elsewhere at once, where cman waited for a person. Shared disks are not protected")
+		c.blockInsteadOfFencing()
+		return
+	}
+	for _, e := range unfenced {
+		c.Warnf(c.at(e), "no fence device for %s: when it is lost, its services wait for stonith_admin --confirm %[1]s", c.text(e, "name"))
+	}
+}
+
+func (c *converter) blockInsteadOfFencing() {
+	for _, s := range c.Services {
+		for _, r := range s.Members {
+			if r.Stop.OnFail == "fence" {
+				r.Stop.OnFail = "block"
+				c.Warnf(c.at(nil), "self_fence of %s has no effect without a fence device: a failed stop blocks %s", r.ID, s.ID)
+			}
+		}
+	}
+}
+
+func manual(e *etree.Element) bool { return e.SelectAttrValue("agent", "") == "fence_manual" }
+
+// node converts a node's methods and reports whether it can be fenced.
+func (f *fencer) node(e *etree.Element) bool {
+	var levels []plan.FenceLevel
+	name := f.text(e, "name")
+	for _, method := range f.all(e, "fence", "method") {
+		level := plan.FenceLevel{Target: name, Index: len(levels) + 1, Why: f.why(method, "method "+f.text(method, "name"))}
+		uses := f.all(method, "device")
+		cycles := slices.ContainsFunc(uses, func(u *etree.Element) bool { return f.action(u) == "on" })
+		for _, use := range uses {
+			// A level turns all of its devices off and then on by itself.
+			if f.action(use) == "on" {
+				f.attributes(use)
+			} else if d := f.use(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {
+				level.Devices = append(level.Devices, d.ID)
+			}
+		}
+		if len(level.Devices) > 0 {
+			levels = append(levels, level)
+		}
+	}
+	if len(levels) > 1 || len(levels) == 1 && len(levels[0].Devices) > 1 {
+		f.Levels = append(f.Levels, levels...)
+	}
+	for _, use := range f.all(e, "unfence", "device") {
+		for _, d := range f.devices {
+			if f.text(d.source, "name") == use.SelectAttrValue("name", "") && slices.Contains(d.targets, name) {
+				f.attributes(use)
+				d.Meta.Set("provides", "unfencing", f.why(use, "unfence"))
+			}
+		}
+	}
+	return len(levels) > 0
+}
+
+func (f *fencer) action(e *etree.Element) string {
+	return strings.ToLower(cmp.Or(f.text(e, "action"), f.text(e, "option")))
+}
+
+// attributes returns all attributes of the elements; later ones win.
+func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
+	for _, e := range elements {
+		for _, a := range e.Attr {
+			f.tick(e, a.FullKey())
+			all.Set(a.FullKey(), a.Value, "")
+		}
+	}
+	return all
+}
+
+// use adds a node to the device that a <device> names; nil where that is none.
+func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {
+	name := f.required(use, "name")
+	source := find(f.all(f.root, "fencedevices", "fencedevice"), "name", name)
+	if source == nil {
+		f.Errorf(f.at(use), "no <fencedevice> is named %q", name)
+		return nil
+	}
+	params := f.attributes(source, use)
+	if manual(source) {
+		return nil
+	}
+	port := cmp.Or(params.Get("port"), params.Get("plug"), params.Get("domain"))
+	params = slices.DeleteFunc(params, func(s plan.Setting) bool {
+		return slices.Contains([]string{"name", "agent", "port", "plug", "domain", "nodename", "delay", "action", "option"}, s.Name)
+	})
+	if cmp.Or(f.action(use), f.action(source)) == "off" && !cycles {
+		params.Set("pcmk_reboot_action", "off", "the method leaves the node off")
+	}
+	d := f.device(source, params)
+	if !slices.Contains(d.targets, node) {
+		d.targets = append(d.targets, node)
+	}
+	if port != "" && !slices.Contains(d.ports[node], port) {
+		d.ports[node] = append(d.ports[node], port)
+	}
+	d.delays[node] = max(d.delays[node], f.delay+cmp.Or(f.duration(use, "delay"), f.duration(source, "delay")))
+	return d
+}
+
+func (f *fencer) device(source *etree.Element, params plan.Settings) *device {
+	for _, d := range f.devices {
+		if d.source == source && slices.Equal(d.Params, params) {
+			return d
+		}
+	}
+	r := plan.Resource{ID: f.ID(f.text(source, "name")), Class: "stonith", Type: f.required(source, "agent"), Params: params, Why: f.why(source, "fencedevice")}
+	r.Watch(time.Hour, time.Minute)
+	d := &device{Fence: &plan.Fence{Resource: r}, source: source, ports: map[string][]string{}, delays: map[string]time.Duration{}}
+	f.devices = append(f.devices, d)
+	return d
+}
+
+// finish adds the parameters that depend on all of the device's nodes.
+func (d *device) finish() *plan.Fence {
+	var ports, delays []string
+	first, same := d.delays[d.targets[0]], true
+	for _, n := range d.targets {
+		if len(d.ports[n]) > 0 {
+			ports = append(ports, n+":"+strings.NewReplacer(" ", `\ `, ":", `\:`, ";", `\;`, "=", `\=`).Replace(strings.Join(d.ports[n], ",")))
+		}
+		delays, same = append(delays, n+":"+plan.Duration(d.delays[n])), same && d.delays[n] == first
+	}
+	d.Params.Set("pcmk_host_list", strings.Join(d.targets, " "), "the nodes whose methods name it")
+	d.Params.Set("pcmk_host_map", strings.Join(ports, ";"), "their ports")
+	if !same {
+		d.Params.Set("pcmk_delay_base", strings.Join(delays, ";"), "delay and post_fail_delay")
+	} else if first > 0 {
+		d.Params.Set("pcmk_delay_base", first, "delay and post_fail_delay")
+	}
+	return d.Fence
+}

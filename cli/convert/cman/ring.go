@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cman
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+const second = 1000 // corosync.conf counts milliseconds
+
+func (c *converter) nodes() {
+	for i, e := range c.all(c.root, "clusternodes", "clusternode") {
+		n := plan.Node{Name: c.required(e, "name"), ID: c.number(e, "nodeid", i+1), Votes: c.number(e, "votes", 1), Why: c.why(e, "clusternode")}
+		if slices.ContainsFunc(c.Nodes, func(m plan.Node) bool { return m.ID == n.ID || strings.EqualFold(m.Name, n.Name) }) {
+			c.Errorf(c.at(e), "clusternode %s with nodeid %d: an earlier node has the same name or nodeid", n.Name, n.ID)
+		}
+		n.AddLink(n.Name, "cman used the address of the name too")
+		for _, alt := range c.all(e, "altname") {
+			n.AddLink(c.required(alt, "name"), c.why(alt, "altname"))
+		}
+		c.Nodes = append(c.Nodes, n)
+	}
+	if len(c.Nodes) == 0 {
+		c.Errorf(c.at(c.root), "no nodes: <clusternodes> needs a <clusternode> for each machine")
+	}
+}
+
+func (c *converter) totem() {
+	c.Ring.Set("totem.cluster_name", c.required(c.root, "name"), c.why(c.root, "the cluster's name and version"))
+	c.Ring.Set("totem.config_version", c.number(c.root, "config_version", 0), "")
+	c.tick(c.root, "alias")
+	e := c.section("totem")
+	token := c.number(e, "token", 10*second)
+	consensus := token + 2*second
+	if len(c.Nodes) <= 2 {
+		consensus = min(max(token/5, 200), 2*second)
+	}
+	c.Ring.Set("totem.token", token, c.why(e, "the timers of <totem>, or cman's defaults"))
+	c.Ring.Set("totem.consensus", c.number(e, "consensus", consensus), "")
+	for _, name := range []string{"join", "token_retransmits_before_loss_const", "fail_recv_const", "window_size", "max_messages", "netmtu"} {
+		c.Ring.Set("totem."+name, c.text(e, name), "")
+	}
+	c.Ring.Set("totem.token_coefficient", 0, "cman's token did not grow with the number of nodes")
+
+	e = c.section("cman")
+	c.Port = c.number(e, "port", 0)
+	c.tick(e, "broadcast", "transport", "cluster_id") // packets go to each node of the list
+	for _, m := range c.all(e, "multicast") {
+		c.tick(m, "addr", "ttl")
+		c.Port = c.number(m, "port", c.Port)
+	}
+	c.Notef(c.at(nil), "there is no secret in this file: a random authkey is made, which you must copy to the other nodes")
+}
+
+func (c *converter) quorum() {
+	e := c.section("cman")
+	two, expected := c.flag(e, "two_node", false), c.number(e, "expected_votes", 0)
+	if two && len(c.Nodes) > 2 {
+		c.Errorf(c.at(e), "two_node is set, but there are %d nodes: take it out", len(c.Nodes))
+	}
+	if disks := c.all(c.root, "quorumd"); len(disks) > 0 {
+		c.disk(disks[0])
+	} else if two {
+		c.Ring.Set("quorum.two_node", 1, c.why(e, "the survivor of two goes on alone"))
+		c.Ring.Set("quorum.wait_for_all", 0, "one node may start alone, after it has fenced the other")
+	}
+	if expected > 0 && !two {
+		c.Ring.Set("quorum.expected_votes", expected, c.why(e, "expected_votes"))
+	}
+}
+
+func (c *converter) disk(e *etree.Element) {
+	path, label := c.text(e, "device"), c.text(e, "label")
+	if path == "" {
+		path = "/dev/disk/by-id/FILL-IN"
+		c.Obstacle = c.why(e, `the quorum disk has no path: add device="…" to <quorumd>`)
+		c.Warnf(c.at(e), `the label %q names no path: add device="…" to <quorumd>; mkqdisk -L shows it`, label)
+	}
+	c.Notef(c.at(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros: its format differs")
+	interval, misses := c.number(e, "interval", 1)*second, max(c.number(e, "tko", 10), 1)
+	lease := interval * misses
+	misses = max(misses, 4) // the least that the device takes
+	c.Ring.Set("quorum.device.model", "disk", c.why(e, "quorumd"))
+	c.Ring.Set("quorum.device.votes", c.number(e, "votes", max(len(c.Nodes)-1, 1)), "")
+	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second), "longer than another node takes to win the disk")
+	c.Ring.Set("quorum.device.disk.path", path, "")
+	c.Ring.Set("quorum.device.disk.interval", lease/misses, "interval and tko")
+	c.Ring.Set("quorum.device.disk.misses", misses, "")
+	c.tick(e, "master_wins") // the disk's leader always does
+	c.heuristics(e)
+}
+
+func (c *converter) heuristics(disk *etree.Element) {
+	var scores, periods []int
+	total := 0
+	for i, e := range c.all(disk, "heuristic") {
+		program := c.required(e, "program")
+		if strings.ContainsAny(program, "|&;<>$`*?(") { // qdiskd had a shell run it
+			program = "/bin/sh -c '" + strings.ReplaceAll(program, "'", `'\''`) + "'"
+		}
+		c.Ring.Set(fmt.Sprintf("quorum.device.heuristics.exec_%d", i+1), program, c.why(e, "heuristic"))
+		scores, periods = append(scores, c.number(e, "score", 1)), append(periods, c.number(e, "interval", 2)*c.number(e, "tko", 1))
+		total += scores[i]
+	}
+	needed := cmp.Or(c.number(disk, "min_score", 0), (total+1)/2)
+	if len(scores) == 0 {
+		return
+	}
+	c.Ring.Set("quorum.device.heuristics.mode", "on", "")
+	c.Ring.Set("quorum.device.heuristics.interval", max(slices.Min(periods), 1)*second, "interval times tko, since the first failure counts")
+	if needed <= total-slices.Min(scores) {
+		c.Warnf(c.at(disk), "min_score has no effect: all heuristics must pass; join those of which one is enough with ||")
+	}
+}
+
+func (c *converter) logging() {
+	e := c.section("logging")
+	if c.text(e, "logfile") != "" {
+		c.Ring.Set("logging.to_logfile", "yes", "cman's default")
+	}
+	for _, name := range []string{"to_syslog", "to_logfile", "logfile", "syslog_facility", "syslog_priority", "logfile_priority", "debug"} {
+		c.Ring.Set("logging."+name, c.text(e, name), c.why(e, name))
+	}
+}

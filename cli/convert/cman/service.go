@@ -1,0 +1,172 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cman
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+const (
+	memberScore  = 50000
+	priorityStep = 400
+	lastPriority = 101 // behind the valid ones, 1 to 100
+	noFailback   = memberScore + 1
+)
+
+func (c *converter) services() {
+	rm := c.section("rm")
+	c.all(rm, "resources", "ip") // ticks the lists off, so that an unused entry is named by itself
+	c.all(rm, "failoverdomains", "failoverdomain")
+	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
+	// Services get their ids first: people know them by name.
+	named := map[string]*plan.Service{}
+	for _, e := range elements {
+		name := c.required(e, "name")
+		if named[e.Tag+":"+name] != nil {
+			c.Errorf(c.at(e), "an earlier %s is named %q too", e.Tag, name)
+		}
+		s := &plan.Service{ID: c.ID(name), Why: c.why(e, "its resources in the order in which rgmanager started them")}
+		if s.ID != name && name != "" {
+			c.Warnf(c.at(e), "%q cannot be an id: the %s is now named %s", name, e.Tag, s.ID)
+		}
+		named[e.Tag+":"+name], c.Services = s, append(c.Services, s)
+	}
+	for i, e := range elements {
+		c.service(c.Services[i], e)
+	}
+	for i, e := range elements {
+		c.depend(c.Services[i], e, named)
+	}
+	c.exclusive(elements)
+	c.Services = slices.DeleteFunc(c.Services, func(s *plan.Service) bool { return len(s.Members) == 0 })
+	if len(c.Services) > 0 {
+		c.Notef(c.at(rm), "a start, stop or status may take %v, where rgmanager had no limit without __enforce_timeouts", timeout)
+	}
+}
+
+func (c *converter) service(s *plan.Service, e *etree.Element) {
+	if s.Members = c.members(s.ID, e); len(s.Members) == 0 {
+		c.Warnf(c.at(e), "%s has no resources and is left out", s.ID)
+	}
+	if !c.flag(e, "autostart", true) {
+		s.Meta.Set("target-role", "Stopped", "autostart=0")
+	}
+	c.recovery(s, e)
+	s.Placement = "on any node"
+	s.Meta.Set("resource-stickiness", 1, "it moves to a better node, never to an equal one")
+	name := c.text(e, "domain")
+	if name == "" {
+		return
+	}
+	if domain := find(c.all(c.root, "rm", "failoverdomains", "failoverdomain"), "name", name); domain != nil {
+		c.domain(s, domain)
+	} else {
+		c.Warnf(c.at(e), "no failoverdomain is named %q: %s runs on any node, as under rgmanager", name, s.ID)
+	}
+}
+
+func (c *converter) recovery(s *plan.Service, e *etree.Element) {
+	restarts, expiry := c.number(e, "max_restarts", 0), c.duration(e, "restart_expire_time")
+	policy := strings.ToLower(c.text(e, "recovery"))
+	switch policy {
+	case "", "restart", "restart-disable":
+		if restarts > 0 {
+			s.Meta.Set("migration-threshold", restarts+1, "the failure after max_restarts moves it")
+		}
+		if expiry > 0 {
+			s.Meta.Set("failure-timeout", expiry, "restart_expire_time")
+		}
+	case "relocate":
+		s.Meta.Set("migration-threshold", 1, "recovery=relocate; clusvcadm -e or -r lets it back onto a node where it failed")
+	case "disable":
+	default:
+		c.Errorf(c.at(e), "recovery=%q: give restart, relocate, disable or restart-disable", policy)
+	}
+	for _, r := range s.Members {
+		if strings.HasSuffix(policy, "disable") {
+			r.Start.OnFail = "stop"
+		}
+		if policy == "disable" {
+			r.Monitor.OnFail = "stop"
+		}
+	}
+}
+
+func (c *converter) domain(s *plan.Service, domain *etree.Element) {
+	name, ordered := c.text(domain, "name"), c.flag(domain, "ordered", false)
+	outside := c.Names()
+	for _, e := range c.all(domain, "failoverdomainnode") {
+		node, score := c.required(e, "name"), memberScore
+		priority, err := strconv.Atoi(c.text(e, "priority"))
+		same := func(n string) bool { return strings.EqualFold(n, node) }
+		if !slices.ContainsFunc(c.Names(), same) {
+			c.Warnf(c.at(e), "%q of domain %s is no clusternode%s and is left out", node, name, plan.Meant(node, c.Names()))
+			continue
+		}
+		i := slices.IndexFunc(outside, same)
+		if i < 0 {
+			c.Warnf(c.at(e), "%s is in domain %s twice: the list ends here, as for rgmanager", node, name)
+			break
+		}
+		if ordered {
+			if err != nil || priority < 1 || priority >= lastPriority {
+				c.Warnf(c.at(e), "%s has no priority from 1 to 100, so it comes last in domain %s", node, name)
+				priority = lastPriority
+			}
+			score -= priorityStep * priority
+		}
+		s.Locations = append(s.Locations, plan.Location{Node: outside[i], Score: strconv.Itoa(score), Why: c.why(e, "a member of domain "+name)})
+		outside = slices.Delete(outside, i, i+1)
+	}
+	s.Placement = "prefers domain " + name
+	if c.flag(domain, "restricted", false) {
+		s.Placement = "only in domain " + name
+		if len(s.Locations) == 0 {
+			c.Warnf(c.at(domain), "the restricted domain %s has no members, so %s never starts", name, s.ID)
+		}
+		for _, node := range outside {
+			s.Locations = append(s.Locations, plan.Location{Node: node, Score: "-INFINITY", Why: c.why(domain, "the domain is restricted")})
+		}
+	}
+	if c.flag(domain, "nofailback", false) {
+		s.Placement += ", does not fail back"
+		s.Meta.Set("resource-stickiness", noFailback, c.why(domain, "nofailback: more than any member's score"))
+	}
+}
+
+func (c *converter) depend(s *plan.Service, e *etree.Element, named map[string]*plan.Service) {
+	name := c.text(e, "depend")
+	s.Soft = c.text(e, "depend_mode") == "soft"
+	if name == "" {
+		return
+	}
+	if !strings.Contains(name, ":") {
+		name = "service:" + name
+	}
+	if first := named[name]; first == nil || first == s {
+		c.Errorf(c.at(e), "depend=%q names no other service", name)
+	} else if len(first.Members) > 0 {
+		s.After = first.ID
+	}
+}
+
+// exclusive uses capacity, since a negative colocation would throw out the service that
+// was there first.
+func (c *converter) exclusive(elements []*etree.Element) {
+	for i, e := range elements {
+		if c.flag(e, "exclusive", false) {
+			c.Slots, c.Services[i].Slots = len(elements), len(elements)
+			c.Options.Set("placement-strategy", "utilization", c.why(e, "exclusive"))
+		}
+	}
+	for _, s := range c.Services {
+		s.Slots = max(s.Slots, min(c.Slots, 1))
+	}
+}

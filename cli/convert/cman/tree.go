@@ -1,0 +1,147 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cman
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+)
+
+// timeout is generous because rgmanager had none.
+const timeout = 10 * time.Minute
+
+// The values of __independent_subtree.
+const (
+	restartsAlone = 1
+	nonCritical   = 2
+)
+
+// A scope is what a resource inherits from those around it.
+type scope struct {
+	service      string
+	independence int
+	path, fsid   string // of the file system that an nfsclient exports
+}
+
+type member struct {
+	*plan.Resource
+	independence int
+}
+
+// members returns the resources of a service in start order. Independent ones go last,
+// where their restart touches nothing else.
+func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
+	walk := c.children
+	if e.Tag == "vm" {
+		walk = c.subtree
+	}
+	list := walk(e, scope{service: service})
+	order := func(a, b member) int { return cmp.Compare(a.independence, b.independence) }
+	if !slices.IsSortedFunc(list, order) {
+		c.Warnf(c.at(e), "each __independent_subtree of %s now starts last: take the attribute off what others need", service)
+		slices.SortStableFunc(list, order)
+	}
+	var out []*plan.Resource
+	for _, m := range list {
+		out = append(out, m.Resource)
+	}
+	return out
+}
+
+// level says when a type starts among the children of a parent: lower first.
+func level(parent, child string) int {
+	var order []string
+	switch parent {
+	case "service":
+		order = strings.Fields("lvm fs clusterfs netfs nfsexport nfsclient ip smb script")
+	case "fs":
+		order, child = []string{"fs", "nfsexport"}, strings.TrimPrefix(child, "cluster")
+	}
+	return slices.Index(append(order, child), child)
+}
+
+func (c *converter) children(parent *etree.Element, in scope) []member {
+	children := slices.DeleteFunc(parent.ChildElements(), func(e *etree.Element) bool { return e.Tag == "action" })
+	slices.SortStableFunc(children, func(a, b *etree.Element) int { return level(parent.Tag, a.Tag) - level(parent.Tag, b.Tag) })
+	var list []member
+	for _, e := range children {
+		list = append(list, c.subtree(e, in)...)
+	}
+	return list
+}
+
+func (c *converter) subtree(e *etree.Element, in scope) []member {
+	def := c.definition(e, in.service)
+	if def == nil {
+		return nil
+	}
+	switch strings.ToLower(c.text(e, "__independent_subtree")) {
+	case "1", "yes":
+		in.independence = max(in.independence, restartsAlone)
+	case "2", "non-critical":
+		in.independence = nonCritical
+	}
+	if slices.Contains([]string{"fs", "clusterfs", "netfs", "nfsexport", "nfsclient"}, e.Tag) {
+		in.path = cmp.Or(c.text(def, "path"), c.text(def, "mountpoint"), in.path)
+		in.fsid = cmp.Or(c.text(def, "fsid"), in.fsid)
+	}
+	name := c.text(def, "name")
+	r := c.agent(def, in)
+	if r == nil {
+		return c.children(e, in)
+	}
+	r.ID, r.Why = c.ID(e.Tag, cmp.Or(name, r.Params.Get("ip"))), c.why(def, e.Tag)
+	c.operations(r, e, def)
+	if in.independence == nonCritical {
+		r.Meta.Set("critical", false, "__independent_subtree=2: the rest runs on without it")
+	}
+	return append([]member{{r, in.independence}}, c.children(e, in)...)
+}
+
+// definition follows a reference into <resources>.
+func (c *converter) definition(e *etree.Element, service string) *etree.Element {
+	ref := c.text(e, "ref")
+	if ref == "" {
+		return e
+	}
+	shared := c.all(c.root, "rm", "resources", e.Tag)
+	def := cmp.Or(find(shared, "name", ref), find(shared, "address", ref))
+	switch other := c.usedBy[def]; {
+	case def == nil:
+		c.Errorf(c.at(e), "ref=%q names no <%s> in <resources>", ref, e.Tag)
+	case other == "" || e.Tag == "nfsexport" || e.Tag == "nfsclient":
+		c.usedBy[def] = service
+	case e.Tag == "ip" || e.Tag == "fs":
+		c.Errorf(c.at(e), "%s %s is used by %s too, and cannot be on two nodes", e.Tag, ref, other)
+	default:
+		c.Warnf(c.at(e), "%s %s is used by %s too: each will take the other's for its own, and stop it; make it a clone", e.Tag, ref, other)
+	}
+	return def
+}
+
+func (c *converter) operations(r *plan.Resource, e, def *etree.Element) {
+	interval := map[string]time.Duration{"IPaddr2": 20 * time.Second, "Filesystem": time.Minute}[r.Type]
+	r.Watch(cmp.Or(interval, 30*time.Second), timeout)
+	r.Stop.OnFail = "block" // rgmanager's state "failed"
+	if c.flag(def, "self_fence", false) {
+		r.Stop.OnFail = "fence"
+	}
+	enforced := c.flag(e, "__enforce_timeouts", false)
+	ops := map[string]*plan.Op{"start": &r.Start, "stop": &r.Stop, "status": &r.Monitor, "monitor": &r.Monitor}
+	for _, action := range append(c.all(def, "action"), c.all(e, "action")...) {
+		op := ops[c.text(action, "name")]
+		if op == &r.Monitor {
+			op.Interval = cmp.Or(c.duration(action, "interval"), op.Interval)
+		}
+		if op != nil && enforced {
+			op.Timeout = cmp.Or(c.duration(action, "timeout"), op.Timeout)
+		}
+	}
+}
