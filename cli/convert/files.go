@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package convert
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/quorate/quorate/cli/convert/plan"
+	"github.com/quorate/quorate/internal/atomicfile"
+)
+
+const randomKeySize = 256
+
+type file struct {
+	path string
+	data []byte
+	mode fs.FileMode
+}
+
+// keyFile returns the plan's key, else the one at path, which may have been copied from
+// another node, else a random one.
+func keyFile(p *plan.Plan, path string) (file, error) {
+	f := file{path, p.Key, 0o400}
+	var err error
+	if f.data == nil {
+		f.data, err = os.ReadFile(path)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		f.data = make([]byte, randomKeySize)
+		_, err = rand.Read(f.data)
+	}
+	return f, err
+}
+
+// replace writes the files in order and then calls commit. If anything fails, the files
+// get their old content back.
+func replace(files []file, commit func() error) error {
+	if len(files) == 0 {
+		return commit()
+	}
+	f := files[0]
+	old, err := os.ReadFile(f.path)
+	absent := errors.Is(err, fs.ErrNotExist)
+	if absent {
+		err = os.MkdirAll(filepath.Dir(f.path), 0o755)
+	}
+	if err == nil {
+		err = atomicfile.WriteFile(f.path, f.data, f.mode)
+	}
+	if err != nil {
+		return fmt.Errorf("replace %s: %w", f.path, err)
+	}
+	switch err := replace(files[1:], commit); {
+	case err == nil:
+		return nil
+	case absent:
+		return errors.Join(err, os.Remove(f.path))
+	default:
+		return errors.Join(err, atomicfile.WriteFile(f.path, old, f.mode))
+	}
+}

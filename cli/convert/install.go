@@ -1,0 +1,212 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package convert
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/client"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/convert/plan"
+	"github.com/quorate/quorate/internal/atomicfile"
+)
+
+// cibPatience bounds the load into a running cluster.
+const cibPatience = time.Minute
+
+// digest records which files were applied. Only root may read it, since it would let
+// others test guesses of the secret.
+func (c *conversion) digest() file {
+	var sums []byte
+	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
+		if data, err := os.ReadFile(filepath.Join(c.from, name)); err == nil {
+			sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(data), name)
+		}
+	}
+	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
+}
+
+// configured reports whether the node has a configuration, and warns if it is not that
+// of the old files. It is never replaced unasked: it may have been changed with crm since.
+func (c *conversion) configured() (bool, error) {
+	if _, err := os.Stat(c.io.Paths.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	now := c.digest()
+	if applied, _ := os.ReadFile(now.path); !bytes.Equal(applied, now.data) {
+		c.io.Errorf("warning: the files in %s have changed or were never converted; %s and the CIB are used as they are. "+
+			"To use the files, run `quorate convert %s --apply` on each node\n", c.from, c.io.Paths.CorosyncConf(), c.stack)
+	}
+	return true, c.oldStackStopped()
+}
+
+// install makes the plan this node's configuration.
+func (c *conversion) install(ctx context.Context, p *plan.Plan, ring []byte) error {
+	if err := c.mayInstall(p); err != nil {
+		return err
+	}
+	key, keyErr := keyFile(p, c.io.Paths.Authkey())
+	root, cibErr := p.CIB(false)
+	if err := errors.Join(keyErr, cibErr); err != nil {
+		return err
+	}
+	files := []file{key, c.digest(), {c.io.Paths.CorosyncConf(), ring, 0o644}}
+	conn, err := (&net.Dialer{Timeout: cibPatience}).DialContext(ctx, "unix", c.io.Socket("cibd"))
+	if err == nil {
+		_ = conn.Close()
+		return c.installRunning(ctx, files, root)
+	}
+	if err := c.installStopped(files, root); err != nil {
+		return err
+	}
+	switch unit := map[string]string{"heartbeat": "heartbeat", "cman": "rgmanager"}[c.stack]; {
+	case c.atStart:
+		c.io.Printf("Configuration validated. Starting %s\n", c.stack)
+	case p.Key == nil:
+		c.io.Printf("Applied. Copy %s and the files of %s to the other nodes, then on each: service %s start\n", key.path, c.from, unit)
+	default:
+		c.io.Printf("Applied. Do the same on the other nodes, then on each: service %s start\n", unit)
+	}
+	return nil
+}
+
+func (c *conversion) mayInstall(p *plan.Plan) error {
+	if p.Obstacle != "" {
+		return errors.New(p.Obstacle)
+	}
+	// Nodes that each made a random key would not hear each other, and each run everything.
+	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
+		return fmt.Errorf("the files hold no secret: run corosync-keygen on one node, copy %s to the others, and start again", c.io.Paths.Authkey())
+	}
+	return c.oldStackStopped()
+}
+
+func (c *conversion) installStopped(files []file, root *etree.Element) error {
+	path := filepath.Join(c.io.Paths.CIBDir(), "cib.xml")
+	// A first conversion yields to a cluster that runs already. One that replaces a CIB
+	// must win over the copies that the other nodes still have; at a start, a CIB without
+	// resources is only what a daemon left that ran without configuration.
+	if data, err := os.ReadFile(path); err == nil {
+		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
+			admin, _, _ := document.Versions(old)
+			document.SetVersions(root, admin+1, 1, 0)
+		}
+	}
+	if err := c.backUp(nil); err != nil {
+		return err
+	}
+	// corosync.conf comes last: after a crash before it, the next start converts again.
+	return replace([]file{{path, document.Format(root), 0o600}}, func() error {
+		if err := ownLikeFolder(path); err != nil {
+			return err
+		}
+		return replace(files, func() error { return nil })
+	})
+}
+
+func hasResources(root *etree.Element) bool {
+	resources := document.Section(root, "resources")
+	return resources != nil && len(resources.ChildElements()) > 0
+}
+
+// ownLikeFolder hands a file to the daemon that owns its folder.
+func ownLikeFolder(path string) error {
+	st, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	if owner, ok := st.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
+		return os.Lchown(path, int(owner.Uid), int(owner.Gid))
+	}
+	return nil
+}
+
+func (c *conversion) installRunning(ctx context.Context, files []file, root *etree.Element) error {
+	ctx, cancel := context.WithTimeout(ctx, cibPatience)
+	defer cancel()
+	store, err := client.Dial(c.io.Socket("cibd"))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = store.Close() }()
+	old, err := cibsource.Read(ctx, store)
+	if err != nil {
+		return err
+	}
+	if err := c.backUp(old); err != nil {
+		return err
+	}
+	// A node in standby or maintenance must stay so.
+	for n := range document.Children(document.Section(root, "nodes"), "node") {
+		was := document.ChildWith(document.Section(old, "nodes"), "node", "uname", document.Get(n, "uname"))
+		if was != nil && document.Child(n, "instance_attributes") == nil {
+			for set := range document.Children(was, "instance_attributes") {
+				document.Append(n, document.Clone(set))
+			}
+		}
+	}
+	err = replace(files, func() error {
+		data := document.Compact(document.Child(root, "configuration"))
+		_, err := store.Do(ctx, cib.Request{Op: cib.OpReplace, Section: "configuration", Data: data, Client: "convert"})
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("apply to the running cluster: %w; it is safe to try again", err)
+	}
+	c.io.Printf("Applied; the cluster has the new CIB. Do the same on the other nodes, then run corosync-cfgtool -R on one.\n")
+	return nil
+}
+
+// backUp copies what an installation replaces. The CIB is the running one, or else the
+// stored one with its log of changes.
+func (c *conversion) backUp(running *etree.Element) error {
+	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
+	if running != nil {
+		kept["cib.xml"] = document.Format(running)
+	} else {
+		logs, _ := fs.Glob(os.DirFS(c.io.Paths.CIBDir()), "changes-*.log") // fails only for a bad pattern
+		for _, name := range append(logs, "cib.xml") {
+			paths = append(paths, filepath.Join(c.io.Paths.CIBDir(), name))
+		}
+	}
+	for _, path := range paths {
+		if data, err := os.ReadFile(path); err == nil {
+			kept[filepath.Base(path)] = data
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("back up: %w", err)
+		}
+	}
+	if len(kept) == 0 {
+		return nil
+	}
+	parent := c.io.Paths.Abs("/var/backups")
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return fmt.Errorf("back up: %w", err)
+	}
+	dir, err := os.MkdirTemp(parent, "quorate-convert-"+time.Now().Format("20060102-150405-"))
+	if err != nil {
+		return fmt.Errorf("back up: %w", err)
+	}
+	for name, data := range kept {
+		if err := atomicfile.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
+			return fmt.Errorf("back up: %w", err)
+		}
+	}
+	c.io.Printf("The configuration so far is kept in %s\n", dir)
+	return atomicfile.SyncDir(parent)
+}

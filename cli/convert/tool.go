@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package convert
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/convert/cman"
+	"github.com/quorate/quorate/cli/convert/heartbeat"
+	"github.com/quorate/quorate/cli/convert/plan"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+const short = "make a cluster of the files of heartbeat or cman"
+
+// Tools returns the package's entry for the table of tools.
+func Tools() []cli.Tool {
+	return []cli.Tool{{Name: "convert", Short: short, Dir: cli.NoLink, Run: run}}
+}
+
+// A conversion is one call of the tool.
+type conversion struct {
+	io                   *cli.IO
+	stack, from, out     string
+	apply, atStart, ping bool
+}
+
+func run(ctx context.Context, io *cli.IO, args []string) int {
+	c := conversion{io: io}
+	cmd := &cobra.Command{
+		Use: "convert heartbeat|cman", Short: short,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			folders := map[string]string{"heartbeat": "/etc/ha.d", "cman": "/etc/cluster"}
+			if len(args) != 1 || folders[args[0]] == "" {
+				return exit.Errorf(exit.Usage, "quorate convert: say what to convert: heartbeat or cman")
+			}
+			c.stack, c.from = args[0], cmp.Or(c.from, io.Paths.Abs(folders[args[0]]))
+			if err := c.run(cmd.Context()); err != nil {
+				return exit.Errorf(exit.Error, "quorate convert: %w", err)
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&c.from, "from", "", "Read the files in `DIR`, not in /etc/ha.d or /etc/cluster")
+	f.StringVar(&c.out, "out", "", "Write corosync.conf, cib.xml and authkey into `DIR`")
+	f.BoolVar(&c.apply, "apply", false, "Use the result on this node, and keep what it replaces in /var/backups")
+	f.BoolVar(&c.atStart, "at-start", false, "Apply if there is no corosync.conf, else only say whether the files have changed")
+	f.BoolVar(&c.ping, "ping", false, "Let heartbeat's ping nodes move services although ipfail is not configured")
+	return cli.Execute(ctx, io, cmd, args)
+}
+
+func (c *conversion) run(ctx context.Context) error {
+	if c.atStart {
+		if done, err := c.configured(); done || err != nil {
+			return err
+		}
+	}
+	p, err := c.convert(ctx)
+	if err != nil {
+		return err
+	}
+	if p.Refused() {
+		c.report(p)
+		return fmt.Errorf("the files in %s cannot be used; nothing was written", c.from)
+	}
+	c.io.Printf("%s", p.Summary())
+	c.report(p)
+	ring, ringErr := p.Corosync()
+	cib, cibErr := p.CIB(true)
+	if err := errors.Join(ringErr, cibErr); err != nil {
+		return err
+	}
+	if c.out != "" {
+		if err := c.write(p, ring, document.Format(cib)); err != nil {
+			return err
+		}
+	}
+	if c.apply || c.atStart {
+		return c.install(ctx, p, ring)
+	}
+	if c.out == "" {
+		c.io.Printf("\n==> corosync.conf <==\n%s\n==> cib.xml <==\n%s\nNothing was changed; --apply uses this.\n", ring, document.Format(cib))
+	}
+	return nil
+}
+
+func (c *conversion) convert(ctx context.Context) (*plan.Plan, error) {
+	if c.stack == "cman" {
+		return cman.Convert(os.DirFS(c.from)), nil
+	}
+	in, err := machine(ctx, c.io)
+	if err != nil {
+		return nil, err
+	}
+	in.Dir, in.Ping = os.DirFS(c.from), c.ping
+	return heartbeat.Convert(in), nil
+}
+
+// report prints each message once, in the order of the files.
+func (c *conversion) report(p *plan.Plan) {
+	slices.SortFunc(p.Messages, func(a, b plan.Message) int {
+		return cmp.Or(cmp.Compare(a.At.File, b.At.File), a.At.Line-b.At.Line, cmp.Compare(a.Text, b.Text))
+	})
+	for _, m := range slices.Compact(p.Messages) {
+		c.io.Errorf("%s\n", m)
+	}
+}
+
+func (c *conversion) write(p *plan.Plan, ring, cib []byte) error {
+	key, err := keyFile(p, filepath.Join(c.out, "authkey"))
+	if err != nil {
+		return err
+	}
+	files := []file{key, {filepath.Join(c.out, "corosync.conf"), ring, 0o644}, {filepath.Join(c.out, "cib.xml"), cib, 0o600}}
+	if err := replace(files, func() error { return nil }); err != nil {
+		return err
+	}
+	c.io.Printf("Wrote corosync.conf, cib.xml and authkey into %s\n", c.out)
+	return nil
+}
