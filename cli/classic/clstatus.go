@@ -1,0 +1,197 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/convert"
+	"github.com/quorate/quorate/cli/convert/heartbeat"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/messaging/client"
+)
+
+const (
+	clStatusShort = "show the cluster's state in heartbeat's words"
+	clStatusLong  = "Commands: hbstatus, rscstatus, listnodes [-n|-p], nodestatus NODE, nodetype NODE, nodeweight NODE, " +
+		"listhblinks NODE, hblinkstatus NODE DEVICE, clientstatus NODE CLIENT, hbparameter -p DIRECTIVE."
+	// badQuestion is cl_status's exit code for a word that it does not know.
+	badQuestion exit.Code = 11
+)
+
+func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
+	cmd := &cobra.Command{Use: "cl_status COMMAND [ARGUMENT]...", Short: clStatusShort, Long: clStatusLong}
+	normal := cmd.Flags().BoolP("normal", "n", false, "List only the members")
+	ping := cmd.Flags().BoolP("ping", "p", false, "List only the ping nodes; with hbparameter, the directive follows")
+	cmd.Flags().BoolP("message", "m", false, "Accepted for old scripts; the output is the same")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return cmd.Help()
+		}
+		operands, known := map[string]int{
+			"hbstatus": 0, "rscstatus": 0, "listnodes": 0, "nodestatus": 1, "nodetype": 1, "nodeweight": 1,
+			"listhblinks": 1, "hblinkstatus": 2, "clientstatus": 2, "hbparameter": 1,
+		}[args[0]]
+		switch {
+		case !known:
+			return exit.Errorf(badQuestion, "ERROR: %s: invalid sub-command.", args[0])
+		case len(args) <= operands:
+			return exit.Errorf(badQuestion, "ERROR: %s: not enough arguments. %s", args[0], clStatusLong)
+		case args[0] == "hbparameter":
+			return parameter(io, args[1])
+		}
+		err := withCluster(cmd.Context(), io, patience, func(ctx context.Context, c *cluster) error {
+			switch args[0] {
+			case "hbstatus":
+				io.Printf("Heartbeat is running on this machine.\n")
+			case "rscstatus":
+				io.Printf("%s\n", c.holds())
+			case "listnodes":
+				for _, p := range slices.Backward(c.peers()) {
+					if *normal == *ping || *ping == (p.kind == "ping") {
+						io.Printf("%s\n", p.name)
+					}
+				}
+			default:
+				return c.describe(ctx, args[0], args[1], args[operands])
+			}
+			return nil
+		})
+		if err != nil && args[0] == "hbstatus" {
+			io.Printf("Heartbeat is stopped on this machine.\n")
+			return exit.Silent(exit.Error)
+		}
+		return err
+	}
+	return cli.Execute(ctx, io, cmd, args)
+}
+
+func parameter(io *cli.IO, name string) error {
+	config, err := os.ReadFile(io.Paths.Abs("/etc/ha.d/ha.cf"))
+	if err != nil {
+		return fmt.Errorf("cl_status: %w", err)
+	}
+	value := heartbeat.Parameter(config, name)
+	if value == "" {
+		return exit.Errorf(badQuestion, "ERROR: ha.cf does not set %s", name)
+	}
+	io.Printf("%s\n", value)
+	return nil
+}
+
+// A peer is a member or a ping node.
+type peer struct{ name, id, kind, state string }
+
+func (v view) peers() []peer {
+	var peers []peer
+	for _, n := range v.Nodes {
+		p := peer{n.Name, string(n.ID), "normal", "dead"}
+		if n.Pending {
+			p.state = "up"
+		} else if n.Online {
+			p.state = "active"
+		}
+		peers = append(peers, p)
+	}
+	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
+		// The conversion keeps heartbeat's name as the description, and names the attribute like the resource.
+		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
+			p := peer{name: name, kind: "ping", state: "dead"}
+			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {
+				p.state = "ping"
+			}
+			peers = append(peers, p)
+		}
+	}
+	return peers
+}
+
+// describe answers a question about a node, and about one of its links or clients.
+func (c *cluster) describe(ctx context.Context, question, node, detail string) error {
+	peers := c.peers()
+	i := slices.IndexFunc(peers, func(p peer) bool { return strings.EqualFold(p.name, node) })
+	if i < 0 {
+		return exit.Errorf(badQuestion, "Error. May be due to incorrect node name")
+	}
+	switch p := peers[i]; question {
+	case "nodestatus":
+		c.io.Printf("%s\n", p.state)
+	case "nodetype":
+		c.io.Printf("%s\n", p.kind)
+	case "nodeweight":
+		c.io.Printf("100\n") // ha.cf could not give a node any other
+	case "clientstatus":
+		builtIn := slices.Contains([]string{"ccm", "cib", "crmd", "attrd"}, detail) || detail == "ipfail" && len(peers) > len(c.Nodes)
+		c.io.Printf("%s\n", either(builtIn && p.state == "active", "online", "offline"))
+	default:
+		return c.describeLinks(ctx, p, question == "listhblinks", detail)
+	}
+	return nil
+}
+
+func (c *cluster) describeLinks(ctx context.Context, p peer, list bool, device string) error {
+	links, err := c.links(ctx, p)
+	if err != nil {
+		return fmt.Errorf("cl_status: links to %s: %w", p.name, err)
+	}
+	if list {
+		for _, name := range slices.Sorted(maps.Keys(links)) {
+			c.io.Printf("\t%s\n", name)
+		}
+		return nil
+	}
+	up, known := links[device]
+	if !known {
+		return exit.Errorf(badQuestion, "ERROR: no link to %s is named %s: listhblinks names them", p.name, device)
+	}
+	c.io.Printf("%s\n", either(up, "up", "dead"))
+	return nil
+}
+
+// links reports for each device whether the peer is heard on it.
+func (c *cluster) links(ctx context.Context, p peer) (map[string]bool, error) {
+	if p.kind == "ping" {
+		return map[string]bool{p.name: p.state == "ping"}, nil
+	}
+	bus, err := client.Dial(c.io.Socket("messagingd"))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = bus.Close() }()
+	st, err := bus.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	devices, err := convert.Devices()
+	links := map[string]bool{}
+	for _, l := range st.Links {
+		name := l.LocalAddr
+		for device, prefixes := range devices {
+			if slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Addr().String() == l.LocalAddr }) {
+				name = device
+			}
+		}
+		links[name] = links[name] || p.name == c.self || l.Connected && strconv.FormatUint(uint64(l.Peer), 10) == p.id
+	}
+	return links, err
+}
+
+func either(condition bool, yes, no string) string {
+	if condition {
+		return yes
+	}
+	return no
+}

@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+const clustatShort = "show members and services in rgmanager's words"
+
+// A listing is what clustat is to show.
+type listing struct {
+	service, member string
+	xml, quorum     bool
+}
+
+func runClustat(ctx context.Context, io *cli.IO, args []string) int {
+	var l listing
+	cmd := &cobra.Command{Use: "clustat", Short: clustatShort, Args: cobra.NoArgs}
+	f := cmd.Flags()
+	f.StringVarP(&l.service, "service", "s", "", "Show only this `SERVICE`")
+	f.StringVarP(&l.member, "member", "m", "", "Show only this `NODE`")
+	f.BoolVarP(&l.xml, "xml", "x", false, "Print XML")
+	f.BoolVarP(&l.quorum, "quorum", "Q", false, "Print nothing; exit with 0 if the cluster has quorum, else with 1")
+	every := f.Uint16P("interval", "i", 0, "Print again each so many `SECONDS`")
+	cmd.RunE = func(*cobra.Command, []string) error {
+		for {
+			err := withCluster(ctx, io, patience, func(_ context.Context, c *cluster) error {
+				text, err := c.list(l)
+				io.Printf("%s", text)
+				return err
+			})
+			if err != nil || *every == 0 {
+				return err
+			}
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(time.Duration(*every) * time.Second):
+			}
+		}
+	}
+	return cli.Execute(ctx, io, cmd, args)
+}
+
+func (v view) list(l listing) (string, error) {
+	nodes, services := v.Nodes, v.services()
+	switch {
+	case l.quorum && v.Quorate:
+		return "", nil
+	case l.quorum:
+		return "", exit.Silent(exit.Error)
+	case l.service != "":
+		s := v.service(l.service)
+		if s == nil {
+			return "", fmt.Errorf("clustat: no service is named %q", l.service)
+		}
+		nodes, services = nil, []*status.Resource{s}
+	case l.member != "":
+		n := v.FindNode(l.member)
+		if n == nil {
+			return "", fmt.Errorf("clustat: no member is named %q", l.member)
+		}
+		nodes, services = []*status.Node{n}, nil
+	}
+	name := options.Read(v.Root, v.Now).Text("cluster-name")
+	if l.xml {
+		return v.listXML(name, nodes, services), nil
+	}
+	head := fmt.Sprintf("Cluster Status for %s @ %s\nMember Status: %s\n\n", name, v.Now.Format(time.ANSIC), either(v.Quorate, "Quorate", "Inquorate"))
+	return either(l.service+l.member == "", head, "") + v.tables(nodes, services), nil
+}
+
+func (v view) tables(nodes []*status.Node, services []*status.Resource) string {
+	const nodeRow, serviceRow = " %-40s %4s %s\n", " %-30s %-30s %s\n"
+	var b strings.Builder
+	if len(nodes) > 0 {
+		fmt.Fprintf(&b, nodeRow+nodeRow, "Member Name", "ID  ", "Status", "------ ----", "----", "------")
+	}
+	for _, n := range nodes {
+		fmt.Fprintf(&b, nodeRow, n.Name, n.ID,
+			either(n.Online, "Online", "Offline")+either(n.Name == v.self, ", Local", "")+either(slices.Contains(v.ready(), n.Name), ", rgmanager", ""))
+	}
+	if len(services) > 0 {
+		b.WriteString(either(len(nodes) > 0, "\n", ""))
+		fmt.Fprintf(&b, serviceRow+serviceRow, "Service Name", "Owner (Last)", "State", "------- ----", "----- ------", "-----")
+	}
+	for _, s := range services {
+		fmt.Fprintf(&b, serviceRow, title(s), cmp.Or(owner(s), "("+v.lastOwner(s)+")"), v.state(s)+either(frozen(s), " [Z]", ""))
+	}
+	return b.String()
+}
+
+func (v view) listXML(name string, nodes []*status.Node, services []*status.Resource) string {
+	bit := func(b bool) string { return either(b, "1", "0") }
+	root := document.New("clustat", "version", "4.1.1")
+	document.Add(root, "cluster", "name", name)
+	document.Add(root, "quorum", "quorate", bit(v.Quorate), "groupmember", bit(slices.Contains(v.ready(), v.self)))
+	list := document.Add(root, "nodes")
+	for _, n := range nodes {
+		id, _ := strconv.ParseUint(string(n.ID), 10, 32) // a remote node has none
+		document.Add(list, "node", "name", n.Name, "state", bit(n.Online), "local", bit(n.Name == v.self),
+			"rgmanager", bit(slices.Contains(v.ready(), n.Name)), "qdisk", "0", "nodeid", fmt.Sprintf("0x%08x", id))
+	}
+	numbers := map[string]string{"stopped": "110", "starting": "111", "started": "112", "stopping": "113", "failed": "114", "recovering": "118", "disabled": "119"}
+	list = document.Add(root, "groups")
+	for _, s := range services {
+		document.Add(list, "group", "name", title(s), "state", numbers[v.state(s)], "state_str", v.state(s),
+			"flags", bit(frozen(s)), "flags_str", either(frozen(s), "frozen", ""), "owner", cmp.Or(owner(s), "none"), "last_owner", v.lastOwner(s))
+	}
+	return "<?xml version=\"1.0\"?>\n" + string(document.Format(root))
+}
+
+// title returns a service's name with its kind in front.
+func title(s *status.Resource) string {
+	m := members(s)
+	return either(len(m) == 1 && document.Get(m[0].XML, "type") == "VirtualDomain", "vm:", "service:") + s.ID
+}
+
+func (v view) service(name string) *status.Resource {
+	for _, s := range v.services() {
+		if name == s.ID || name == title(s) {
+			return s
+		}
+	}
+	return nil
+}
+
+func frozen(s *status.Resource) bool { return !s.Is(status.Managed) }
+
+func (v view) state(s *status.Resource) string {
+	var blocked, failed, partial bool
+	for _, r := range members(s) {
+		blocked = blocked || r.Is(status.Failed) && r.Is(status.Blocked)
+		if r.Is(status.Critical) {
+			failed = failed || r.Is(status.Failed)
+			partial = partial || len(r.ActiveOn) == 0 || r.PendingAction == "start"
+		}
+	}
+	switch active := owner(s) != ""; {
+	case blocked:
+		return "failed"
+	case s.Disabled():
+		return either(active, "stopping", "disabled")
+	case !active:
+		return "stopped"
+	case failed:
+		return "recovering"
+	case partial:
+		return either(v.idle, "failed", "starting")
+	}
+	return "started"
+}
+
+// lastOwner returns the node that stopped the service last.
+func (v view) lastOwner(s *status.Resource) string {
+	name, latest := "none", int64(-1)
+	for _, n := range v.Nodes {
+		for _, r := range members(s) {
+			for op := range document.Children(v.History(n.Name, r.ID), "lrm_rsc_op") {
+				when, _ := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64) // 0 where it is not known
+				if document.Get(op, "operation") == "stop" && when > latest {
+					name, latest = n.Name, when
+				}
+			}
+		}
+	}
+	return name
+}

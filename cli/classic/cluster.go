@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classic
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// patience bounds a command that only asks or writes.
+const patience = 30 * time.Second
+
+// Tools returns the package's entries for the table of tools.
+func Tools() []cli.Tool {
+	return []cli.Tool{
+		{Name: "cl_status", Short: clStatusShort, Run: runClStatus},
+		handOverTool("hb_standby", "hand services to the other node, as under heartbeat", true),
+		handOverTool("hb_takeover", "take services from the other node, as under heartbeat", false),
+		{Name: "clustat", Short: clustatShort, Run: runClustat},
+		{Name: "clusvcadm", Short: clusvcadmShort, Run: runClusvcadm},
+	}
+}
+
+// A view is the cluster as this node saw it at one moment.
+type view struct {
+	*status.Cluster
+	self string
+	idle bool
+}
+
+// A cluster is the connections to the node's daemons, and the latest view.
+type cluster struct {
+	view
+	io         *cli.IO
+	store      cib.Store
+	controller crmd.Controller
+}
+
+// withCluster connects, looks at the cluster, and runs do, all within the limit.
+func withCluster(ctx context.Context, io *cli.IO, limit time.Duration, do func(context.Context, *cluster) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	down := func(err error) error {
+		return fmt.Errorf("%s: the cluster does not answer on this machine (is it started?): %w", io.Tool, err)
+	}
+	c := &cluster{io: io}
+	var err error
+	if c.controller, err = cibsource.Controller(io); err != nil {
+		return down(err)
+	}
+	defer func() { _ = c.controller.Close() }()
+	if c.store, err = cibsource.Open(io); err != nil {
+		return down(err)
+	}
+	defer func() { _ = c.store.Close() }()
+	if err := c.look(ctx); err != nil {
+		return down(err)
+	}
+	return do(ctx, c)
+}
+
+func (c *cluster) look(ctx context.Context) error {
+	st, err := c.controller.Status(ctx)
+	if err != nil {
+		return err
+	}
+	root, err := cibsource.Read(ctx, c.store)
+	if err != nil {
+		return err
+	}
+	state, err := status.Unpack(root, status.Settings{Now: time.Now()})
+	if err == nil {
+		c.view = view{state, st.Node, st.DC != "" && st.Idle}
+	}
+	return err
+}
+
+func (v view) services() []*status.Resource {
+	return slices.DeleteFunc(slices.Clone(v.Resources), func(r *status.Resource) bool {
+		return r.Variant != status.Group && r.Variant != status.Primitive || document.Get(r.XML, "class") == "stonith" || r.Is(status.Removed)
+	})
+}
+
+// ready returns the nodes that can take services now.
+func (v view) ready() []string {
+	var names []string
+	for _, n := range v.Nodes {
+		if n.Online && !n.Unclean && !n.Standby && !n.Shutdown && !n.Maintenance {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+func members(service *status.Resource) []*status.Resource {
+	if service.Variant == status.Group {
+		return service.Children
+	}
+	return []*status.Resource{service}
+}
+
+// owner returns the node on which any of a service is active, or "".
+func owner(service *status.Resource) string {
+	for _, r := range members(service) {
+		if len(r.ActiveOn) > 0 {
+			return r.ActiveOn[0].Name
+		}
+	}
+	return ""
+}

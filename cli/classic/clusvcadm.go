@@ -1,0 +1,249 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classic
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/quick"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+const (
+	clusvcadmShort = "enable, disable and move services, as under rgmanager"
+	// movePatience outlasts a stop and a start with the timeouts of a converted service.
+	movePatience = 30 * time.Minute
+	lookEvery    = 100 * time.Millisecond
+	// giveUpAfter is how long the cluster must be idle before a request counts as refused.
+	giveUpAfter = 3 * time.Second
+)
+
+var errNotDone = errors.New("the cluster did not do it; crm_mon -1 and crm_resource --why say why")
+
+// An order is one call of clusvcadm.
+type order struct {
+	*cluster
+	verb, name, member string
+}
+
+func runClusvcadm(ctx context.Context, io *cli.IO, args []string) int {
+	var o order
+	cmd := &cobra.Command{Use: "clusvcadm", Short: clusvcadmShort, Args: cobra.NoArgs}
+	for _, v := range [][3]string{
+		{"enable", "e", "Forget the failures of `SERVICE` and start it"},
+		{"disable", "d", "Stop `SERVICE` until it is enabled"},
+		{"stop", "s", "Stop `SERVICE`, like --disable"},
+		{"relocate", "r", "Move `SERVICE` to another node"},
+		{"migrate", "M", "Move `SERVICE`, while it runs if it can"},
+		{"restart", "R", "Restart `SERVICE` in place"},
+		{"freeze", "Z", "Leave `SERVICE` alone, whatever happens to it"},
+		{"unfreeze", "U", "Manage `SERVICE` again"},
+		{"lock", "l", "Leave all services alone (maintenance mode)"},
+		{"unlock", "u", "Manage all services again"},
+	} {
+		cli.AddVerb(cmd.Flags(), &o.verb, &o.name, v[0], v[1], strings.Contains(v[2], "`"), v[2])
+	}
+	cmd.Flags().StringVarP(&o.member, "member", "m", "", "The `NODE` to start it on")
+	cmd.Flags().BoolP("domain", "F", false, "Start it where its failover domain says; this is the default")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if o.verb == "" {
+			return errors.New("clusvcadm: say what to do, such as -r SERVICE -m NODE; --help lists the options")
+		}
+		return withCluster(cmd.Context(), io, movePatience, o.run)
+	}
+	return cli.Execute(ctx, io, cmd, args)
+}
+
+func (o *order) run(ctx context.Context, c *cluster) error {
+	o.cluster = c
+	if o.verb == "lock" || o.verb == "unlock" {
+		err := o.tool(ctx, "crm_attribute", "-n", "maintenance-mode", "-v", strconv.FormatBool(o.verb == "lock"))
+		if err == nil {
+			o.io.Printf("Resource groups %sed\n", o.verb)
+		}
+		return err
+	}
+	s := o.service(o.name)
+	if s == nil {
+		return fmt.Errorf("clusvcadm: Service does not exist: %s; clustat lists them", o.name)
+	}
+	if o.name = s.ID; o.member != "" {
+		n := o.FindNode(o.member)
+		if n == nil || !slices.Contains(o.ready(), n.Name) {
+			return fmt.Errorf("clusvcadm: member %s cannot take services; these can: %s", o.member, strings.Join(o.ready(), ", "))
+		}
+		o.member = n.Name
+	}
+	o.io.Printf("%s...", o.announcement(title(s)))
+	if err := o.carryOut(ctx, s); err != nil {
+		o.io.Printf("Failure\n")
+		return fmt.Errorf("clusvcadm: %s %s: %w", o.verb, title(s), err)
+	}
+	o.io.Printf("Success\n")
+	if o.verb == "enable" || o.verb == "relocate" {
+		o.io.Printf("%s is now running on %s\n", title(s), owner(o.service(o.name)))
+	}
+	return nil
+}
+
+func (o *order) announcement(service string) string {
+	who := either(o.member == "", "Local machine", "Member "+o.member)
+	switch o.verb {
+	case "relocate", "migrate":
+		return "Trying to " + o.verb + " " + service + either(o.member == "", "", " to "+o.member)
+	case "enable", "restart":
+		return who + " trying to " + o.verb + " " + service
+	}
+	return who + " " + map[string]string{"disable": "disabling", "stop": "stopping", "freeze": "freezing", "unfreeze": "unfreezing"}[o.verb] + " " + service
+}
+
+func (o *order) carryOut(ctx context.Context, s *status.Resource) error {
+	switch {
+	case o.verb == "freeze" || o.verb == "unfreeze":
+		return o.setMeta(ctx, "maintenance", strconv.FormatBool(o.verb == "freeze"))
+	case frozen(s):
+		return errors.New("the service is frozen: -U or -u ends that")
+	case o.verb == "enable":
+		return o.enable(ctx, s)
+	case o.verb == "disable" || o.verb == "stop":
+		return o.disable(ctx)
+	case s.Disabled():
+		return errors.New("the service is disabled: -e starts it")
+	case o.verb == "restart":
+		return o.tool(ctx, "crm_resource", "--restart", "-r", o.name)
+	}
+	return o.relocate(ctx, owner(s))
+}
+
+func (o *order) enable(ctx context.Context, s *status.Resource) error {
+	// A service that runs is not sent home by being enabled once more.
+	if o.member != "" || owner(s) == "" {
+		if err := o.pin(ctx, o.member); err != nil {
+			return err
+		}
+	}
+	if err := o.forgive(ctx, ""); err != nil {
+		return err
+	}
+	if err := o.setMeta(ctx, "target-role", "Started"); err != nil {
+		return err
+	}
+	return o.await(ctx, "started", o.member)
+}
+
+func (o *order) disable(ctx context.Context) error {
+	if err := o.setMeta(ctx, "target-role", "Stopped"); err != nil {
+		return err
+	}
+	// This is rgmanager's way out of the state failed: the stop is tried again.
+	if err := o.forgive(ctx, ""); err != nil {
+		return err
+	}
+	return o.await(ctx, "disabled", "")
+}
+
+// relocate tries the member, or each other node in turn, and then goes back.
+func (o *order) relocate(ctx context.Context, from string) error {
+	targets := []string{o.member}
+	if o.member == "" {
+		targets = slices.DeleteFunc(o.ready(), func(n string) bool { return n == from })
+	}
+	if len(targets) == 0 {
+		return errors.New("no other member can take it")
+	}
+	for _, to := range targets {
+		if err := errors.Join(o.pin(ctx, to), o.forgive(ctx, to)); err != nil {
+			return err
+		}
+		if err := o.await(ctx, "started", to); !errors.Is(err, errNotDone) {
+			return err
+		}
+	}
+	return errors.Join(errNotDone, o.pin(ctx, from))
+}
+
+// pin draws the service to a node until that node restarts, or to none.
+func (o *order) pin(ctx context.Context, node string) error {
+	id := "clusvcadm-" + o.name
+	if node != "" {
+		location := document.New("rsc_location", "id", id, "rsc", o.name)
+		rule := document.Add(location, "rule", "id", id+"-rule", "score", "INFINITY")
+		document.Add(rule, "expression", "id", id+"-expression", "attribute", id, "operation", "defined")
+		req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(location), CanCreate: true, Client: o.io.Tool}
+		if _, err := o.store.Do(ctx, req); err != nil {
+			return err
+		}
+		if err := o.store.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: id, Value: "here"}); err != nil {
+			return err
+		}
+	}
+	pins, err := o.store.Attrs(ctx, id, "")
+	for _, a := range pins {
+		if a.Node != node {
+			err = errors.Join(err, o.store.SetAttr(ctx, cib.AttrUpdate{Node: a.Node, Name: id, Delete: true}))
+		}
+	}
+	return err
+}
+
+// forgive forgets the service's failures on a node, or on all: rgmanager kept none.
+func (o *order) forgive(ctx context.Context, node string) error {
+	for _, r := range members(o.service(o.name)) {
+		if err := o.controller.Cleanup(ctx, crmd.CleanupRequest{Resource: r.ID, Node: node, FailuresOnly: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// await waits until the service has a state, on the node if one is given.
+func (o *order) await(ctx context.Context, state, node string) error {
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	for idle := time.Duration(0); idle < giveUpAfter; idle += lookEvery {
+		if err := o.look(ctx); err != nil {
+			return err
+		}
+		switch s := o.service(o.name); {
+		case s == nil:
+			return errors.New("the service was deleted")
+		case !o.idle:
+			idle = 0
+		case o.state(s) == state && (node == "" || owner(s) == node):
+			return nil
+		}
+		<-tick.C
+	}
+	return errNotDone
+}
+
+func (o *order) setMeta(ctx context.Context, name, value string) error {
+	return o.tool(ctx, "crm_resource", "-r", o.name, "--meta", "-p", name, "-v", value)
+}
+
+// tool runs another tool, whose output matters only if it fails.
+func (o *order) tool(ctx context.Context, name string, args ...string) error {
+	var said bytes.Buffer
+	io := *o.io
+	io.Tool, io.Stdout, io.Stderr = name, &said, &said
+	for _, t := range quick.Tools() {
+		if t.Name == name && t.Run(ctx, &io, args) == 0 {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: %s", name, bytes.TrimSpace(said.Bytes()))
+}

@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classic
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/convert/heartbeat"
+)
+
+func handOverTool(name, short string, give bool) cli.Tool {
+	return cli.Tool{Name: name, Short: short, Run: func(ctx context.Context, io *cli.IO, args []string) int {
+		cmd := &cobra.Command{Use: name + " [all|foreign|local|failback]", Short: short}
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			which := append(args, "all")[0]
+			if len(args) > 1 || !slices.Contains([]string{"all", "foreign", "local", "failback"}, which) {
+				return errors.New("usage: " + cmd.Use)
+			}
+			if which == "failback" { // services go home, whoever asks
+				which = either(give, "foreign", "local")
+			}
+			return withCluster(cmd.Context(), io, patience, func(ctx context.Context, c *cluster) error {
+				updates, err := c.handOver(which, give)
+				for i := 0; err == nil && i < len(updates); i++ {
+					err = c.store.SetAttr(ctx, updates[i])
+				}
+				if err != nil {
+					return fmt.Errorf("%s: %w", name, err)
+				}
+				if give {
+					io.Printf("Going standby [%s].\n", which)
+				}
+				return nil
+			})
+		}
+		return cli.Execute(ctx, io, cmd, args)
+	}}
+}
+
+// homes returns the home node of each service that came from haresources.
+func (v view) homes() map[string]string {
+	homes := map[string]string{}
+	for location := range document.Children(document.Section(v.Root, "constraints"), "rsc_location") {
+		for e := range document.All(location, "expression") {
+			if home, ok := strings.CutPrefix(document.Get(e, "attribute"), heartbeat.HandOver); ok {
+				homes[document.Get(location, "rsc")] = home
+			}
+		}
+	}
+	return homes
+}
+
+// handOver returns the attributes that move all, the local or the foreign services away
+// from this node, or to it.
+func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
+	homes := slices.Compact(slices.Sorted(maps.Values(v.homes())))
+	if len(homes) == 0 {
+		return nil, errors.New("no service came from haresources: use crm resource move or crm node standby")
+	}
+	takes := func(node string) bool { return (node == v.self) != give }
+	if !slices.ContainsFunc(v.ready(), takes) {
+		return nil, errors.New("the node that would take the services is offline, in standby or in maintenance: see crm_mon -1")
+	}
+	var updates []cib.AttrUpdate
+	for _, home := range homes {
+		if which != "all" && (home == v.self) != (which == "local") {
+			continue
+		}
+		for _, node := range v.ready() {
+			up := cib.AttrUpdate{Node: node, Name: heartbeat.HandOver + home, Value: heartbeat.Gives}
+			if takes(node) {
+				up.Value = heartbeat.Takes
+			}
+			updates = append(updates, up)
+		}
+	}
+	return updates, nil
+}
+
+// holds says in heartbeat's word which services this node has.
+func (v view) holds() string {
+	if !v.idle {
+		return "transition"
+	}
+	var local, foreign, hasOwn, peersHaveOwn bool
+	homes := v.homes()
+	for _, s := range v.services() {
+		own, here := homes[s.ID] == v.self, owner(s) == v.self
+		local, foreign = local || own && here, foreign || !own && here
+		hasOwn, peersHaveOwn = hasOwn || own, peersHaveOwn || !own
+	}
+	switch {
+	case foreign && (local || !hasOwn), local && !peersHaveOwn && len(v.ready()) == 1:
+		return "all"
+	case local:
+		return "local"
+	case foreign:
+		return "foreign"
+	}
+	return "none"
+}
