@@ -10,6 +10,8 @@ import (
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/agenttool"
+	"github.com/quorate/quorate/cli/classic"
+	"github.com/quorate/quorate/cli/convert"
 	"github.com/quorate/quorate/cli/corosync"
 	"github.com/quorate/quorate/cli/crm"
 	"github.com/quorate/quorate/cli/crmmon"
@@ -33,6 +35,8 @@ func tools() []cli.Tool {
 		crmmon.Tools(),
 		report.Tools(),
 		firstrun.Tools(find),
+		convert.Tools(),
+		classic.Tools(),
 		crm.Tools(crm.Options{Find: find}),
 	)
 }
