@@ -1,0 +1,272 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// flagScript is an administrator's own script for resource.d.
+const flagScript = `#!/bin/sh
+case $2 in
+start) touch "/run/flag-$1" ;;
+stop) rm -f "/run/flag-$1" ;;
+status) if [ -e "/run/flag-$1" ]; then echo running; else echo stopped; fi ;;
+esac
+`
+
+// A pair is two nodes with an older stack's files, no corosync.conf, and a crossover
+// cable on eth1.
+type pair struct {
+	*cluster
+	one, two *lab.Node
+}
+
+func newPair(t *testing.T) pair {
+	t.Helper()
+	c := newCluster(t, 2)
+	p := pair{c, c.Node(1), c.Node(2)}
+	pid := func(n *lab.Node) string { return strconv.Itoa(n.Processes("systemd")[0]) }
+	cable := exec.CommandContext(t.Context(), "ip", "link", "add", "eth1", "netns", pid(p.one), "type", "veth", "peer", "name", "eth1", "netns", pid(p.two))
+	if out, err := cable.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for i, n := range c.members() {
+		c.run(n, "sh", "-ec", fmt.Sprintf("rm /etc/corosync/corosync.conf; ip addr add 203.0.113.%d/24 dev eth1; ip link set eth1 up", i+1))
+	}
+	return p
+}
+
+// heartbeatPair starts a pair from heartbeat's three files, in which each node has only
+// its peer's address.
+func heartbeatPair(t *testing.T, settings string) pair {
+	t.Helper()
+	p := newPair(t)
+	for i, n := range p.members() {
+		config := fmt.Sprintf("%s\ninitdead 120\nlogfile /var/log/ha-log\nbcast eth0\nucast eth1 203.0.113.%d\nnode node1 node2\n"+
+			"ping 198.51.100.1\nrespawn hacluster /usr/lib64/heartbeat/ipfail\n", settings, 2-i)
+		line := fmt.Sprintf("node1 %s/24/eth0 Filesystem::%s::%s::none::bind flag::blue %s\n", floating, lab.WebSource, lab.WebRoot, lab.WebUnit)
+		p.check(errors.Join(
+			n.WriteFile("/etc/ha.d/ha.cf", 0o644, config), n.WriteFile("/etc/ha.d/haresources", 0o644, line),
+			n.WriteFile("/etc/ha.d/authkeys", 0o600, "auth 1\n1 sha1 a-secret-for-this-test\n"),
+			n.WriteFile("/etc/ha.d/resource.d/flag", 0o755, flagScript), os.Remove(n.Root()+"/etc/corosync/authkey"),
+		))
+	}
+	p.service("heartbeat", "start", p.one, p.two)
+	p.settlesOn(p.one)
+	return p
+}
+
+func (p pair) check(err error) {
+	p.t.Helper()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p pair) service(name, verb string, nodes ...*lab.Node) {
+	p.t.Helper()
+	var g errgroup.Group
+	for _, n := range nodes {
+		g.Go(func() error { return n.Exec(p.t.Context(), "timeout", "120", "service", name, verb).Err() })
+	}
+	p.check(g.Wait())
+}
+
+// says waits until a command's output has some words.
+func (p pair) says(n *lab.Node, command, want string) {
+	p.t.Helper()
+	lab.Until(p.t, formTimeout, command+" says "+want, func() error {
+		if r := p.try(n, strings.Fields(command)...); !strings.Contains(strings.Join(strings.Fields(r.Stdout), " "), want) {
+			return errors.New(r.String())
+		}
+		return nil
+	})
+}
+
+func (p pair) settlesOn(n *lab.Node) {
+	p.t.Helper()
+	lab.Until(p.t, formTimeout, "the service is on "+n.Name, func() error {
+		if h := p.holder(formTimeout); h != n {
+			return fmt.Errorf("it is on %s", h.Name)
+		}
+		return nil
+	})
+	p.says(n, "clustat", n.Name+" started")
+}
+
+// outage measures how long the page is away after an event that leaves it on a node.
+func (p pair) outage(what string, to *lab.Node, event func()) {
+	p.t.Helper()
+	client := p.Fetch(floating)
+	defer client.Stop()
+	answers := func() {
+		since := time.Now()
+		lab.Until(p.t, formTimeout, "the page comes", func() error {
+			if client.AnsweredSince(since) == "" {
+				return errors.New("no answer")
+			}
+			return nil
+		})
+	}
+	answers()
+	event()
+	p.settlesOn(to)
+	answers()
+	p.figure(what, client.Longest().Duration())
+}
+
+func (p pair) stopAndReturn() {
+	p.outage("1 stop", p.two, func() { p.service("heartbeat", "stop", p.one) })
+	p.says(p.one, "cl_status hbstatus", "Heartbeat is stopped")
+	p.says(p.two, "cl_status rscstatus", "all")
+	p.says(p.two, "cl_status nodestatus node1", "dead")
+	p.run(p.two, "test", "-e", "/run/flag-blue")
+	p.outage("1b start again", p.one, func() { p.service("heartbeat", "start", p.one) })
+	p.says(p.one, "cl_status rscstatus", "local")
+}
+
+func (p pair) pullPublicCable() {
+	p.says(p.one, "cl_status nodestatus 198.51.100.1", "ping")
+	p.outage("2 public cable out", p.two, func() { p.check(p.one.Cut()) })
+	p.says(p.one, "cl_status nodestatus 198.51.100.1", "dead")
+	p.says(p.two, "cl_status hblinkstatus node1 eth0", "dead")
+	p.says(p.two, "cl_status hblinkstatus node1 eth1", "up")
+}
+
+func TestHeartbeatsFilesGiveAWorkingCluster(t *testing.T) {
+	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
+	p.says(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
+	p.run(p.one, "test", "-s", "/var/log/ha-log")
+	p.outage("hb_standby", p.two, func() { p.run(p.one, "hb_standby") })
+	p.outage("hb_takeover", p.one, func() { p.run(p.one, "hb_takeover", "local") })
+	p.stopAndReturn()
+	p.pullPublicCable()
+}
+
+func longHeartbeatRun(t *testing.T) {
+	t.Helper()
+	if os.Getenv("E2E_HEARTBEAT") == "" {
+		t.Skip("takes minutes: set E2E_HEARTBEAT=1")
+	}
+}
+
+// The figures are those of docs/operations/heartbeat.md.
+func TestHeartbeatsFiveAcceptanceTests(t *testing.T) {
+	longHeartbeatRun(t)
+	p := heartbeatPair(t, "keepalive 1\ndeadtime 8\nauto_failback on")
+	p.stopAndReturn()
+	p.pullPublicCable()
+	p.outage("2b cable back", p.one, func() { p.check(p.one.Heal()) })
+	p.outage("5 kill -9", p.one, func() {
+		for _, daemon := range []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", "crmd"} {
+			if p.one.Signal(daemon, syscall.SIGKILL) == 0 {
+				t.Errorf("no %s to kill", daemon)
+			}
+		}
+		p.settleWithPings()
+	})
+
+	// Without fencing both hold everything from here on, so the witness starts afresh behind it.
+	if twice := p.witness.Doubles(); len(twice) > 0 {
+		t.Errorf("twice: %v", twice)
+	}
+	p.run(p.one, "ip", "link", "set", "eth1", "down")
+	p.check(errors.Join(p.one.Block(t.Context(), p.two), p.two.Block(t.Context(), p.one)))
+	p.says(p.two, "cl_status rscstatus", "all")
+	p.says(p.one, "cl_status rscstatus", "all")
+	p.outage("4b links back", p.one, func() {
+		p.run(p.one, "ip", "link", "set", "eth1", "up")
+		p.check(errors.Join(p.one.Unblock(t.Context()), p.two.Unblock(t.Context())))
+		p.settleWithPings()
+	})
+	p.witness.Stop()
+	p.witness = p.Watch(addressThing, mountThing, serverThing)
+	p.outage("3 power off", p.two, p.one.Kill)
+}
+
+// settleWithPings waits until both nodes have reported their ping node and nothing moves.
+func (p pair) settleWithPings() {
+	p.t.Helper()
+	p.awaitOnline(p.one, p.two)
+	for _, n := range p.members() {
+		p.says(n, "cl_status nodestatus 198.51.100.1", "ping")
+	}
+	p.run(p.one, "crm_resource", "--wait")
+}
+
+func TestHeartbeatWithoutFailback(t *testing.T) {
+	longHeartbeatRun(t)
+	p := heartbeatPair(t, "udpport 1694\ndeadtime 4\nauto_failback off")
+	p.settleWithPings()
+	p.outage("restart, failback off", p.two, func() { p.service("heartbeat", "restart", p.one) })
+	p.outage("1c start again, failback off", p.two, p.settleWithPings)
+	p.says(p.one, "cl_status rscstatus", "none")
+	p.outage("hb_standby", p.one, func() { p.run(p.two, "hb_standby") })
+	p.pullPublicCable() // a node that gave its services away still takes them
+	p.check(p.one.Heal())
+
+	p.run(p.one, "sed", "-i", "s/flag::blue/flag::green/", "/etc/ha.d/haresources")
+	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
+	p.says(p.two, "crm_resource -r flag-green --locate", "is running on")
+
+	// Applied to a stopped node, the files win over the CIB of the one that ran on.
+	p.service("heartbeat", "stop", p.one)
+	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
+	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
+	p.service("heartbeat", "start", p.one)
+	p.says(p.two, "crm_resource -r flag-red --locate", "is running on")
+}
+
+func TestRgmanagersFileAndCommands(t *testing.T) {
+	longHeartbeatRun(t)
+	p := newPair(t)
+	config := fmt.Sprintf(`<cluster name="lab" config_version="1"><cman two_node="1" expected_votes="1"/>
+<clusternodes><clusternode name="node1" nodeid="1"/><clusternode name="node2" nodeid="2"/></clusternodes>
+<rm><failoverdomains><failoverdomain name="first"><failoverdomainnode name="node1"/></failoverdomain></failoverdomains>
+<service name="web" domain="first"><ip address="%s/24"/></service></rm></cluster>`, floating)
+	for _, n := range p.members() {
+		p.check(n.WriteFile("/etc/cluster/cluster.conf", 0o644, config))
+	}
+	p.service("rgmanager", "start", p.one, p.two)
+	p.awaitOnline(p.one, p.two)
+	p.says(p.two, "clustat", "service:web node1 started")
+	p.says(p.two, "clustat", "Cluster Status for lab @")
+	for _, step := range []struct {
+		options, state string
+		code           int
+	}{
+		{"-r web", "node2 started", 0},
+		{"-R web", "node2 started", 0},
+		{"-Z web", "node2 started [Z]", 0},
+		{"-d web", "node2 started [Z]", 1},
+		{"-U web", "node2 started", 0},
+		{"-d service:web", "disabled", 0},
+		{"-r web", "disabled", 1},
+		{"-e web", "node1 started", 0},
+		{"-r web -m node2", "node2 started", 0},
+		{"-r web -m node9", "node2 started", 1},
+		{"-l", "node2 started [Z]", 0},
+		{"-u", "node2 started", 0},
+	} {
+		r := p.try(p.one, strings.Fields("clusvcadm "+step.options)...)
+		if state := strings.Join(strings.Fields(p.run(p.one, "clustat", "-s", "web")), " "); r.Code != step.code || !strings.HasSuffix(state, step.state) {
+			t.Fatalf("%v\nthen: %s\nwant code %d and %s", r, state, step.code, step.state)
+		}
+	}
+	p.service("cman", "stop", p.two)
+	p.says(p.one, "clustat", "service:web node1 started")
+}
