@@ -128,6 +128,9 @@ func (f *finder) agent(id string, e *etree.Element) {
 			// systemd writes other characters with a backslash, and / as -.
 			plain = strings.TrimLeft(strings.ReplaceAll(name, `\`, "_"), "-")
 		}
+		if key == "type" && class == "stonith" {
+			plain = strings.TrimPrefix(name, "external/") // a plugin of cluster-glue
+		}
 		if has && !value.PlainName(plain) {
 			f.add(Problem{id, key, name, fmt.Sprintf("%s: %s %q does not look like the name of an agent, which has letters, digits and ._-@:+ only", id, key, name)})
 		}

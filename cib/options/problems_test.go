@@ -34,7 +34,7 @@ func TestEverySettingThatIsNotUnderstoodIsNamed(t *testing.T) {
 				</primitive></group>
 			<primitive id="ip" class="ocf" provider="../heartbeat" type="IPaddr2 "/>
 			<primitive id="unit" class="systemd" type="getty@tty\x2d1"/>
-			<primitive id="power" class="stonith" type="fence_x"><instance_attributes id="pi"><nvpair id="p1" name="pcmk_hostlist" value="n1"/><nvpair id="p2" name="port" value="1"/></instance_attributes></primitive>
+			<primitive id="power" class="stonith" type="external/ipmi"><instance_attributes id="pi"><nvpair id="p1" name="pcmk_hostlist" value="n1"/><nvpair id="p2" name="port" value="1"/></instance_attributes></primitive>
 		</resources>
 		<rsc_defaults><meta_attributes id="rd"><nvpair id="rd1" name="resource-stickyness" value="1"/></meta_attributes></rsc_defaults>
 		<op_defaults><meta_attributes id="od"><nvpair id="od1" name="timeout" value="long"/></meta_attributes></op_defaults>
