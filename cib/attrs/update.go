@@ -115,12 +115,12 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 			t.put(next)
 		}
 		return Timer{}, nil
+	case !had && nv != nil && !next.Deleted && next.Value == old:
+		return Timer{}, nil // the document has it
 	case wait > 0 && (had || t.space()): // a full table dampens nothing
 		next.Pending = true
 		t.put(next)
 		return Timer{name, wait}, nil
-	case !had && nv != nil && !next.Deleted && next.Value == old:
-		return Timer{}, nil // the document has it
 	}
 	next.Pending = true
 	t.put(next)
