@@ -1,0 +1,288 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// httpdScript is an init script for a web server on port 8080. Under a second name it is
+// somebody else who takes that port.
+const httpdScript = `#!/bin/sh
+run=/run/${0##*/}
+alive() { [ -s $run.pid ] && kill -0 "$(cat $run.pid)" 2>/dev/null; }
+case $1 in
+start)
+	alive && exit
+	ss -Hltn sport = :8080 | grep -q . && exit 1 # nginx would try for seconds
+	echo "pid $run.pid; master_process off; events {} http { server { listen 8080; root /srv/www; } }" >$run.conf
+	nginx -c $run.conf || exit 1
+	until alive; do sleep 0.01; done ;;
+stop) while alive; do kill -9 "$(cat $run.pid)"; sleep 0.01; done; rm -f $run.pid ;;
+status) alive || exit 3 ;;
+esac
+`
+
+// A typist sits at the crm shell on node1.
+type typist struct {
+	*cluster
+
+	term *lab.Terminal
+}
+
+// waiting matches a prompt or a question at the end of the output.
+const waiting = `\n(crm\(live/node1\)[a-z ]*\*?#|.*\)\?) $`
+
+func (c *cluster) sitDown() typist {
+	term, err := c.Node(1).Terminal(c.t.Context(), "crm")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(term.Close)
+	p := typist{c, term}
+	p.press("", `crm\(live/node1\)# $`)
+	return p
+}
+
+// press types keys and waits for a pattern.
+func (p typist) press(keys, pattern string) (screen string) {
+	p.t.Helper()
+	if err := p.term.Type(keys); err != nil {
+		p.t.Fatal(err)
+	}
+	lab.Until(p.t, settleTimeout, fmt.Sprintf("the answer to %q", keys), func() (err error) {
+		screen, err = p.term.Take(pattern)
+		return err
+	})
+	return screen
+}
+
+// enter types a line. The answer has to match all patterns, and an error or a question has
+// to be among them.
+func (p typist) enter(line string, patterns ...string) {
+	p.t.Helper()
+	_, answer, _ := strings.Cut(p.press(line+"\r", waiting), "\n")
+	p.t.Logf("%s %s\n%s", time.Now().Format("15:04:05.000"), line, answer)
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(answer) {
+			p.t.Fatalf("%s: the answer has no %q", line, pattern)
+		}
+	}
+	for _, surprise := range []string{"ERROR", "y/n"} {
+		if strings.Contains(answer, surprise) && !strings.Contains(strings.Join(patterns, " "), surprise) {
+			p.t.Fatalf("%s: unexpected %s", line, surprise)
+		}
+	}
+}
+
+// agree types a line that touches something running, and answers the question.
+func (p typist) agree(line, forecast string) {
+	p.t.Helper()
+	p.enter(line, forecast, "y/n")
+	p.enter("y")
+}
+
+// configure types one change at the top level, and commits it when asked.
+func (p typist) configure(line string, patterns ...string) {
+	p.t.Helper()
+	p.enter("configure "+line, "changes pending")
+	p.enter("c", patterns...)
+}
+
+func (p typist) runOn(node string, ids ...string) {
+	p.t.Helper()
+	p.awaitStatus(p.ByName(node), settleTimeout, fmt.Sprint(ids, " on ", node), func(s *lab.Status) (err error) {
+		for _, id := range ids {
+			err = errors.Join(err, s.RunsOn(id, node))
+		}
+		return err
+	})
+}
+
+// TestTheTutorialTypedAtATerminal is the two-node session that tutorials of crmsh share. It
+// differs from them in the addresses, a monitor of 1 s instead of 10 s, and a bind mount
+// instead of NFS, which containers cannot serve.
+func TestTheTutorialTypedAtATerminal(t *testing.T) {
+	c := startedCluster(t, 2)
+	for _, n := range c.members() {
+		c.run(n, "rm", "-f", "/usr/lib/ocf/resource.d/heartbeat/IPaddr") // Debian's needs ping and ifconfig; ours stands in
+		if err := errors.Join(n.WriteFile("/etc/init.d/httpd", 0o755, httpdScript), n.WriteFile("/etc/init.d/squatter", 0o755, httpdScript)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := c.sitDown()
+	p.lookAround()
+	p.moveAnAddress()
+	p.keepTogether()
+	p.loseTheServer()
+	p.findOutWhy()
+	p.press("quit\r", "bye")
+	p = c.sitDown()
+	p.press("\x12why", "resource why webservice") // Ctrl-R finds a line of the last session
+	p.enter("", "webip runs on")
+	p.commitOnTrial()
+}
+
+func (p typist) lookAround() {
+	p.enter("options wait yes") // so that what does not happen can be seen not to
+	p.enter("crm status", "partition with quorum", "2 nodes configured", `Online: \[ node1 node2 \]`)
+	p.enter("ra")
+	p.enter("classes", "lsb", "ocf / .*heartbeat")
+	p.enter("list lsb", "httpd")
+	p.enter("list ocf heartbeat", "IPaddr2")
+	p.enter("list ocf pacemaker", "Stateful")
+	p.enter("list service", "httpd")
+	p.enter("list stonith", "fence_lab")
+	p.enter("info ocf:heartbeat:IPaddr", `ip\* \(string`)
+	p.enter("meta lsb:httpd", "Operations' defaults")
+	p.enter("providers IPaddr", "heartbeat")
+	p.enter("validate Dummy", "returned 0")
+	p.enter("cd ../node")
+	p.enter("ls", "clearstate", "fence")
+	p.enter("server", "node1\nnode2")
+	p.enter("attribute node2 set rack 7")
+	p.enter("show", `node2\(2\): member\s+rack=7`)
+	p.enter("delete node2", "ERROR: node node2 is active")
+	p.enter("fence node2", "y/n")
+	p.enter("n", "ERROR.*not fenced")
+	p.enter("maintenance node2")
+	p.enter("status", "node2: maintenance")
+	p.enter("ready node2")
+	p.enter("cd ..")
+	p.enter("conf\t", "configure# $")
+	p.enter("help", "primitive")
+	p.enter("show xml", `<node id="1" uname="node1"`)
+	p.press("property stonith-en\t\t", `stonith-enabled= \(boolean, \[true\]\) \w+`)
+	p.enter("false", `configure\*# $`)
+	p.enter("verify")
+	p.enter("end", "changes pending")
+	p.enter("c", `\)# $`)
+}
+
+func (p typist) moveAnAddress() {
+	p.configure("primitive webip ocf:heartbeat:IPaddr params ip="+floating.String()+" nic=eth0 cidr_netmask=24", `Start +webip +\( node1`)
+	if out := p.run(p.Node(1), "ip", "-o", "addr"); !strings.Contains(out, floating.String()) {
+		p.t.Fatalf("the address is not on node1:\n%s", out)
+	}
+	p.enter("node standby")
+	p.enter("status", "Node node1: standby", `webip\s.*Started node2`)
+	p.enter("node online")
+	p.runOn("node2", "webip")
+	p.stop(p.Node(2))
+	p.awaitStatus(p.Node(1), settleTimeout, "the stop without quorum", func(s *lab.Status) error {
+		if !strings.Contains(p.run(p.Node(1), "crm", "status"), "WITHOUT quorum") {
+			return errors.New("node1 has quorum")
+		}
+		p.run(p.Node(1), "crm_resource", "--wait")
+		return s.Stopped("webip")
+	})
+	p.enter("status", "WITHOUT quorum", `OFFLINE: \[ node2 \]`, `webip\s.*Stopped`)
+	p.enter("resource why webip", "quorum")
+	p.configure("property no-quorum-policy=ignore", "Start +webip")
+	p.runOn("node1", "webip")
+	p.start(p.Node(2))
+	p.awaitOnline(p.members()...)
+	p.enter("resource migrate webip node2", "Move constraint created for webip to node2")
+	p.enter("resource status webip", "running on: node2")
+	p.enter("configure show", "location cli-prefer-webip")
+	p.enter("resource unmigrate webip")
+	p.enter("configure show cli-prefer-webip", "ERROR.*does not exist")
+	p.enter("resource stop webip")
+	p.enter("resource why webip", "target-role")
+	p.enter("resource start webip")
+	p.enter("resource restart webip")
+}
+
+func (p typist) keepTogether() {
+	p.enter("configure")
+	p.enter("primitive webserver lsb:httpd")
+	p.enter("commit")
+	p.runOn("node1", "webip")
+	p.runOn("node2", "webserver")
+	p.enter("group webservice webip webserver")
+	p.agree("commit", `Move +webserver +\( node2 -> node1`)
+	p.runOn("node1", "webip", "webserver")
+	p.enter("delete webservice")
+	p.enter("colocation webserver_with_webip inf: webserver webip")
+	p.enter("order webip_before_webserver Mandatory: webip webserver")
+	p.enter("commit")
+	p.runOn("node1", "webip", "webserver")
+	p.enter("location webip_on_node2 webip 50: node2")
+	p.agree("commit", "Move +webip .*\n.*Move +webserver")
+	p.runOn("node2", "webip", "webserver")
+	p.enter("delete webip_on_node2")
+	p.enter("location webip_on_node2 webip rule 50: #uname eq node2")
+	p.enter("rsc_defaults resource-stickiness=50")
+	p.enter("monitor webip 10s:20s")
+	p.enter("commit")
+	p.enter("up")
+	p.enter("node standby node2")
+	p.enter("node online node2")
+	p.runOn("node1", "webip", "webserver")
+}
+
+func (p typist) loseTheServer() {
+	n := p.Node(1)
+	p.run(n, "/etc/init.d/httpd", "stop")
+	p.enter("resource show", `webserver\s.*Started`) // nobody looks
+	// This editor appends what is typed at it, which needs the terminal in its usual mode.
+	p.enter(`options editor 'printf "add: "; read -r more; sed -i "s/$/ $more/"'`)
+	p.press("configure edit webserver\r", "\nadd: $")
+	p.enter("op monitor interval=1s timeout=20s", "changes pending")
+	p.enter("c", `\+ primitive webserver lsb:httpd op monitor`)
+	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
+	// The process lives on under the other name: the port is never free.
+	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
+	p.runOn("node2", "webip", "webserver")
+	p.enter("status", "Failed Resource Actions", "webserver.start.* on node1")
+	p.run(n, "/etc/init.d/squatter", "stop")
+	p.enter("resource cleanup webserver")
+}
+
+func (p typist) findOutWhy() {
+	p.enter("configure")
+	p.enter(`primitive webstore ocf:heartbeat:Filesystem params device="/srv/shared" directory="` + lab.WebRoot + `" fstype="none" options=bind ` +
+		"op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s")
+	p.enter("group webservice webip webstore webserver")
+	p.enter("commit", "Restart +webserver", "y/n")
+	p.enter("y", "webstore is not running", "/srv/shared")
+	p.enter("up")
+	p.enter("resource why webservice", "webstore is not running", "/srv/shared", "cleanup")
+	p.configure("set webstore.device " + lab.WebSource)
+	p.enter("resource cleanup webstore")
+	lab.Until(p.t, settleTimeout, "the page from the mount", func() error {
+		return p.try(p.Node(2), "curl", "-fsSm1", "http://"+floating.String()+":8080/").Err()
+	})
+}
+
+func (p typist) commitOnTrial() {
+	p.enter("configure")
+	p.enter("property batch-limit=7")
+	p.enter("commit --confirm 5m", "takes back the commit")
+	p.run(p.Node(2), "crm", "configure", "confirm")
+	p.enter("get-property batch-limit", "^7\n")
+	p.run(p.Node(2), "crm", "configure", "undo")
+	p.enter("refresh")
+	p.enter("get-property batch-limit", "^0\n")
+	p.enter("property stop-all-resources=true")
+	p.agree("commit --confirm 3s", "run nowhere: webip webserver webstore")
+	p.Node(1).Kill()
+	lab.Until(p.t, settleTimeout, "the way back without the node that committed", func() error {
+		if log := p.run(p.Node(2), "crm", "configure", "log", "-n1"); !strings.Contains(log, "with "+trial.Client) {
+			return errors.New(log)
+		}
+		return nil
+	})
+	if out := p.run(p.Node(2), "crm", "configure", "get-property", "stop-all-resources"); out != "false\n" {
+		p.t.Fatalf("stop-all-resources is %s", out)
+	}
+}
