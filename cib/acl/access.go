@@ -7,6 +7,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cib/xpath"
 )
 
@@ -40,6 +41,7 @@ type Access struct {
 	marks  map[*etree.Element]kind
 	rights map[*etree.Element]Right // from Read on
 	secret map[*etree.Element]bool  // history entries that tell of hidden parameters
+	denies bool                     // one of the rules does
 }
 
 // On applies the rules to a document, which is not to change as long as the result
@@ -52,14 +54,36 @@ func (r Rules) On(root *etree.Element) Access {
 			// Nobody knows what it was to protect.
 			return Access{root: root}
 		}
+		a.denies = a.denies || p.kind == deny
 		for _, e := range found {
 			a.marks[e] |= p.kind
 		}
 	}
 	a.rights = map[*etree.Element]Right{}
 	a.spread(root, None)
+	a.hideTrial()
 	a.secret = a.secrets(root)
 	return a
+}
+
+// hideTrial denies the record of a commit on trial to whoever may not read the whole
+// configuration: it has the values that the commit changed, wherever they are.
+func (a Access) hideTrial() {
+	record := document.ChildWith(document.Section(a.root, "crm_config"), "cluster_property_set", "id", trial.SetID)
+	if record == nil {
+		return
+	}
+	// A denial may have been for something that the commit removed.
+	restricted := a.denies
+	for e := range document.All(document.Child(a.root, "configuration"), "") {
+		restricted = restricted || a.rights[e] == None
+	}
+	for e := range document.All(record, "") {
+		if restricted {
+			a.marks[e] = deny
+			delete(a.rights, e)
+		}
+	}
 }
 
 // spread gives each element its right, from the top down.
