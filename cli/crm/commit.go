@@ -183,6 +183,7 @@ func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode
 		return errNotCommitted
 	}
 	disturbs := sh.foretell(conf)
+	sh.warnOfRegressions(ctx, conf)
 	if mode.dry {
 		sh.whyStopped(conf, conf.ChangedIDs())
 		return nil

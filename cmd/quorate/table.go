@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/report"
 	"github.com/quorate/quorate/cli/run"
 	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/cli/survives"
 	"github.com/quorate/quorate/internal/nearest"
 )
 
@@ -34,6 +35,7 @@ func tools() []cli.Tool {
 		simulate.Tools(),
 		crmmon.Tools(),
 		report.Tools(),
+		survives.Tools(),
 		firstrun.Tools(find),
 		convert.Tools(),
 		classic.Tools(),

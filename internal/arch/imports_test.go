@@ -109,7 +109,7 @@ var cores = []string{
 	"cli/crm/config", "cli/crm/forecast", "cli/crm/grammar", "cli/crm/prefs", "cli/crm/synopsis", "cli/crm/words",
 	"transition/graph", "transition/machine", "transition/throttle",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
-	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing",
+	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
 	"lrmd/queue",
 	"cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
 	"cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",

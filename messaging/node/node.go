@@ -339,36 +339,10 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 const knetFrame = 64 << 10
 
 func quorumConfig(s Source, c *conf.Config, self messaging.NodeID) quorum.Config {
-	q := c.Quorum
-	out := quorum.Config{
-		Self: self, Votes: uint32(q.Votes.Or(1)), ExpectedVotes: c.ExpectedVotes(), TwoNode: q.TwoNode, AutoTieBreaker: q.AutoTieBreaker,
-		LastManStanding: q.LastManStanding, Window: q.LastManWindow.Millis(quorum.DefaultWindow), AllowDownscale: q.AllowDownscale,
-		WaitForAll: q.TwoNode, Tracking: q.ExpectedTracking,
-	}
-	if q.WaitForAll.Set {
-		out.WaitForAll = q.WaitForAll.Value == 1
-	}
-	for _, n := range c.Nodes {
-		if n.ID == self {
-			out.Votes = n.Votes
-		}
-	}
-	switch q.TieBreakerNodes {
-	case "", "lowest":
-	case "highest":
-		out.TieHighest = true
-	default:
-		for w := range strings.FieldsSeq(q.TieBreakerNodes) {
-			var id messaging.NodeID
-			if _, err := fmt.Sscan(w, &id); err == nil {
-				out.TieBreakers = append(out.TieBreakers, id)
-			}
-		}
-	}
-	if q.Provider == "" && len(c.Nodes) == 0 {
-		out.Off = true
+	out := c.Voting(self)
+	if out.Off {
 		s.Log.Warn("no quorum provider and no nodelist: every partition counts as quorate")
-	} else if q.Provider == "" {
+	} else if c.Quorum.Provider == "" {
 		s.Log.Warn("no quorum provider is set: corosync_votequorum is used, with the nodelist's votes")
 	}
 	return out

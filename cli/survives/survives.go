@@ -1,0 +1,152 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Package survives is the tool quorate survives, which prints what crmd/survival finds
+// for the running cluster or a saved CIB.
+package survives
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/crmd/survival"
+	"github.com/quorate/quorate/messaging/conf"
+	"github.com/quorate/quorate/pengine/explain"
+)
+
+const short = "tell which single failures each resource survives"
+
+type options struct {
+	ring      string
+	require   []string
+	all, json bool
+}
+
+// Tools lists the tools of this package.
+func Tools() []cli.Tool {
+	return []cli.Tool{{Name: "survives", Short: short, Dir: cli.NoLink, Computes: true, Run: func(ctx context.Context, io *cli.IO, args []string) int {
+		var o options
+		cmd := &cobra.Command{Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, ids []string) error {
+			return o.run(ctx, io, ids)
+		}}
+		fs := cmd.Flags()
+		fs.StringVarP(&o.ring, "config", "c", "", "take votes and links from this `file` instead of the node's corosync.conf")
+		fs.StringSliceVarP(&o.require, "require", "r", nil, "exit with 1 unless all failures of these `kinds` are survived: node, link, fence-device, disk, arbiter")
+		fs.BoolVarP(&o.all, "all", "a", false, "also list failures that leave a resource unaffected")
+		fs.BoolVar(&o.json, "json", false, "print every outcome as JSON")
+		return cli.Execute(ctx, io, cmd, args)
+	}}}
+}
+
+func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
+	for _, k := range o.require {
+		if !slices.Contains(survival.Kinds(), survival.Kind(k)) {
+			return exit.Errorf(exit.Usage, "--require: %q is none of %s", k, survival.Kinds())
+		}
+	}
+	root, err := cibsource.Load(ctx, io)
+	if err != nil {
+		return err
+	}
+	ring, err := o.loadRing(io)
+	if err != nil {
+		return err
+	}
+	rep, err := survival.Assess(survival.Input{CIB: root, Ring: ring, Now: time.Now(), Only: ids, Canceled: ctx.Err})
+	switch {
+	case errors.Is(err, explain.ErrUnknownResource):
+		return exit.Errorf(exit.NoSuch, "%s", strings.TrimPrefix(err.Error(), "explain: "))
+	case errors.Is(err, survival.ErrNoNodes):
+		return exit.Errorf(exit.Config, "no node is online in this CIB: save it with its status, by cibadmin --query")
+	case err != nil:
+		return exit.Errorf(exit.Config, "%v", err)
+	}
+	if !o.json {
+		o.print(io, rep)
+	} else if err := json.NewEncoder(io.Stdout).Encode(rep); err != nil {
+		return fmt.Errorf("write the report: %w", err)
+	}
+	return o.check(rep)
+}
+
+// loadRing returns nil for a saved CIB without --config: it may be another cluster's.
+func (o *options) loadRing(io *cli.IO) (*conf.Config, error) {
+	if o.ring == "" && io.Env("CIB_file") != "" {
+		if slices.Contains(o.require, string(survival.Link)) || slices.Contains(o.require, string(survival.Arbiter)) {
+			return nil, exit.Errorf(exit.Usage, "a saved CIB knows neither links nor an arbiter: name its corosync.conf with --config")
+		}
+		io.Errorf("Without --config: one vote for each node, two_node for two, and no links.\n")
+		return nil, nil
+	}
+	ring, err := conf.Load(cmp.Or(o.ring, io.Paths.CorosyncConf()))
+	if err != nil {
+		return nil, exit.Errorf(exit.Config, "votes and links are unknown: %v", err)
+	}
+	return ring, nil
+}
+
+func (o *options) check(rep *survival.Report) error {
+	for _, r := range rep.Resources {
+		for _, out := range r.Outcomes {
+			if !out.Verdict.Survives() && slices.Contains(o.require, string(out.Failure.Kind)) {
+				return exit.Errorf(exit.Error, "%s does not survive the loss of %s", r.ID, out.Failure)
+			}
+		}
+	}
+	return nil
+}
+
+// print writes one paragraph for all resources that fare alike.
+func (o *options) print(io *cli.IO, rep *survival.Report) {
+	var texts []string
+	ids := map[string][]string{}
+	for _, r := range rep.Resources {
+		text := o.paragraph(r.Outcomes)
+		if ids[text] == nil {
+			texts = append(texts, text)
+		}
+		ids[text] = append(ids[text], r.ID)
+	}
+	for _, text := range texts {
+		io.Printf("%s: %s", strings.Join(ids[text], " "), text)
+	}
+	if len(rep.Stopped) > 0 {
+		io.Printf("Not running: %s\n", strings.Join(rep.Stopped, " "))
+	} else if len(texts) == 0 {
+		io.Printf("No resources\n")
+	}
+}
+
+func (o *options) paragraph(outcomes []survival.Outcome) string {
+	width, survived := 0, 0
+	for _, out := range outcomes {
+		width = max(width, len(out.Failure.String()))
+	}
+	var b strings.Builder
+	for _, out := range outcomes {
+		word := out.Verdict.String()
+		if out.Verdict.Survives() {
+			survived++
+		} else {
+			word = strings.ToUpper(word)
+		}
+		if out.Verdict != survival.Unaffected || o.all {
+			fmt.Fprintln(&b, strings.TrimRight(fmt.Sprintf("  %-*s  %-11s  %s", width, out.Failure, word, out.Detail), " "))
+		}
+		for line := range strings.Lines(out.Explanation) {
+			b.WriteString("      " + line)
+		}
+	}
+	return fmt.Sprintf("%d of %d failures survived\n%s", survived, len(outcomes), b.String())
+}

@@ -1,0 +1,157 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package survival
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// maxTransitions bounds one recovery. Remote nodes and bundles take three.
+const maxTransitions = 6
+
+// A state is a partition that has done all it can.
+type state struct {
+	partition
+
+	cib       *etree.Element
+	cluster   *status.Cluster
+	services  map[string]service
+	restarted map[string]bool // resources that were started or promoted on the way
+	fenced    []string
+	unfenced  []string // nodes whose fencing failed
+}
+
+// A baseline is the state that failures start from.
+type baseline struct {
+	Input
+	*state
+
+	devices []fencing.Device
+	disks   map[string][]string
+}
+
+func newBaseline(in Input) (*baseline, error) {
+	upgraded, err := schema.Upgrade(in.CIB, schema.Newest())
+	if err != nil {
+		return nil, fmt.Errorf("survival: %w", err)
+	}
+	b := &baseline{Input: in, state: &state{cib: document.Clone(upgraded.CIB)}}
+	if document.At(b.cib, "status", "node_state") == nil {
+		return nil, ErrNoNodes
+	}
+	b.devices = fencing.Registered(b.cib, in.Now, "")
+	if err := b.settle(b.state); err != nil {
+		return nil, err
+	}
+	if b.members = members(b.cluster); len(b.members) == 0 {
+		return nil, ErrNoNodes
+	}
+	b.disks = disks(b.cluster)
+	return b, b.narrow()
+}
+
+// play returns what a partition makes of the baseline.
+func (b *baseline) play(p partition) (*state, error) {
+	s := &state{partition: p, cib: document.Clone(b.cib)}
+	document.Set(s.cib, "have-quorum", strconv.FormatBool(p.quorate))
+	document.Set(s.cib, "dc-uuid", string(p.members[0].ID))
+	for _, n := range b.members {
+		if !slices.Contains(p.members, n) {
+			e := simulate.NodeState(s.cib, n.Name, string(n.ID))
+			document.Set(e, "in_ccm", "false")
+			document.Set(e, "crmd", "offline")
+			document.Set(e, "join", "down")
+		}
+	}
+	if p.remote != nil && p.remote.Connection.CurrentNode() != nil {
+		r := p.remote.Connection
+		lost := simulate.Injections{Ops: []string{graph.OpKey(r.ID, "monitor", monitorInterval(r)) + "@" + r.CurrentNode().Name + "=1"}}
+		if _, err := simulate.Simulate(s.cib, simulate.Options{Now: b.Now, Quiet: true, Inject: lost}); err != nil {
+			return nil, fmt.Errorf("survival: %w", err)
+		}
+	}
+	for _, id := range p.broken {
+		explain.Edit{Kind: explain.SetMeta, Resource: id, Name: "target-role", Value: "Stopped"}.Apply(s.cib)
+	}
+	return s, b.settle(s)
+}
+
+// monitorInterval returns the interval of a resource's monitor. Any will do where it has
+// none, except 0, which is a probe.
+func monitorInterval(r *status.Resource) uint {
+	interval := uint(1)
+	for _, op := range r.Operations() {
+		interval = max(interval, status.IntervalMS(op))
+	}
+	return interval
+}
+
+// settle carries transitions out until none changes anything.
+func (b *baseline) settle(s *state) error {
+	s.restarted = map[string]bool{}
+	for range maxTransitions {
+		res, err := sched.Schedule(sched.Input{CIB: s.cib, Now: b.Now, Canceled: b.Canceled})
+		if err != nil {
+			return fmt.Errorf("survival: %w", err)
+		}
+		s.cluster, s.services = res.Cluster, services(res.Cluster)
+		res.Graph.Synapses = slices.DeleteFunc(res.Graph.Synapses, func(syn *graph.Synapse) bool {
+			return slices.ContainsFunc(syn.Actions, func(a *graph.Action) bool { return !b.attempt(s, a) })
+		})
+		version := document.Get(s.cib, "num_updates")
+		(&simulate.Run{CIB: s.cib, Graph: res.Graph, Cluster: res.Cluster, Now: b.Now}).Execute()
+		if document.Get(s.cib, "num_updates") == version {
+			break
+		}
+	}
+	return nil
+}
+
+// attempt notes an action and reports whether it can succeed. What waits for one that
+// cannot never runs, as in a real transition.
+func (b *baseline) attempt(s *state, a *graph.Action) bool {
+	switch {
+	case a.Primitive != nil && (a.Operation == "start" || a.Operation == "promote"):
+		s.restarted[status.StripInstance(a.Primitive.ID)] = true
+	case a.Kind != graph.CrmEvent || a.Operation != "stonith" || a.Attr("CRM_meta_stonith_action") == "on":
+	case b.canFence(s, a.OnNode):
+		s.fenced = append(s.fenced, a.OnNode)
+	default:
+		s.unfenced = append(s.unfenced, a.OnNode)
+		return false
+	}
+	return true
+}
+
+// canFence reports whether a level has only devices that work and that another member may use.
+func (b *baseline) canFence(s *state, target string) bool {
+	runners := members(s.cluster)
+	unusable := func(d fencing.Device) bool {
+		can, _ := d.Targets(target)
+		return !can || slices.Contains(s.broken, d.ID) ||
+			!slices.ContainsFunc(runners, func(n *status.Node) bool { return n.Name != target && !d.Banned[n.Name] })
+	}
+	return slices.ContainsFunc(fencing.Levels(s.cib, b.devices, target), func(level []fencing.Device) bool {
+		return !slices.ContainsFunc(level, unusable)
+	})
+}
+
+func up(n *status.Node) bool { return n.Online && !n.Unclean }
+
+func members(c *status.Cluster) []*status.Node {
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *status.Node) bool { return n.Remote || !up(n) })
+}

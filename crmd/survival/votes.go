@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package survival
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/quorum"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// quorate reports whether nodes have quorum once the other members are gone, with or
+// without the vote of the arbitration device.
+func (b *baseline) quorate(left []*status.Node, deviceVote bool) bool {
+	cores := map[messaging.NodeID]*quorum.Core{}
+	for _, n := range b.members {
+		core, err := quorum.New(b.voting(ringID(n)))
+		if err != nil {
+			return false // messagingd would not start either
+		}
+		cores[ringID(n)] = core
+	}
+	form := func(ring uint64, nodes []*status.Node, deviceVote bool) {
+		var ids []messaging.NodeID
+		infos := map[messaging.NodeID]quorum.Info{}
+		for _, n := range nodes {
+			id := ringID(n)
+			cores[id].DeviceAnswered(deviceVote)
+			ids, infos[id] = append(ids, id), cores[id].Info()
+		}
+		slices.Sort(ids)
+		for _, id := range ids {
+			cores[id].Synced(ring, ids, infos)
+			cores[id].WindowExpired()
+		}
+	}
+	form(1, b.members, true)
+	form(2, left, deviceVote)
+	return b.cluster.Quorate && cores[ringID(left[0])].Result().Quorate
+}
+
+func (b *baseline) voting(self messaging.NodeID) quorum.Config {
+	if b.Ring == nil {
+		cfg := quorum.Config{Self: self, Votes: 1}
+		for _, n := range b.cluster.Nodes {
+			if !n.Remote {
+				cfg.ExpectedVotes++
+			}
+		}
+		cfg.TwoNode = cfg.ExpectedVotes == 2
+		return cfg
+	}
+	cfg := b.Ring.Voting(self)
+	if d := b.Ring.Quorum.Device; d.Model != "" {
+		cfg.Device = quorum.Device{Name: d.Model, Votes: b.Ring.DeviceVotes(), MasterWins: d.MasterWins}
+	}
+	cfg, _ = cfg.Normalize()
+	cfg.WaitForAll = false // a cluster with quorum is past it
+	return cfg
+}
+
+// favourite returns the node that the arbitration device votes for when each is alone.
+func (b *baseline) favourite() *status.Node {
+	byID := func(m, n *status.Node) int { return cmp.Compare(ringID(m), ringID(n)) }
+	choice := b.Ring.Quorum.Device.Net.TieBreaker
+	if choice == "highest" {
+		return slices.MaxFunc(b.members, byID)
+	}
+	if n := b.cluster.FindNodeID(choice); slices.Contains(b.members, n) {
+		return n
+	}
+	return slices.MinFunc(b.members, byID)
+}
+
+// ringID returns a node's id in the ring. CIBs of other stacks have ids that are no numbers.
+func ringID(n *status.Node) messaging.NodeID {
+	if id, err := strconv.ParseUint(string(n.ID), 10, 32); err == nil && id > 0 {
+		return messaging.NodeID(id)
+	}
+	return messaging.NodeID(1<<31 + n.Index)
+}
