@@ -81,6 +81,7 @@ const MaxMessage = 64 << 20
 const (
 	GroupCIB        = "cib"
 	GroupController = "crmd"
+	GroupRecords    = "crmd-records"
 )
 
 // A Bus is a node's messaging daemon as its local clients see it. It is safe

@@ -35,8 +35,8 @@ var (
 
 // Dial returns a client for the daemon behind the socket; it does not wait for
 // the daemon.
-func Dial(path string) (*Client, error) {
-	conn, err := ipc.DialDirect(path)
+func Dial(path string, options ...ipc.DialOption) (*Client, error) {
+	conn, err := ipc.DialDirect(path, options...)
 	if err != nil {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}

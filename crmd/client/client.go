@@ -23,8 +23,8 @@ type Client struct {
 }
 
 // Dial prepares a connection to the daemon's socket; it connects when used.
-func Dial(path string) (*Client, error) {
-	conn, err := ipc.Dial(path)
+func Dial(path string, options ...ipc.DialOption) (*Client, error) {
+	conn, err := ipc.Dial(path, options...)
 	if err != nil {
 		return nil, err
 	}

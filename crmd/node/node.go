@@ -19,7 +19,6 @@ import (
 	"github.com/quorate/quorate/crmd/engine"
 	"github.com/quorate/quorate/crmd/haexporter"
 	"github.com/quorate/quorate/crmd/local"
-	"github.com/quorate/quorate/crmd/server"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
@@ -61,7 +60,8 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	lazy := &engine.Lazy{Node: host}
 	serveCtx, stopServing := context.WithCancel(context.WithoutCancel(ctx))
 	served := make(chan error, 1)
-	go func() { served <- ipc.Serve(serveCtx, server.New(lazy, env.Log), lis) }()
+	kept := newKeeper(env, cfg, executor)
+	go func() { served <- serve(serveCtx, env, lazy, kept, lis) }()
 	defer func() {
 		stopServing()
 		if err := <-served; err != nil {

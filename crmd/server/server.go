@@ -6,6 +6,7 @@ package server
 import (
 	"context"
 	"log/slog"
+	"maps"
 
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/crmd"
@@ -38,9 +39,14 @@ type Controller interface {
 	As(u acl.User) crmd.Controller
 }
 
-// New returns a gRPC server for the controller.
-func New(c Controller, log *slog.Logger) *ipc.Server {
-	s := ipc.NewServer(Methods(), wire.Errors(), log)
+// New returns a gRPC server for the controller. More has the methods of other services
+// that the caller registers on it.
+func New(c Controller, log *slog.Logger, more ...ipc.MethodTable) *ipc.Server {
+	methods := Methods()
+	for _, m := range more {
+		maps.Copy(methods, m)
+	}
+	s := ipc.NewServer(methods, wire.Errors(), log)
 	crmdv1.RegisterControllerServer(s, &service{c: c})
 	return s
 }

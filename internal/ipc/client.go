@@ -24,13 +24,33 @@ const (
 	dialTimeout = 2 * time.Second
 )
 
+// An opener connects to the Unix socket at a path.
+type opener = func(ctx context.Context, path string) (net.Conn, error)
+
+// A DialOption tunes a client.
+type DialOption func(*opener)
+
+// Through has a client get its sockets from open. The daemon takes the caller to be
+// whoever connected them, which may be another process.
+func Through(open func(ctx context.Context, path string) (net.Conn, error)) DialOption {
+	return func(o *opener) { *o = open }
+}
+
+func openerOf(options []DialOption) opener {
+	open := dialUnix
+	for _, o := range options {
+		o(&open)
+	}
+	return open
+}
+
 // Dial returns a connection to the daemon at a Unix socket. It connects at the
 // first call and again whenever the daemon has gone; a call while the daemon is
 // away fails at once with Unavailable. The server must run as root, as the
 // daemons' user or as the caller's.
-func Dial(path string) (*grpc.ClientConn, error) {
+func Dial(path string, options ...DialOption) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+path,
-		grpc.WithContextDialer(dialUnix),
+		grpc.WithContextDialer(openerOf(options)),
 		grpc.WithTransportCredentials(peerTransport{trusted: trustedServer()}),
 		grpc.WithAuthority("localhost"),
 		grpc.WithNoProxy(),

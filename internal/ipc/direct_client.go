@@ -29,16 +29,17 @@ const maxDirect = 32
 type DirectConn struct {
 	*grpc.ClientConn
 	path string
+	dial opener
 	open atomic.Int32
 }
 
 // DialDirect is [Dial] for a daemon with streams that must be fast.
-func DialDirect(path string) (*DirectConn, error) {
-	conn, err := Dial(path)
+func DialDirect(path string, options ...DialOption) (*DirectConn, error) {
+	conn, err := Dial(path, options...)
 	if err != nil {
 		return nil, err
 	}
-	return &DirectConn{ClientConn: conn, path: path}, nil
+	return &DirectConn{ClientConn: conn, path: path, dial: openerOf(options)}, nil
 }
 
 // NewStream begins a stream.
@@ -68,7 +69,7 @@ func matters(o grpc.CallOption) bool {
 func (c *DirectConn) openDirect(ctx context.Context, method string) (*DirectStream, error) {
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	nc, err := dialUnix(dialing, c.path)
+	nc, err := c.dial(dialing, c.path)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, status.FromContextError(ctx.Err()).Err()

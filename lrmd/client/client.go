@@ -28,8 +28,8 @@ var _ lrmd.Executor = (*Client)(nil)
 
 // Dial returns a client for the daemon behind the socket; it does not wait for
 // the daemon.
-func Dial(path string) (*Client, error) {
-	conn, err := ipc.Dial(path)
+func Dial(path string, options ...ipc.DialOption) (*Client, error) {
+	conn, err := ipc.Dial(path, options...)
 	if err != nil {
 		return nil, fmt.Errorf("client: dial lrmd: %w", err)
 	}

@@ -42,8 +42,8 @@ type Conn interface {
 
 // Dial returns a bus over the socket at path. It does not wait for the daemon:
 // calls fail with ipc.ErrUnavailable while that is away.
-func Dial(path string) (*Bus, error) {
-	conn, err := ipc.DialDirect(path)
+func Dial(path string, options ...ipc.DialOption) (*Bus, error) {
+	conn, err := ipc.DialDirect(path, options...)
 	if err != nil {
 		return nil, err
 	}

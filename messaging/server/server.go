@@ -83,7 +83,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	if join == nil {
 		return fmt.Errorf("%w: the first request must join", messaging.ErrInvalid)
 	}
-	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController) && !s.administers(stream.Context()) {
+	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords) && !s.administers(stream.Context()) {
 		return status.Errorf(codes.PermissionDenied, "messaging: group %q is the cluster's own, only root and user %s may join it", name, ipc.UserName)
 	}
 	var pid uint32

@@ -1,0 +1,195 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package keeper
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/acl"
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+const (
+	maxChanges   = 200
+	maxInput     = 8 << 20 // bytes of a packed input that may cross the ring
+	askTimeout   = 5 * time.Second
+	checkTimeout = 30 * time.Second
+	atOnce       = 4 // calls of users, and answers to nodes
+)
+
+// Config is what a Keeper works with.
+type Config struct {
+	Bus   messaging.Bus
+	Store cib.Store
+	Paths paths.Tree
+	Call  func(context.Context, fence.Call) agents.Result // runs a fence agent
+	Clock clock.Clock
+	Log   *slog.Logger
+}
+
+// A Keeper answers for one node. It is safe for concurrent use.
+type Keeper struct {
+	cfg   Config
+	turns chan struct{}
+
+	mu      sync.Mutex
+	group   messaging.Group // nil while not joined; guarded by mu, as what follows
+	members []messaging.MemberID
+	open    map[string]*question
+}
+
+// New returns a keeper. It reaches other nodes while [Keeper.Run] runs.
+func New(cfg Config) *Keeper {
+	return &Keeper{cfg: cfg, turns: make(chan struct{}, atOnce), open: map[string]*question{}}
+}
+
+// As returns the records as a user may see them.
+func (k *Keeper) As(u acl.User) records.Records { return reader{k, u} }
+
+func (k *Keeper) document(ctx context.Context) (*etree.Element, error) {
+	res, err := k.cfg.Store.Do(ctx, cib.Request{Op: cib.OpQuery})
+	if err != nil {
+		return nil, fmt.Errorf("records: read the CIB: %w", err)
+	}
+	return document.Parse(res.Output)
+}
+
+type reader struct {
+	*Keeper
+	who acl.User
+}
+
+// with runs f with the user's limits. Only a few run at once: each may hold a whole CIB.
+func (r reader) with(ctx context.Context, f func(records.Access) error) error {
+	select {
+	case r.turns <- struct{}{}:
+		defer func() { <-r.turns }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if r.who.Privileged() {
+		return f(records.Access{})
+	}
+	root, err := r.document(ctx)
+	if err != nil {
+		return err
+	}
+	return f(records.AccessOf(root, r.who))
+}
+
+// past is with for the history, which a user with too narrow a view does not get.
+func (r reader) past(ctx context.Context, f func(records.Access) error) error {
+	return r.with(ctx, func(a records.Access) error {
+		if a.Blind {
+			return fmt.Errorf("%w to read the history: that takes the right to read all nodes, resources, constraints and options", crmd.ErrDenied)
+		}
+		return f(a)
+	})
+}
+
+// Access implements [records.Records].
+func (r reader) Access(ctx context.Context) (access records.Access, err error) {
+	err = r.with(ctx, func(a records.Access) error { access = a; return nil })
+	return access, err
+}
+
+// Changes implements [records.Records].
+func (r reader) Changes(ctx context.Context) (list []records.Change, err error) {
+	err = r.past(ctx, func(a records.Access) error {
+		for ch, err := range disk.Changes(r.cfg.Paths.CIBDir()) {
+			if err != nil || len(list) == maxChanges {
+				return err
+			}
+			list = append(list, records.Describe(ch, a, time.Local))
+		}
+		return nil
+	})
+	return list, err
+}
+
+// Inputs implements [records.Records].
+func (r reader) Inputs(ctx context.Context) (list []records.Input, nodes []string, err error) {
+	err = r.past(ctx, func(records.Access) error {
+		answers, err := r.ask(ctx, message{Kind: kindList}, askTimeout)
+		for _, a := range answers {
+			if a.Failure == "" {
+				nodes = append(nodes, a.Node)
+			}
+			for name, saved := range a.Inputs {
+				list = append(list, records.Input{Node: a.Node, Name: name, Saved: time.Unix(0, saved)})
+			}
+		}
+		return err
+	})
+	slices.SortFunc(list, func(a, b records.Input) int {
+		return cmp.Or(a.Saved.Compare(b.Saved), status.CompareNames(a.String(), b.String()))
+	})
+	return list, nodes, err
+}
+
+// Read implements [records.Records].
+func (r reader) Read(ctx context.Context, node, name string) (data []byte, err error) {
+	err = r.past(ctx, func(a records.Access) error {
+		answers, err := r.ask(ctx, message{Kind: kindRead, Node: node, Name: name}, askTimeout)
+		i := slices.IndexFunc(answers, func(m message) bool { return m.Node == node })
+		switch {
+		case err != nil:
+			return err
+		case i < 0:
+			return fmt.Errorf("%w: %s does not answer, and only it has %s", crmd.ErrNoNode, node, name)
+		case answers[i].Failure != "":
+			return fmt.Errorf("%w: %s: %s", crmd.ErrInvalid, node, answers[i].Failure)
+		case !a.Hides:
+			data = answers[i].Data
+			return nil
+		}
+		root, err := document.Parse(answers[i].Data)
+		if err == nil {
+			records.Strip(root)
+			data = document.Compact(root)
+		}
+		return err
+	})
+	return data, err
+}
+
+// CheckDevice implements [records.Records].
+func (r reader) CheckDevice(ctx context.Context, device string) (list []records.Check, err error) {
+	a, err := r.Access(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if a.Blind || !a.Writes("status") || len(a.Protected) > 0 {
+		return nil, fmt.Errorf("%w to check a fence device: that takes the right to fence", crmd.ErrDenied)
+	}
+	r.cfg.Log.Info("checking a fence device", "device", device, "user", r.who.Name)
+	answers, err := r.ask(ctx, message{Kind: kindCheck, Name: device}, checkTimeout+askTimeout)
+	for _, m := range answers {
+		if m.Tried || m.Failure != "" {
+			list = append(list, records.Check{Node: m.Node, Failure: m.Failure, Took: m.Took})
+		}
+	}
+	if err == nil && len(list) == 0 {
+		err = fmt.Errorf("%w: no node may use a fence device %q; it is unknown, stopped or banned", crmd.ErrInvalid, device)
+	}
+	return list, err
+}

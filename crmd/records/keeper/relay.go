@@ -1,0 +1,169 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package keeper
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/msgpack"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// The kinds of message. A question of an unknown kind is answered with a failure.
+const (
+	kindAnswer = "answer"
+	kindList   = "list"
+	kindRead   = "read"
+	kindCheck  = "check"
+)
+
+const rejoinPause = 500 * time.Millisecond
+
+// A message is a question or an answer. The names of its fields are part of the protocol.
+type message struct {
+	Kind, ID string
+	Node     string // who is to read; in an answer, who answers
+	Name     string // of an input or a device
+
+	Failure string
+	Inputs  map[string]int64 // when each was saved, in nanoseconds of Unix time
+	Data    []byte
+	Tried   bool
+	Took    time.Duration
+}
+
+type question struct {
+	awaited []messaging.MemberID
+	answers []message
+	done    chan struct{}
+}
+
+// Run keeps the node in the group and answers questions, until ctx is done.
+func (k *Keeper) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		if err := k.attend(ctx); ctx.Err() == nil {
+			k.cfg.Log.Debug("not in the group of the records", "error", err)
+		}
+		t := k.cfg.Clock.NewTimer(rejoinPause)
+		select {
+		case <-ctx.Done():
+		case <-t.C():
+		}
+		t.Stop()
+	}
+}
+
+func (k *Keeper) attend(ctx context.Context) error {
+	st, err := k.cfg.Bus.Status(ctx)
+	if err != nil {
+		return err
+	}
+	host, _ := os.Hostname() // the controller's name too, where the ring has none
+	self := cmp.Or(st.Name, host)
+	g, err := k.cfg.Bus.Join(ctx, messaging.GroupRecords)
+	if err != nil {
+		return err
+	}
+	var workers errgroup.Group
+	workers.SetLimit(4 * atOnce)
+	defer func() {
+		k.setMembers(nil, nil)
+		_ = g.Leave(ctx)   // it is gone already, or goes with the connection
+		_ = workers.Wait() // an answer that was not sent is missed by its asker
+	}()
+	for {
+		ev, err := g.Next(ctx)
+		if err != nil {
+			return err
+		}
+		switch ev := ev.(type) {
+		case *messaging.ConfigChange:
+			k.setMembers(g, ev.Members)
+		case *messaging.Message:
+			var m message
+			switch {
+			case msgpack.Decode(ev.Body, &m) != nil:
+			case m.Kind == kindAnswer:
+				k.hear(ev.From, m)
+			default:
+				workers.TryGo(func() error { return send(ctx, g, k.answer(ctx, self, m)) })
+			}
+		}
+	}
+}
+
+func send(ctx context.Context, g messaging.Group, m message) error {
+	var body []byte
+	if err := codec.NewEncoderBytes(&body, &codec.MsgpackHandle{WriteExt: true}).Encode(m); err != nil {
+		return err
+	}
+	return g.Multicast(ctx, body)
+}
+
+func (k *Keeper) setMembers(g messaging.Group, members []messaging.MemberID) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.group, k.members = g, members
+	for id := range k.open {
+		k.excuseLocked(id, func(m messaging.MemberID) bool { return !slices.Contains(members, m) })
+	}
+}
+
+func (k *Keeper) hear(from messaging.MemberID, m message) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if q := k.open[m.ID]; q != nil && slices.Contains(q.awaited, from) {
+		q.answers = append(q.answers, m)
+		k.excuseLocked(m.ID, func(m messaging.MemberID) bool { return m == from })
+	}
+}
+
+// excuseLocked stops waiting for some members.
+func (k *Keeper) excuseLocked(id string, who func(messaging.MemberID) bool) {
+	q := k.open[id]
+	if q.awaited = slices.DeleteFunc(q.awaited, who); len(q.awaited) == 0 {
+		delete(k.open, id)
+		close(q.done)
+	}
+}
+
+// ask returns the answers that came in time, sorted by node.
+func (k *Keeper) ask(ctx context.Context, m message, limit time.Duration) ([]message, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	m.ID = rand.Text()
+	k.mu.Lock()
+	g, q := k.group, &question{awaited: slices.Clone(k.members), done: make(chan struct{})}
+	k.open[m.ID] = q
+	k.mu.Unlock()
+	err := fmt.Errorf("%w: this node is not in the ring", crmd.ErrClosed)
+	if g != nil {
+		err = send(ctx, g, m)
+	}
+	if err == nil {
+		select {
+		case <-q.done:
+		case <-ctx.Done():
+		}
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	delete(k.open, m.ID)
+	if len(q.answers) == 0 {
+		return nil, cmp.Or(err, ctx.Err(), crmd.ErrClosed)
+	}
+	slices.SortFunc(q.answers, func(a, b message) int { return status.CompareNames(a.Node, b.Node) })
+	return q.answers, nil
+}
