@@ -25,7 +25,7 @@ TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
 COMMIT  := $(shell git -c safe.directory='*' describe --always --dirty --exclude='*' 2>/dev/null)
 LDFLAGS := -s -w
 
-.PHONY: all build install uninstall deb demo test check bench fuzz generate verify clean tools vuln
+.PHONY: all build install uninstall deb docs demo test check bench fuzz generate verify clean tools vuln
 
 all: build
 
@@ -103,6 +103,12 @@ fuzz:
 generate: tools
 	PATH="$(CURDIR)/$(TOOLS):$$PATH" buf generate
 	$(GO) run ./cmd/quorate man docs/man/src docs/man docs/operations
+
+# docs writes the man pages, and all of docs/ as a static site; a broken link fails.
+docs:
+	$(GO) run ./cmd/quorate man docs/man/src docs/man docs/operations
+	rm -rf $(BIN)/site
+	$(GO) run ./internal/docsite . $(BIN)/site
 
 # verify regenerates into a scratch folder and fails on a difference.
 verify: tools

@@ -1,0 +1,43 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Command docsite renders the manual and the man pages as one static site, and fails if a
+// link leads nowhere. It is run by make docs and is no part of what is installed.
+//
+//	docsite SOURCE-TREE FOLDER
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+func main() {
+	if len(os.Args) != 3 {
+		fmt.Fprintln(os.Stderr, "usage: docsite SOURCE-TREE FOLDER")
+		os.Exit(2)
+	}
+	if err := run(os.Args[1], os.Args[2]); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(source, folder string) error {
+	files, err := build(os.DirFS(source))
+	if err != nil {
+		return err
+	}
+	for name, text := range files {
+		path := filepath.Join(folder, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, text, 0o644); err != nil {
+			return err
+		}
+	}
+	fmt.Printf("%d files; open %s\n", len(files), filepath.Join(folder, "index.html"))
+	return nil
+}

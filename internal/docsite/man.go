@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package main
+
+import (
+	"fmt"
+	"html/template"
+	"io/fs"
+	"path"
+	"regexp"
+	"strings"
+)
+
+var (
+	roffEscapes = strings.NewReplacer(`\-`, "-", `\&`, "", `\e`, `\`, `\\`, `\`, `\ `, " ", `\(aq`, "'", `\(dq`, `"`, `\(em`, "—", `\(bu`, "•")
+	roffWord    = regexp.MustCompile(`"[^"]*"|\S+`)
+	roffFont    = regexp.MustCompile(`\\f[BIRP]`)
+	manLink     = regexp.MustCompile(`<b>([\w.-]+)</b>\((\d)\)`)
+)
+
+// blocks is the markup of the requests that have no text.
+var blocks = map[string]template.HTML{
+	".PP": "<p>", ".IP": `<p class="item">`, ".TP": `<p class="term">`, ".TQ": `<p class="term">`, ".br": "<br>",
+	".RS": `<div class="item">`, ".RE": "</div>", ".EX": "<pre>", ".EE": "</pre>", ".nf": "<pre>", ".fi": "</pre>",
+}
+
+// manPage renders the part of man(7) that our pages use, and refuses other requests.
+func (s *site) manPage(name string, source []byte) (*page, error) {
+	section := path.Ext(name)
+	p := &page{Title: fmt.Sprintf("%s(%s)", strings.TrimSuffix(path.Base(name), section), section[1:]), anchors: map[string]bool{}}
+	body := markup("<h1>%s</h1>\n", p.Title)
+	term := false // the line before has announced one
+	for i, line := range strings.Split(string(source), "\n") {
+		request, rest, _ := strings.Cut(line, " ")
+		switch request {
+		case ".", `.\"`, ".TH":
+			continue
+		case ".SH", ".SS":
+			body += markup(`<h2 id="%s">%s</h2><p>`, p.newAnchor(rest), roffEscapes.Replace(strings.Trim(rest, `"`)))
+		case ".B", ".I", ".BR", ".RB", ".BI", ".IB", ".IR", ".RI":
+			body += inline(inFonts(request[1:], rest))
+		default:
+			if block, ok := blocks[request]; ok {
+				body += block
+			} else if strings.HasPrefix(line, ".") {
+				return nil, fmt.Errorf("line %d: the request %s is not rendered", i+1, request)
+			} else {
+				body += inline(line)
+			}
+		}
+		if term {
+			body += blocks[".IP"]
+		}
+		body, term = body+"\n", request == ".TP" || request == ".TQ"
+	}
+	p.Body = template.HTML(manLink.ReplaceAllStringFunc(string(body), func(reference string) string {
+		target := manLink.ReplaceAllString(reference, "docs/man/$1.$2")
+		if _, err := fs.Stat(s.tree, target); err != nil {
+			return reference // a page of another package
+		}
+		return fmt.Sprintf(`<a href="%s">%s</a>`, href(name, target), reference)
+	}))
+	return p, nil
+}
+
+// inFonts writes the arguments of a font request with escapes. Two fonts alternate.
+func inFonts(fonts, arguments string) string {
+	list := roffWord.FindAllString(arguments, -1)
+	for i, word := range list {
+		list[i] = `\f` + string(fonts[i%len(fonts)]) + strings.Trim(word, `"`)
+	}
+	if len(fonts) == 1 {
+		return strings.Join(list, " ")
+	}
+	return strings.Join(list, "")
+}
+
+func inline(line string) (out template.HTML) {
+	fonts := append([]string{`\fR`}, roffFont.FindAllString(line, -1)...)
+	for i, run := range roffFont.Split(line, -1) {
+		switch run = roffEscapes.Replace(run); fonts[i] {
+		case `\fB`:
+			out += markup("<b>%s</b>", run)
+		case `\fI`:
+			out += markup("<i>%s</i>", run)
+		default:
+			out += markup("%s", run)
+		}
+	}
+	return out
+}

@@ -1,0 +1,173 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package main
+
+import (
+	"bytes"
+	_ "embed"
+	"errors"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+)
+
+//go:embed page.html
+var layout string
+
+//go:embed site.css
+var style []byte
+
+// contents is the page whose headings and links make the menu.
+const contents = "docs/README.md"
+
+// A page is one file of the site. All paths are from the top of the source tree.
+type page struct {
+	Title   string
+	Body    template.HTML
+	anchors map[string]bool
+	links   []link
+}
+
+// A link is a reference to a file of the tree.
+type link struct {
+	Section, Text  string // the heading that it stands under, and its own words
+	Target, anchor string
+}
+
+type site struct {
+	tree  fs.FS
+	pages map[string]*page // by source
+}
+
+// build returns the files of the site by their paths, or all links that lead nowhere.
+func build(tree fs.FS) (map[string][]byte, error) {
+	s := &site{tree: tree, pages: map[string]*page{}}
+	if err := fs.WalkDir(tree, ".", s.read); err != nil {
+		return nil, err
+	}
+	if s.pages[contents] == nil {
+		return nil, fmt.Errorf("%s is missing: name the top of the source tree", contents)
+	}
+	s.listFolders()
+	files := map[string][]byte{"site.css": style}
+	frame := template.Must(template.New("page").Funcs(template.FuncMap{"href": href}).Parse(layout))
+	var broken []error
+	for _, name := range slices.Sorted(maps.Keys(s.pages)) {
+		var b bytes.Buffer
+		if err := frame.Execute(&b, map[string]any{"Name": name, "Page": s.pages[name], "Menu": s.pages[contents].links}); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		files[published(name)] = b.Bytes()
+		for _, l := range s.pages[name].links {
+			if err := s.follow(l, files); err != nil {
+				broken = append(broken, fmt.Errorf("%s: link %q: %w", name, l.Text, err))
+			}
+		}
+	}
+	return files, errors.Join(broken...)
+}
+
+func (s *site) read(name string, d fs.DirEntry, err error) error {
+	switch {
+	case err != nil || name == ".":
+		return err
+	case d.IsDir() && (!strings.HasPrefix(name+"/", "docs/") || name == "docs/man/src"):
+		return fs.SkipDir
+	case published(name) == name:
+		return nil
+	}
+	text, err := fs.ReadFile(s.tree, name)
+	if err != nil {
+		return err
+	}
+	render := s.markdown
+	if isManPage(name) {
+		render = s.manPage
+	}
+	if s.pages[name], err = render(name, text); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+// listFolders gives each folder without a README a list of its pages.
+func (s *site) listFolders() {
+	lists := map[string]*page{}
+	for _, name := range slices.Sorted(maps.Keys(s.pages)) {
+		index := path.Join(path.Dir(name), "README.md")
+		if s.pages[index] != nil {
+			continue
+		}
+		if lists[index] == nil {
+			lists[index] = &page{Title: path.Dir(name), Body: markup("<h1>%s</h1>\n", path.Dir(name))}
+		}
+		lists[index].Body += markup("<div><a href=\"%s\">%s</a></div>\n", href(index, name), s.pages[name].Title)
+	}
+	maps.Copy(s.pages, lists)
+}
+
+// follow checks a link, and adds its target to files if that is no page.
+func (s *site) follow(l link, files map[string][]byte) (err error) {
+	switch p := s.pages[l.Target]; {
+	case p == nil && published(l.Target) != l.Target:
+		return fmt.Errorf("there is no page %s", l.Target)
+	case p == nil:
+		files[l.Target], err = fs.ReadFile(s.tree, l.Target)
+	case l.anchor != "" && !p.anchors[l.anchor]:
+		return fmt.Errorf("%s has no heading #%s", l.Target, l.anchor)
+	}
+	return err
+}
+
+// resolve returns the file that a page refers to; ok is false for another site.
+func (s *site) resolve(from, reference string) (l link, ok bool) {
+	u, err := url.Parse(reference)
+	switch {
+	case err != nil:
+		return link{Target: reference}, true
+	case u.Scheme != "" || u.Host != "":
+		return l, false
+	case u.Path == "":
+		return link{Target: from, anchor: u.Fragment}, true
+	}
+	l = link{Target: path.Join(path.Dir(from), u.Path), anchor: u.Fragment}
+	if info, err := fs.Stat(s.tree, l.Target); err == nil && info.IsDir() {
+		l.Target = path.Join(l.Target, "README.md")
+	}
+	return l, true
+}
+
+func isManPage(name string) bool {
+	ok, _ := path.Match("docs/man/*.[1-8]", name)
+	return ok
+}
+
+// published returns the path that a source has in the site.
+func published(name string) string {
+	switch {
+	case path.Base(name) == "README.md":
+		return path.Join(path.Dir(name), "index.html")
+	case path.Ext(name) == ".md" || isManPage(name):
+		return strings.TrimSuffix(name, ".md") + ".html"
+	}
+	return name
+}
+
+// href is relative, so that the site works from a disk and below any path of a server.
+func href(from, to string) string {
+	return strings.Repeat("../", strings.Count(from, "/")) + published(to)
+}
+
+func markup(format string, texts ...string) template.HTML {
+	var args []any
+	for _, t := range texts {
+		args = append(args, template.HTMLEscapeString(t))
+	}
+	return template.HTML(fmt.Sprintf(format, args...))
+}
