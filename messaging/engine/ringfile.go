@@ -51,6 +51,10 @@ func (f *RingFile) Load() (uint64, error) {
 
 // Save replaces the file; the number is durable when it returns.
 func (f *RingFile) Save(seq uint64) error {
+	// Purging what is left of the corosync package deletes the folder under a running node.
+	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
+		return fmt.Errorf("engine: save the ring id: %w", err)
+	}
 	if err := atomicfile.WriteFile(f.path, binary.LittleEndian.AppendUint64(nil, seq), 0o600); err != nil {
 		return fmt.Errorf("engine: save the ring id: %w", err)
 	}

@@ -50,3 +50,13 @@ func TestALostRingNumberIsMadeFromTheCalendar(t *testing.T) {
 		})
 	}
 }
+
+func TestARingNumberIsSavedAfterItsFolderHasGone(t *testing.T) {
+	f := NewRingFile(filepath.Join(t.TempDir(), "gone"), 7, time.Now)
+	if err := f.Save(12); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := f.Load(); got != 12 || err != nil {
+		t.Errorf("Load() = %d, %v, want 12", got, err)
+	}
+}
