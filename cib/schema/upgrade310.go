@@ -404,7 +404,10 @@ func (u *upgrader310) references() {
 	}
 	walk(u.root)
 	if xpaths && u.changed {
-		u.note(`WARNING: CIB syntax changes may invalidate ACLs that use "xpath". It is strongly recommended to run ` +
-			`"cibadmin --upgrade" and then examine the updated CIB carefully to ensure ACLs still match the desired intent.`)
+		u.note(ACLNote)
 	}
 }
+
+// ACLNote is the one note of an upgrade that matters only if the result is stored.
+const ACLNote = `WARNING: CIB syntax changes may invalidate ACLs that use "xpath". It is strongly recommended to run ` +
+	`"cibadmin --upgrade" and then examine the updated CIB carefully to ensure ACLs still match the desired intent.`

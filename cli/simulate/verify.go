@@ -25,5 +25,7 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	return r.Errors, slices.Concat(up.Notes, r.Warnings, fencing.Problems(up.CIB, now))
+	// ACLs apply to the stored document, and crmsh commits nothing while there is a warning.
+	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
+	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

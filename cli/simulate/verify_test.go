@@ -23,3 +23,15 @@ func TestVerifyNamesWhatKeepsAFenceDeviceFromWorking(t *testing.T) {
 		t.Errorf("errors %q, warnings %q", errors, warnings)
 	}
 }
+
+func TestVerifyAcceptsACLsBesideAnOldSyntax(t *testing.T) {
+	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/>
+<resources><master id="m"><primitive id="p" class="ocf" provider="pacemaker" type="Stateful"/></master></resources><constraints/>
+<acls><acl_role id="r"><acl_permission id="a" kind="read" xpath="/cib"/></acl_role></acls></configuration><status/></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, warnings := Verify(root); len(warnings) > 0 {
+		t.Errorf("warnings %q", warnings)
+	}
+}
