@@ -80,6 +80,13 @@ func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 	case "-?", "--help":
 		io.Printf("Usage:\n  pacemakerd --version|--features|--shutdown\n")
 		return 0
+	case "--complete-word":
+		for _, option := range []string{"--features", "--help", "--shutdown", "--version"} {
+			if strings.HasPrefix(option, args[len(args)-1]) {
+				io.Printf("%s\n", option)
+			}
+		}
+		return 0
 	case "-S", "--shutdown":
 		return shutdown(ctx, io)
 	}

@@ -37,7 +37,7 @@ func TestShellsAskOnlyToolsThatAnswer(t *testing.T) {
 			t.Errorf("there is no tool %s", name)
 			continue
 		}
-		if name == "crm" || strings.HasPrefix(name, "corosync-") {
+		if name == "crm" || strings.HasPrefix(name, "corosync") {
 			continue // asked in other ways; see completion.txtar
 		}
 		var out, errs bytes.Buffer
