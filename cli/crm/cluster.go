@@ -87,7 +87,9 @@ func (e *errand) service(ctx context.Context, verb string, nodes []string) error
 		return e.Stop(ctx, nodes...)
 	case "restart":
 		return e.restart(ctx, nodes)
-	case "disable": // crmsh and pcs enable these
+	case "enable":
+		return remote.Each(nodes, func(_ int, node string) error { return e.Enable(ctx, node) })
+	case "disable":
 		argv = append(argv, "pacemaker.service", "corosync.service")
 	}
 	return remote.Each(nodes, func(_ int, node string) error { return e.Fleet.Run(ctx, node, nil, nil, argv...) })

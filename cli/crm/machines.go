@@ -4,13 +4,10 @@
 package crm
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
-	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -21,7 +18,6 @@ import (
 	"github.com/quorate/quorate/cli/crm/ringconf"
 	"github.com/quorate/quorate/cli/crm/setup"
 	"github.com/quorate/quorate/cli/remote"
-	"github.com/quorate/quorate/messaging/conf"
 )
 
 // An errand is one command that works on the cluster's machines. It knows them from
@@ -40,33 +36,11 @@ func onMachines(run func(e *errand, ctx context.Context, args []string) error) f
 		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf()) // a machine that is no node yet has none
 		e := &errand{sh: sh, known: ringconf.Edit(string(text)).Names(), flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
 		e.Now = time.Now()
-		e.Fleet = remote.Fleet{Self: sh.machineName(text), Root: sh.io.Paths.Root}
+		e.Fleet = remote.Fleet{Self: setup.MachineName(sh.io.Paths, text), Root: sh.io.Paths.Root}
 		e.flags.SetOutput(io.Discard)
 		e.flags.BoolVarP(&e.yes, "yes", "y", sh.force, "")
 		return run(e, ctx, args)
 	}
-}
-
-// machineName returns the name that a corosync.conf has for this machine, else its host name.
-func (sh *shell) machineName(text []byte) string {
-	var m conf.Machine
-	m.Hostname, _ = os.Hostname() // without it, the addresses decide
-	if name, err := os.ReadFile(sh.io.Paths.Abs("/etc/hostname")); err == nil && sh.io.Paths.Root != "" {
-		return strings.TrimSpace(string(name))
-	}
-	addrs, _ := net.InterfaceAddrs() // without them, the name decides
-	for _, a := range addrs {
-		// Debian's example file has a node1 at the loopback address.
-		if p, err := netip.ParsePrefix(a.String()); err == nil && !p.Addr().IsLoopback() {
-			m.Prefixes = append(m.Prefixes, p)
-		}
-	}
-	if c, err := conf.Read(ringconf.Path, text); err == nil {
-		if n, err := c.FindLocal(m); err == nil {
-			return cmp.Or(n.Name, n.Addrs[0])
-		}
-	}
-	return m.Hostname
 }
 
 // parse reads the options and returns the other words.

@@ -17,7 +17,6 @@ import (
 const (
 	short       = "make a cluster of this machine and others, start it and show it"
 	defaultName = "hacluster"
-	maxAnswer   = 4096
 )
 
 // A Finder returns the tool of a name.
@@ -91,29 +90,9 @@ func (o *options) askRest(ctx context.Context, io *cli.IO) error {
 	return err
 }
 
-// ask reads one line and no more, because the shell asks next.
 func ask(ctx context.Context, io *cli.IO, question string) (string, error) {
-	io.Printf("%s", question)
-	answer := make(chan string, 1)
-	go func() { // a read cannot be interrupted; the process ends instead
-		defer close(answer)
-		var line []byte
-		for c := make([]byte, 1); len(line) < maxAnswer; line = append(line, c[0]) {
-			if n, _ := io.Stdin.Read(c); n == 0 {
-				return
-			}
-			if c[0] == '\n' {
-				answer <- strings.TrimSpace(string(line))
-				return
-			}
-		}
-	}()
-	select {
-	case line, ok := <-answer:
-		if ok {
-			return line, nil
-		}
-	case <-ctx.Done():
+	if line, ok := io.Ask(ctx, question); ok {
+		return line, nil
 	}
 	return "", exit.Errorf(exit.Usage, "\nquorate init: no answer, nothing was changed; --yes asks nothing")
 }

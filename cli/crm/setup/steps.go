@@ -57,7 +57,15 @@ func (c Cluster) Stop(ctx context.Context, nodes ...string) error {
 }
 
 func (c Cluster) switchOn(ctx context.Context, node string) error {
-	return c.command("systemctl", "enable", "--now", Unit)(ctx, node)
+	if err := c.Enable(ctx, node); err != nil {
+		return err
+	}
+	return c.command("systemctl", "start", Unit)(ctx, node)
+}
+
+// Enable has a node start at boot, by the units that crmsh and pcs show and disable.
+func (c Cluster) Enable(ctx context.Context, node string) error {
+	return c.command("systemctl", "enable", "corosync.service", "pacemaker.service")(ctx, node)
 }
 
 func (c Cluster) switchOff(ctx context.Context, node string) error {
