@@ -24,7 +24,7 @@ put() { # put MODE FILE TARGET
 	install) install -D -m "$1" "$2" "$DESTDIR$3" ;;
 	# A unit of that name may be another package's by now.
 	remove) case $3 in
-		"$units"/*) if grep -qs quorate "$DESTDIR$3"; then rm -f "$DESTDIR$3"; fi ;;
+		"$units"/*) if grep -qis quorate "$DESTDIR$3"; then rm -f "$DESTDIR$3"; fi ;;
 		*) rm -f "$DESTDIR$3" ;;
 		esac ;;
 	esac
@@ -58,7 +58,7 @@ programs() {
 	quick=" $("$BIN/quick" | tr '\n' ' ') "
 	link "$libexec/qnetd" "$PREFIX/bin/corosync-qnetd"
 	tool_links | while read -r link; do
-		# A crm shell that is installed has more to offer than our one-shot form.
+		# crmsh keeps its name; ours is "quorate crm" then.
 		case $link in */crm) if [ -e "$DESTDIR$link" ] && [ ! -L "$DESTDIR$link" ]; then continue; fi ;; esac
 		case $quick in *" ${link##*/} "*) link "$libexec/quick" "$link" ;; *) link "$sbin/quorate" "$link" ;; esac
 	done
@@ -113,23 +113,47 @@ everything() { programs && system && agents && documents && completions; }
 theirs() {
 	ours=$(mktemp)
 	(mode=list && everything) | sed 'p; s|^/usr/|/|' >"$ours"
-	for list in /var/lib/dpkg/info/*.list; do
-		case $list in */quorate*.list) ;; *) grep -hFxf "$ours" "$list" || true ;; esac
-	done
+	find /var/lib/dpkg/info -name '*.list' ! -name 'quorate*' -exec grep -hFxf "$ours" {} + || true
 	rm -f "$ours"
+}
+
+# classic prints the names of ours that Debian's stack has too. They are diverted even
+# where it is not installed, because crmsh and pcs bring it along.
+classic() {
+	(mode=list && everything) | sed -nE '
+		/\/(quorate|crm|fence_quorate.*)$/d
+		\,^/usr/(s?bin|lib/pacemaker)/,p
+		s,^/usr(/lib/systemd/system/(corosync|pacemaker|heartbeat)),\1,p'
 }
 
 # machine tells whether this is about the running machine itself.
 machine() { [ -z "$DESTDIR" ] && [ "$(id -u)" = 0 ]; }
 
+debian() { machine && [ -d /var/lib/dpkg/info ]; }
+
+if [ "$mode" != list ] && debian && dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; then
+	echo "Quorate is installed by packages on this machine: upgrade or remove it with apt" >&2
+	exit 1
+fi
+# Without its programs a node could not give its services away any more.
+if [ "$mode" = remove ] && machine && systemctl --quiet is-active quorate-messagingd.service 2>/dev/null; then
+	echo "This node runs. Stop it first: systemctl stop pacemaker corosync" >&2
+	exit 1
+fi
+if [ "$mode" = install ] && machine && [ "$(systemctl show -P MainPID corosync.service 2>/dev/null)" -gt 0 ] 2>/dev/null; then
+	echo "corosync runs on this machine. Stop it first, or keep its services running with: quorate adopt" >&2
+	exit 1
+fi
+
 case $mode in
 install)
-	if machine && [ -d /var/lib/dpkg/info ]; then
+	if debian; then
 		theirs | while read -r f; do
 			[ "$(dpkg-divert --truename "$f")" = "$f" ] || continue
-			echo "$f of $(dpkg -S "$f" | head -n 1 | cut -d: -f1) is kept as $f.distrib"
+			echo "$f is kept as $f.distrib"
 			dpkg-divert --local --rename --quiet --add "$f"
 		done
+		classic | while read -r f; do dpkg-divert --local --no-rename --quiet --add "$f"; done
 	fi
 	everything
 	;;
@@ -139,8 +163,8 @@ remove)
 	for d in /usr/lib/quorate "$share/doc/quorate" /usr/lib/ocf/resource.d/quorate; do
 		if [ -d "$DESTDIR$d" ]; then find "$DESTDIR$d" -depth -type d -empty -delete; fi
 	done
-	if machine && [ -d /var/lib/dpkg/info ]; then
-		theirs | while read -r f; do dpkg-divert --local --rename --quiet --remove "$f"; done
+	if debian; then
+		{ theirs && classic; } | sort -u | while read -r f; do dpkg-divert --local --rename --quiet --remove "$f"; done
 	fi
 	;;
 list) everything && exit ;;

@@ -2,72 +2,94 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Makes Debian packages of a built tree: dist/deb/build.sh FOLDER. Called by make deb.
-# The same commit gives the same packages, byte for byte.
+# Makes Debian packages of a built tree, and the index that lets apt use their folder
+# as a source: dist/deb/build.sh FOLDER. Called by make deb. The same commit and the
+# same Go give the same packages, byte for byte. DEB_VERSION overrides their version.
 set -eu
+umask 022
+export LC_ALL=C TZ=UTC
+mkdir -p "$1"
+out=$(realpath "$1")
 cd "$(dirname "$0")/../.."
-out=$1
 
-# What crmsh, pcs and the agents' packages ask for.
-corosync=3.1.7 pacemaker=2.1.5
-release=$(bin/quorate version | cut -d' ' -f2 | tr -d ,)
-version=$release
-if [ "$(git describe --exact-match --tags 2>/dev/null)" != "v$release" ]; then
-	version=$release~git$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M --format=%cd.%h)
-fi
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
-export SOURCE_DATE_EPOCH
-arch=$(dpkg --print-architecture)
+# The clone may be another user's, and a source archive has no history.
+history() { git -c safe.directory='*' "$@" 2>/dev/null; }
 
-stage=$(mktemp -d)
-trap 'rm -rf "$stage"' EXIT
-mkdir -p "$out"
-
-# pack NAME: makes the package of the tree in $stage/NAME, with the control fields
-# from standard input.
-pack() {
-	tree=$stage/$1
-	mkdir -p "$tree/DEBIAN"
-	{
-		echo "Package: $1"
-		echo "Version: $version"
-		echo "Architecture: $arch"
-		echo "Maintainer: The Quorate authors <quorate@localhost>"
-		echo "Section: admin"
-		echo "Priority: optional"
-		echo "Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)"
-		cat
-	} >"$tree/DEBIAN/control"
-	(cd "$tree" && find . -type f ! -path './DEBIAN/*' -printf '%P\0' | sort -z | xargs -0r md5sum) >"$tree/DEBIAN/md5sums"
-	find "$tree" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
-	dpkg-deb --root-owner-group -Zxz -z3 --build "$tree" "$out/${1}_${version}_$arch.deb"
+# version sorts a commit before its release's tag, or after it once the tag exists.
+version() {
+	release=$(bin/quorate version | cut -d' ' -f2 | tr -d ,)
+	commit=$(history log -1 --abbrev=7 --date=format-local:%Y%m%d%H%M%S --format=git%cd.%h) || true
+	case $(history describe --tags --dirty --match "v$release") in
+	"v$release") echo "$release" ;;
+	'') echo "$release${commit:+~$commit}" ;;
+	*) echo "$release+$commit" ;;
+	esac
 }
 
-main=$stage/quorate
-DESTDIR=$main PREFIX=/usr dist/install.sh
-# The shell of crmsh has the same name: who wants ours takes the second package.
-mkdir -p "$stage/quorate-crm/usr/sbin"
-mv "$main/usr/sbin/crm" "$stage/quorate-crm/usr/sbin/crm"
-mkdir -p "$main/DEBIAN"
-echo /etc/default/quorate >"$main/DEBIAN/conffiles"
-install -m 755 dist/deb/postinst dist/deb/preinst dist/deb/prerm dist/deb/postrm "$main/DEBIAN/"
+# owner sets package to the one that a file belongs to. Nothing in quorate-common has
+# a name of Debian's stack, so that it can be installed beside one that runs.
+owner() {
+	case $1 in
+	usr/sbin/quorate | etc/* | */sysusers.d/* | usr/share/doc/* | */man?/quorate*) package=quorate-common ;;
+	*qnetd*) package=quorate-qnetd ;;
+	*remoted* | *pacemaker_remote*) package=quorate-remote ;;
+	*console*) package=quorate-console ;;
+	*/crm | */crm.8.gz) package=quorate-crm ;;
+	*/quick) package=quorate-cli-utils ;;
+	usr/libexec/* | usr/lib/systemd/*) package=quorate ;;
+	*) package=quorate-cli-utils ;;
+	esac
+}
 
-pack quorate <<END
-Depends: systemd, iproute2
-Recommends: resource-agents, fence-agents, iputils-arping, quorate-crm | crmsh
-Provides: corosync (= $corosync-99), corosync-qdevice (= $corosync-99), corosync-qnetd (= $corosync-99), pacemaker (= $pacemaker-99), pacemaker-cli-utils (= $pacemaker-99)
-Conflicts: corosync, corosync-qdevice, corosync-qnetd, pacemaker, pacemaker-cli-utils, pacemaker-remote
-Replaces: corosync, corosync-qdevice, corosync-qnetd, pacemaker, pacemaker-cli-utils, pacemaker-remote
-Description: high-availability cluster stack
- Keeps services running when a machine, a network or a program dies. It takes the
- place of corosync and pacemaker, reads their configuration, and has their tools;
- crmsh, pcs, resource-agents and fence-agents work with it.
-END
-pack quorate-crm <<END
-Depends: quorate (= $version)
-Provides: crmsh
-Conflicts: crmsh
-Replaces: crmsh
-Description: shell of the Quorate cluster stack
- The command crm. The package crmsh has another one, which works as well.
-END
+# control prints the fields of a package. Sizes are the files' own: blocks differ
+# between file systems.
+control() {
+	awk -v RS= -v name="$1" '$1 == "Package:" && $2 == name' dist/deb/control | sed "s/@VERSION@/$DEB_VERSION/g"
+	cat <<-END
+		Source: quorate
+		Version: $DEB_VERSION
+		Architecture: $arch
+		Maintainer: The Quorate authors <quorate@localhost>
+		Section: admin
+		Priority: optional
+		Installed-Size: $(find "$stage/$1/usr" -type f -printf '%s\n' | awk '{ k += int(($1 + 1023) / 1024) } END { print k }')
+	END
+}
+
+# pack makes a package of the files that its list names, and prints its index entry.
+pack() {
+	tree=$stage/$1 deb=${1}_${DEB_VERSION}_$arch.deb
+	mkdir -p "$tree/DEBIAN"
+	(cd "$all" && xargs -d '\n' cp -al --parents -t "$tree" <"$tree.list")
+	install -D -m 644 dist/deb/copyright "$tree/usr/share/doc/$1/copyright"
+	control "$1" >"$tree/DEBIAN/control"
+	if [ -d "$tree/etc" ]; then sed -n 's|^etc/|/&|p' "$tree.list" >"$tree/DEBIAN/conffiles"; fi
+	units=$(sed -n 's|^usr/lib/systemd/system/\([^/@]*\)$|\1|p' "$tree.list" | xargs)
+	for script in preinst postinst prerm postrm; do
+		sed "s/@UNITS@/$units/" "dist/deb/$script" >"$tree/DEBIAN/$script"
+		chmod 755 "$tree/DEBIAN/$script"
+	done
+	(cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
+	find "$tree" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+	dpkg-deb --root-owner-group --build "$tree" "$out/$deb" >&2
+	cat "$tree/DEBIAN/control"
+	printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$deb" "$(wc -c <"$out/$deb")" "$(sha256sum <"$out/$deb" | cut -d' ' -f1)"
+}
+
+: "${DEB_VERSION:=$(version)}" "${SOURCE_DATE_EPOCH:=$(history log -1 --format=%ct || stat -c %Y go.mod)}"
+export SOURCE_DATE_EPOCH DPKG_DEB_COMPRESSOR_TYPE="${DPKG_DEB_COMPRESSOR_TYPE:-zstd}"
+arch=$(dpkg --print-architecture)
+stage=$(mktemp -d)
+trap 'rm -rf "$stage"' EXIT
+
+all=$stage/all
+DESTDIR=$all PREFIX=/usr dist/install.sh
+install -D -m 644 dist/deb/apt.conf "$all/etc/apt/apt.conf.d/01autoremove-quorate"
+gzip -9nr "$all/usr/share/man"
+find "$all" ! -type d -printf '%P\n' | sort | while read -r file; do
+	owner "$file"
+	echo "$file" >>"$stage/$package.list"
+done
+
+rm -f "$out"/quorate*.deb
+for list in "$stage"/*.list; do pack "$(basename "$list" .list)"; done >"$out/Packages"

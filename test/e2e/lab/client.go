@@ -31,6 +31,8 @@ type Client struct {
 
 	mu      sync.Mutex
 	answers []answer // of the successes, by the time they came; guarded by mu
+	failed  int      // guarded by mu
+	lastErr error    // guarded by mu
 	since   time.Time
 }
 
@@ -97,12 +99,21 @@ func (c *Client) run() {
 func (c *Client) Get() (string, error) {
 	asked := time.Now()
 	page, err := c.once()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if err == nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
 		c.answers = append(c.answers, answer{asked, time.Now(), page})
+	} else {
+		c.failed, c.lastErr = c.failed+1, err
 	}
 	return page, err
+}
+
+// Counts returns how many fetches succeeded and failed, and the last failure.
+func (c *Client) Counts() (good, failed int, last error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.answers), c.failed, c.lastErr
 }
 
 func (c *Client) once() (string, error) {

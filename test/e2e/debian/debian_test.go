@@ -1,0 +1,176 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package debian
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+	"github.com/quorate/quorate/test/release"
+)
+
+const (
+	commandTimeout = 10 * time.Minute // apt with a hundred packages, on a busy machine
+	settleTimeout  = 90 * time.Second
+)
+
+func TestMain(m *testing.M) {
+	lab.Reap()
+	os.Exit(m.Run())
+}
+
+func TestScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("no lab in a short run")
+	}
+	if why := lab.Missing(); why != "" {
+		t.Skip(why)
+	}
+	if _, err := exec.LookPath("apt-get"); err != nil {
+		t.Skip(err)
+	}
+	image := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "sh", "testdata/image.sh", image).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	l, err := lab.Start(t.Context(), lab.Options{Nodes: 3, Image: image})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := l.Down(); err != nil {
+			t.Error(err)
+		}
+	})
+	scripts, _ := filepath.Glob("testdata/*.txtar")
+	for _, file := range scripts {
+		// A subtest each, because testscript would run them all at once.
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
+			s := &session{t: t, lab: l}
+			testscript.Run(t, testscript.Params{
+				Files: []string{file}, Cmds: s.commands(), ContinueOnError: os.Getenv("E2E_CONTINUE") != "",
+				Condition: func(name string) (bool, error) {
+					if name != "debian" {
+						return false, fmt.Errorf("unknown condition %q", name)
+					}
+					return os.Getenv("E2E_DEBIAN") != "", nil
+				},
+			})
+		})
+	}
+}
+
+// A session is the lab while one script uses it.
+type session struct {
+	t      *testing.T
+	lab    *lab.Lab
+	client *lab.Client
+}
+
+type command = func(ts *testscript.TestScript, neg bool, args []string)
+
+// commands are what scripts can say. A COMMAND of one word is a shell's line.
+//
+//	boot                    fresh nodes, with the script's files in /root
+//	node1 COMMAND           and node2, node3, all
+//	until NODE COMMAND      repeats it until it succeeds
+//	first-release           puts what its make install wrote into /root/first
+//	fetch ADDRESS           starts to fetch the page each 50 ms
+//	no-failed-fetch         stops that
+func (s *session) commands() map[string]command {
+	cmds := map[string]command{
+		"boot": s.boot, "all": s.on(s.lab.Nodes()...), "until": s.until, "first-release": s.firstRelease,
+		"fetch": s.fetch, "no-failed-fetch": s.noFailedFetch,
+	}
+	for _, n := range s.lab.Nodes() {
+		cmds[n.Name] = s.on(n)
+	}
+	return cmds
+}
+
+func (s *session) boot(ts *testscript.TestScript, _ bool, _ []string) {
+	ts.Check(errors.Join(s.lab.Renew(s.t.Context()), s.lab.Boot(s.t.Context())))
+	s.share(ts, ts.MkAbs("."), "root")
+	s.on(s.lab.Nodes()...)(ts, false, []string{"sh /srv/prepare.sh"})
+}
+
+func (s *session) share(ts *testscript.TestScript, from, to string) {
+	for _, n := range s.lab.Nodes() {
+		ts.Check(os.CopyFS(filepath.Join(n.Root(), to), os.DirFS(from)))
+	}
+}
+
+func (s *session) firstRelease(ts *testscript.TestScript, _ bool, _ []string) {
+	dir := s.t.TempDir()
+	ts.Check(release.Install(s.t.Context(), "../../..", release.First, dir))
+	s.share(ts, dir, "root/first")
+}
+
+func (s *session) exec(n *lab.Node, args []string) lab.Result {
+	ctx, cancel := context.WithTimeout(s.t.Context(), commandTimeout)
+	defer cancel()
+	if len(args) == 1 {
+		args = []string{"sh", "-ec", args[0]}
+	}
+	return n.Exec(ctx, append([]string{"env", "-C", "/root", "DEBIAN_FRONTEND=noninteractive"}, args...)...)
+}
+
+func (s *session) on(nodes ...*lab.Node) command {
+	return func(ts *testscript.TestScript, neg bool, args []string) {
+		results := make([]lab.Result, len(nodes))
+		var g errgroup.Group
+		for i, n := range nodes {
+			g.Go(func() error {
+				results[i] = s.exec(n, args)
+				return nil
+			})
+		}
+		g.Wait()
+		for i, r := range results {
+			fmt.Fprint(ts.Stdout(), r.Stdout)
+			fmt.Fprint(ts.Stderr(), r.Stderr)
+			if r.Code < 0 || (r.Code != 0) != neg {
+				ts.Fatalf("%s: exit code %d", nodes[i].Name, r.Code)
+			}
+		}
+	}
+}
+
+// scriptT makes a wait that runs out fail at the script's line.
+type scriptT struct {
+	testing.TB
+	ts *testscript.TestScript
+}
+
+func (t scriptT) Fatalf(format string, args ...any) { t.ts.Fatalf(format, args...) }
+
+func (s *session) until(ts *testscript.TestScript, _ bool, args []string) {
+	lab.Until(scriptT{s.t, ts}, settleTimeout, "until", func() error { return s.exec(s.lab.ByName(args[0]), args[1:]).Err() })
+}
+
+func (s *session) fetch(ts *testscript.TestScript, _ bool, args []string) {
+	s.client = s.lab.Fetch(netip.MustParseAddr(args[0]))
+	ts.Defer(s.client.Stop)
+}
+
+func (s *session) noFailedFetch(ts *testscript.TestScript, _ bool, _ []string) {
+	s.client.Stop()
+	good, failed, last := s.client.Counts()
+	ts.Logf("FIGURE %d fetches, %d failed", good+failed, failed)
+	if good == 0 || failed > 0 {
+		ts.Fatalf("%d fetches failed, the last with %v; longest outage %v", failed, last, s.client.Longest())
+	}
+}
