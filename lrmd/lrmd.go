@@ -17,6 +17,15 @@ type Agent struct {
 	Type     string
 }
 
+// IsConnection reports whether the agent connects a remote node.
+func (a Agent) IsConnection() bool {
+	return a == Agent{Class: "ocf", Provider: "pacemaker", Type: "remote"}
+}
+
+// AgentUmask is what resource agents are used to. A child cannot be given one,
+// so it is the daemon's own; what the daemon writes itself has explicit modes.
+const AgentUmask = 0o026
+
 // ExitCode is an agent's result in OCF's numbers (0 ok, 7 not running, …; 193
 // is unknown).
 type ExitCode = outcome.ExitCode

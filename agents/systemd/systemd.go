@@ -195,8 +195,10 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		c.release(ctx, name)
 		return agents.Result{}
 	}
-	leaving, err := ask(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, managerUnit) })
-	if err == nil && leaving {
+	if slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
+		leaving, err := ask(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
+		return err == nil && leaving
+	}) {
 		// The manager is being stopped, and with the drop-in in force this would
 		// wait for it, while it waits for this.
 		c.release(ctx, name)()
@@ -291,8 +293,8 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 
 const (
 	dropInName = "50-pacemaker.conf"
-	// managerUnit is the unit that drop-ins put theirs before.
-	managerUnit = "pacemaker.service"
+	// managerUnits are the units that drop-ins put theirs before.
+	managerUnits = "pacemaker.service pacemaker_remote.service"
 )
 
 // dropIn keeps systemd from stopping a unit at shutdown before the cluster does,
@@ -302,7 +304,7 @@ func dropIn(name string) string {
 	if strings.HasSuffix(title, "\\") {
 		title = name // a backslash would join the line with the next
 	}
-	text := "[Unit]\nDescription=Cluster Controlled " + title + "\nBefore=" + managerUnit + " pacemaker_remote.service\n"
+	text := "[Unit]\nDescription=Cluster Controlled " + title + "\nBefore=" + managerUnits + "\n"
 	if service {
 		text += "\n[Service]\nRestart=no\n"
 	}

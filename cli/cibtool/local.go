@@ -39,6 +39,10 @@ func localNode(ctx context.Context, io *cli.IO) string {
 		return host
 	}
 	if cibsource.File(io) == "" {
+		if hold, err := os.ReadFile(io.Paths.RemoteHold()); err == nil {
+			name, _, _ := strings.Cut(string(hold), "\n")
+			return name
+		}
 		if bus, err := client.Dial(io.Socket("messagingd")); err == nil {
 			defer func() { _ = bus.Close() }()
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)

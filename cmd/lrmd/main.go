@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/alert"
 	"github.com/quorate/quorate/lrmd/classes"
 	"github.com/quorate/quorate/lrmd/queue"
@@ -24,10 +25,6 @@ import (
 
 func main() { daemon.Main("lrmd", setup) }
 
-// agentUmask is what resource agents are used to. A child cannot be given one,
-// so it is the daemon's own; what the daemon writes itself has explicit modes.
-const agentUmask = 0o026
-
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	grace := fs.Duration("grace", 10*time.Second, "how long operations that run may take when the daemon ends")
 	return func(ctx context.Context, env *daemon.Env) error {
@@ -35,7 +32,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
-		syscall.Umask(agentUmask)
+		syscall.Umask(lrmd.AgentUmask)
 		cfg := config(env)
 		cfg.CloseGrace = *grace
 		executor, err := runner.New(cfg)

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cli/crmmon"
 	"github.com/quorate/quorate/cli/firstrun"
 	"github.com/quorate/quorate/cli/quick"
+	"github.com/quorate/quorate/cli/remotekey"
 	"github.com/quorate/quorate/cli/report"
 	"github.com/quorate/quorate/cli/run"
 	"github.com/quorate/quorate/cli/simulate"
@@ -37,6 +38,7 @@ func tools() []cli.Tool {
 		report.Tools(),
 		survives.Tools(),
 		firstrun.Tools(find),
+		remotekey.Tools(),
 		convert.Tools(),
 		classic.Tools(),
 		crm.Tools(crm.Options{Find: find}),

@@ -158,7 +158,7 @@ func TestDaemonsHaveTheRightsThatTheyNeed(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for name, u := range units(t) {
-		if !slices.Contains(u["Type"], "notify") || name == "quorate-lrmd.service" {
+		if !slices.Contains(u["Type"], "notify") || name == "quorate-lrmd.service" || name == "pacemaker_remote.service" {
 			continue
 		}
 		most, ok := exposures[name]

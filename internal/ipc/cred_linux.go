@@ -46,8 +46,11 @@ type authInfo struct {
 
 func (authInfo) AuthType() string { return "unix-peercred" }
 
-// readCred asks the kernel about the peer of c, which must be a Unix socket.
+// readCred asks the kernel about the peer of c, which must be a Unix socket or tunneled.
 func readCred(c net.Conn) (authInfo, error) {
+	if _, ok := c.(tunneled); ok {
+		return authInfo{Cred: Cred{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid())}}, nil
+	}
 	u, ok := socketOf(c)
 	if !ok {
 		return authInfo{}, errors.New("ipc: not a unix socket")

@@ -52,6 +52,10 @@ func (p Tree) RunDir() string { return p.Abs("/run/quorate") }
 // Socket is the socket of a daemon.
 func (p Tree) Socket(name string) string { return filepath.Join(p.RunDir(), name+".sock") }
 
+// RemoteHold is where a remote machine notes its name in the cluster, in the first line,
+// and the node that holds its connection.
+func (p Tree) RemoteHold() string { return filepath.Join(p.RunDir(), "remote.hold") }
+
 // QnetdSocket is where the arbitration server answers its tool. The server may
 // run beside a node of another cluster and has a folder of its own.
 func (p Tree) QnetdSocket() string { return p.Abs("/run/quorate-qnetd/qnetd.sock") }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/agents/exec"
@@ -18,6 +19,7 @@ import (
 	"github.com/quorate/quorate/agents/systemd"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/lrmd/link"
 )
 
 // Config says for which node the table is.
@@ -33,11 +35,14 @@ func New(cfg Config) *Table {
 	paths, base, run := cfg.Paths, Env(cfg), exec.Runner{Clock: cfg.Clock}
 	scripts := lsb.New(lsb.Config{Dir: paths.Abs("/etc/init.d"), Env: base, Exec: run})
 	units := systemd.New(systemd.Config{Clock: cfg.Clock, Log: cfg.Log})
+	programs := ocf.New(ocf.Config{
+		Dirs: ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), Root: paths.OCFRoot(), Env: base,
+		Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,
+	})
 	return Of(
-		Row{"ocf", ocf.New(ocf.Config{
-			Dirs: ocf.Dirs(paths.Root, agentPath(cfg.Env)), Root: paths.OCFRoot(), Env: base,
-			Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,
-		})},
+		Row{"ocf", ocfClass{Class: programs, lent: ownPrograms, connections: connections{
+			dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
+		}}},
 		Row{"lsb", scripts},
 		Row{"service", service.New(scripts, units)},
 		Row{"systemd", units},
@@ -61,15 +66,13 @@ func Fence(cfg Config) *fence.Class {
 
 func secrets(p paths.Tree) string { return filepath.Join(p.PacemakerDir(), "lrm", "secrets") }
 
-// agentPath is the search path for OCF agents of an environment, or "".
-func agentPath(env []string) string {
-	path := ""
-	for _, e := range env {
-		if v, ok := strings.CutPrefix(e, "OCF_RA_PATH="); ok {
-			path = v
+func (c Config) getenv(name string) string {
+	for _, e := range slices.Backward(c.Env) {
+		if v, ok := strings.CutPrefix(e, name+"="); ok {
+			return v
 		}
 	}
-	return path
+	return ""
 }
 
 // Env is the environment that agents of the node have. A relocated node's agents

@@ -31,6 +31,28 @@ type Table struct{ rows []Row }
 // Of returns a table of these rows.
 func Of(rows ...Row) *Table { return &Table{rows} }
 
+// Gated returns a table whose classes call gate before each run; an error cancels the run.
+// It is for running agents only.
+func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
+	rows := slices.Clone(t.rows)
+	for i, r := range rows {
+		rows[i].Class = gated{r.Class, gate}
+	}
+	return Of(rows...)
+}
+
+type gated struct {
+	Class
+	gate func(context.Context, agents.Request) error
+}
+
+func (g gated) Run(ctx context.Context, req agents.Request) agents.Result {
+	if err := g.gate(ctx, req); err != nil {
+		return agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
+	}
+	return g.Class.Run(ctx, req)
+}
+
 // Class returns the class of that name.
 func (t *Table) Class(name string) (Class, error) {
 	i := slices.IndexFunc(t.rows, func(r Row) bool { return r.Name == name })

@@ -26,10 +26,13 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	known     int
-	history   map[Key]lrmd.Result
-	requests  requests
-	out       []Output
+	// connecting is for connections to remote nodes. They only wait, for a dead machine a
+	// long time, and must not take the places of agents.
+	connecting lane
+	known      int
+	history    map[Key]lrmd.Result
+	requests   requests
+	out        []Output
 }
 
 type phase int
@@ -79,7 +82,7 @@ type resource struct {
 	ops   int      // all its operations, recurring ones that wait included
 }
 
-// A lane is one of the two bounded kinds of work.
+// A lane is one of the bounded kinds of work.
 type lane struct {
 	max, running int
 	ready        []*resource // whose next operation is of this kind
@@ -91,7 +94,7 @@ func New(cfg Config) *Core {
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
 		requests: newRequests(maxEnded),
-		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring},
+		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
 }
 
@@ -434,6 +437,9 @@ func (c *Core) drop(e *entry) {
 }
 
 func (c *Core) lane(e *entry) *lane {
+	if e.op.Agent.IsConnection() {
+		return &c.connecting
+	}
 	if e.recurs() {
 		return &c.recurring
 	}
@@ -462,12 +468,13 @@ func (c *Core) makeReady(r *resource) {
 }
 
 func (c *Core) unready(r *resource) {
+	c.connecting.ready = remove(c.connecting.ready, r)
 	c.once.ready = remove(c.once.ready, r)
 	c.recurring.ready = remove(c.recurring.ready, r)
 }
 
 func (c *Core) dispatch(now time.Duration) {
-	for _, l := range []*lane{&c.once, &c.recurring} {
+	for _, l := range []*lane{&c.once, &c.recurring, &c.connecting} {
 		for l.running < l.max && len(l.ready) > 0 {
 			r := l.ready[0]
 			l.ready = l.ready[1:]

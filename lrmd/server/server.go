@@ -40,6 +40,18 @@ func New(e lrmd.Executor, p Power, log *slog.Logger) *ipc.Server {
 	return s
 }
 
+// NewRemote returns a gRPC server for the executor of a remote node, which neither fences
+// nor alerts.
+func NewRemote(e lrmd.Executor, log *slog.Logger) *ipc.Server {
+	methods := Methods()
+	for _, m := range []string{lrmdv1.Executor_Fence_FullMethodName, lrmdv1.Executor_Reset_FullMethodName, lrmdv1.Executor_Alert_FullMethodName} {
+		delete(methods, m)
+	}
+	s := ipc.NewServer(methods, wire.Errors(), log)
+	lrmdv1.RegisterExecutorServer(s, &service{e: e})
+	return s
+}
+
 type service struct {
 	lrmdv1.UnimplementedExecutorServer
 	e     lrmd.Executor

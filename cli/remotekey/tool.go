@@ -1,0 +1,87 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package remotekey
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/lrmd/link"
+)
+
+const short = "make the keys of remote nodes"
+
+const authkeyBytes = 256
+
+// Tools lists the tools of this package.
+func Tools() []cli.Tool {
+	return []cli.Tool{{Name: "remote", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
+		cmd := &cobra.Command{Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, words []string) error {
+			files := link.FilesOf(io.Paths, io.Env)
+			switch strings.Join(words, " ") {
+			case "authkey":
+				return failed(makeAuthkey(io, files.Authkey))
+			case "fingerprint":
+				return failed(printFingerprint(io, files))
+			}
+			return exit.Errorf(exit.Usage, "quorate remote: say authkey or fingerprint")
+		}}
+		return cli.Execute(ctx, io, cmd, args)
+	}}}
+}
+
+func failed(err error) error {
+	if err != nil {
+		return exit.Errorf(exit.CantCreat, "quorate remote: %w", err)
+	}
+	return nil
+}
+
+// makeAuthkey keeps a key that is there: other machines may have it.
+func makeAuthkey(io *cli.IO, path string) error {
+	if _, err := os.Stat(path); err == nil {
+		io.Printf("%s is kept\n", path)
+		return giveToDaemons(path)
+	}
+	key := make([]byte, authkeyBytes)
+	_, _ = rand.Read(key) // never fails
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), atomicfile.WriteFile(path, key, 0o400)); err != nil {
+		return err
+	}
+	io.Printf("%s is made: copy it to all cluster nodes and remote nodes, and run this command there\n", path)
+	return giveToDaemons(path)
+}
+
+func printFingerprint(io *cli.IO, files link.Files) error {
+	text, err := files.Fingerprint()
+	if err != nil {
+		return err
+	}
+	io.Printf("%s\n", text)
+	return giveToDaemons(files.Key)
+}
+
+// giveToDaemons lets the controller read a key, and no operator: who has it is root on the
+// remote nodes.
+func giveToDaemons(path string) error {
+	if u, err := user.Lookup(ipc.UserName); err == nil && os.Geteuid() == 0 {
+		uid, _ := strconv.Atoi(u.Uid)
+		if err := os.Chown(path, uid, -1); err != nil {
+			return err
+		}
+	}
+	return os.Chmod(path, 0o400)
+}

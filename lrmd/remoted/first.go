@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package remoted
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/lrmd/link"
+)
+
+// initEnv has settings for a container, a NAME=VALUE a line.
+const initEnv = "/etc/pacemaker/pcmk-init.env"
+
+// AsFirstProcess is the main function of process 1 of a container. That one inherits all
+// orphans and has to reap them, which would take the executor's own children from it; so
+// the daemon is its child. It returns the daemon's exit code.
+func AsFirstProcess() int {
+	signals := make(chan os.Signal, 16)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGCHLD)
+	daemon, err := startChild()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "remoted:", err)
+		return 1
+	}
+	for {
+		if s := <-signals; s != syscall.SIGCHLD {
+			_ = daemon.Signal(s) // it may have ended just now
+		}
+		for {
+			var how syscall.WaitStatus
+			pid, _ := syscall.Wait4(-1, &how, syscall.WNOHANG, nil)
+			if pid == daemon.Pid {
+				return how.ExitStatus()
+			}
+			if pid <= 0 {
+				break
+			}
+		}
+	}
+}
+
+func startChild() (*os.Process, error) {
+	// A container that is started again has booted, though its /run may be the old one.
+	tree := paths.Tree{Root: os.Getenv(paths.RootVariable)}
+	if err := errors.Join(link.WriteHold(tree.RemoteHold(), link.Hold{}), os.RemoveAll(filepath.Join(tree.RunDir(), "remoted"))); err != nil {
+		return nil, err
+	}
+	text, _ := os.ReadFile(initEnv) // most images have none
+	for line := range strings.Lines(string(text)) {
+		name, value, ok := strings.Cut(strings.TrimSpace(line), "=")
+		if _, set := os.LookupEnv(name); ok && !set && !strings.HasPrefix(name, "#") {
+			if err := os.Setenv(name, strings.Trim(value, `"'`)); err != nil {
+				return nil, fmt.Errorf("%s: %w", initEnv, err)
+			}
+		}
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	return os.StartProcess(self, os.Args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}})
+}

@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package remoted
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/quorate/quorate/lrmd/link"
+)
+
+const (
+	// movePatience is how long a tool waits for a connection that moves.
+	movePatience = 2 * time.Second
+	// maxTools bounds the connections of tools to one socket; more wait.
+	maxTools = 100
+)
+
+// relay passes the connections of tools on to a service of the holder. Who may use the
+// socket acts as this node there.
+func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Service) {
+	var tools errgroup.Group
+	tools.SetLimit(maxTools)
+	defer context.AfterFunc(ctx, func() { socket.Close() })()
+	for ctx.Err() == nil {
+		tool, err := socket.Accept()
+		if err != nil {
+			<-m.env.Clock.NewTimer(10 * time.Millisecond).C() // out of descriptors
+			continue
+		}
+		tools.Go(func() error {
+			m.pass(ctx, tool, to)
+			return nil
+		})
+	}
+	_ = tools.Wait()
+}
+
+func (m *machine) pass(ctx context.Context, tool net.Conn, to link.Service) {
+	defer tool.Close()
+	defer context.AfterFunc(ctx, func() { tool.Close() })()
+	if hold, _, _ := m.door.State(); hold == (link.Hold{}) {
+		return
+	}
+	soon, cancel := context.WithTimeout(ctx, movePatience)
+	defer cancel()
+	s, err := m.session(soon)
+	if err != nil {
+		return
+	}
+	stream, err := s.Open(to)
+	if err != nil {
+		return
+	}
+	var wg sync.WaitGroup
+	for _, way := range [][2]net.Conn{{tool, stream}, {stream, tool}} {
+		wg.Go(func() {
+			_, _ = io.Copy(way[0], way[1]) // both ends notice by the close
+			way[0].Close()
+		})
+	}
+	wg.Wait()
+}

@@ -1,0 +1,178 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package remoted
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/classes"
+	"github.com/quorate/quorate/lrmd/link"
+	"github.com/quorate/quorate/lrmd/queue"
+	"github.com/quorate/quorate/lrmd/runner"
+	"github.com/quorate/quorate/lrmd/server"
+)
+
+// Times of a shutdown.
+const (
+	// lonelyLimit is waited for a cluster node that could move the resources away.
+	lonelyLimit = 30 * time.Second
+	drainLimit  = 30 * time.Minute
+	closeGrace  = 10 * time.Second // for operations that still run then
+)
+
+// Setup defines the daemon's own flags and returns its body.
+func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
+	address := fs.String("address", os.Getenv("PCMK_remote_address"), "`address` to listen on; all if empty")
+	port := fs.String("port", cmp.Or(os.Getenv("PCMK_remote_port"), link.DefaultPort), "TCP `port` to listen on")
+	fs.StringVar(port, "p", *port, "the same as -port")
+	return func(ctx context.Context, env *daemon.Env) error {
+		// Before the umask: others go through this folder to their sockets.
+		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
+			return err
+		}
+		syscall.Umask(lrmd.AgentUmask)
+		lis, err := net.Listen("tcp", net.JoinHostPort(*address, *port))
+		if err != nil {
+			return err
+		}
+		defer lis.Close()
+		return Run(ctx, env, lis)
+	}
+}
+
+// Run serves the cluster on lis until ctx has ended and the node is drained.
+func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
+	sockets := map[link.Service]net.Listener{}
+	for service, name := range map[link.Service]string{link.CIB: "cibd", link.Controller: "crmd"} {
+		socket, err := ipc.Listen(env.Paths.Socket(name))
+		if err != nil {
+			return fmt.Errorf("%w; a machine is a cluster node or a remote node, not both", err)
+		}
+		defer socket.Close()
+		sockets[service] = socket
+	}
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	m := &machine{env: env}
+	m.door = link.NewDoor(link.DoorConfig{
+		Files: link.FilesOf(env.Paths, os.Getenv), HoldFile: env.Paths.RemoteHold(), Take: m.take, Released: func() { m.forget(life) }, Log: env.Log,
+	})
+	programs := classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
+	var err error
+	m.executor, err = runner.New(runner.Config{
+		Classes: classes.New(programs).Gated(m.awaitCluster), Queue: queue.DefaultConfig(runtime.NumCPU()), CloseGrace: closeGrace,
+		Dir: filepath.Join(env.Paths.RunDir(), "remoted"), Clock: env.Clock, Log: env.Log, Metrics: env.Metrics,
+	})
+	if err != nil {
+		return err
+	}
+	defer m.executor.Close()
+	m.tunnel = ipc.ServeTunnel(server.NewRemote(m.executor, env.Log))
+	defer m.tunnel.Close()
+	var wg sync.WaitGroup
+	wg.Go(func() { m.door.Serve(life, lis) })
+	for service, socket := range sockets {
+		wg.Go(func() { m.relay(life, socket, service) })
+	}
+	env.SetHealth(m.executor.Healthy)
+	env.Log.Info("waiting for the cluster", "address", lis.Addr().String())
+	env.Ready()
+	<-ctx.Done()
+	m.drain()
+	end()
+	wg.Wait()
+	return nil
+}
+
+type machine struct {
+	env      *daemon.Env
+	door     *link.Door
+	executor *runner.Executor
+	tunnel   *ipc.Tunnel
+}
+
+func (m *machine) take(s link.Service, stream net.Conn) {
+	if s != link.Executor {
+		stream.Close()
+		return
+	}
+	m.tunnel.Take(stream)
+}
+
+// forget has the next holder probe: outside the cluster things may be changed by hand.
+func (m *machine) forget(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, closeGrace)
+	defer cancel()
+	if err := m.executor.Forget(ctx, ""); err != nil {
+		m.env.Log.Warn("executor keeps its history", "error", err)
+	}
+}
+
+// awaitCluster holds monitors back while no node is attached. Those of databases ask the
+// CIB, and would fail for nothing while the connection moves.
+func (m *machine) awaitCluster(ctx context.Context, req agents.Request) error {
+	if req.Interval == 0 {
+		return nil
+	}
+	_, err := m.session(ctx)
+	return err
+}
+
+// session waits for a node to be attached.
+func (m *machine) session(ctx context.Context) (*link.Session, error) {
+	for ctx.Err() == nil {
+		_, s, changed := m.door.State()
+		if s != nil {
+			return s, nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	return nil, ctx.Err()
+}
+
+// drain asks the cluster to move everything away, until it lets the machine go.
+func (m *machine) drain() {
+	m.door.Closing()
+	began := m.env.Clock.Now()
+	for attended := began; ; {
+		hold, s, changed := m.door.State()
+		now := m.env.Clock.Now()
+		switch {
+		case hold == link.Hold{}:
+			return
+		case now-attended > lonelyLimit || now-began > drainLimit:
+			m.env.Log.Error("the cluster has not moved the resources away: they run on", "host", hold.Host, "waited", now-began)
+			return
+		case s != nil:
+			attended = now
+			if stream, err := s.Open(link.Leaving); err == nil {
+				stream.Close()
+			}
+		}
+		m.env.Stopping("stopping, waits for " + hold.Host + " to move the resources away")
+		again := m.env.Clock.NewTimer(time.Second)
+		select {
+		case <-changed:
+		case <-again.C():
+		}
+		again.Stop()
+	}
+}
