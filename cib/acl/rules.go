@@ -61,6 +61,10 @@ func Of(root *etree.Element, u User) (rules Rules, bound bool) {
 // were on and for him.
 func List(root *etree.Element, u User) Rules {
 	p := parser{lists: document.Section(root, "acls")}
+	if node, remote := strings.CutPrefix(u.Name, RemotePrefix); remote {
+		u.Name = node
+		p.remoteNode(node)
+	}
 	for e := range document.Children(p.lists, "") {
 		name, named := document.Lookup(e, "name")
 		if !named {
@@ -127,6 +131,21 @@ func (p *parser) entry(e *etree.Element, within []string) {
 			p.entry(role, append(within, id))
 		}
 	}
+}
+
+// RemotePrefix and a node's name are the user as whom the tools of a remote node act. No
+// account can have such a name.
+const RemotePrefix = "node:"
+
+// remoteNode adds what the agents of a remote node need, and the role that is for all of
+// them.
+func (p *parser) remoteNode(name string) {
+	p.rules.list = append(p.rules.list, permission{read, "/cib/configuration/nodes"}, permission{read, "/cib/status"})
+	if !strings.Contains(name, "'") {
+		p.rules.list = append(p.rules.list, permission{write, "/cib/status/node_state[@uname='" + name + "']/transient_attributes"})
+	}
+	const role = "pacemaker-remote"
+	p.entry(document.ChildWith(p.lists, "acl_role", "id", role), []string{role})
 }
 
 func (p *parser) permission(e *etree.Element, k kind) {

@@ -84,7 +84,7 @@ func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	var entries []*etree.Element
 	for _, state := range r.states(req.Node) {
 		for _, name := range names {
-			found := history(state, name)
+			found := historyOf(state, name)
 			if len(found) == 0 {
 				found = []*etree.Element{state}
 			}
@@ -106,8 +106,8 @@ func (r Rights) states(node string) []*etree.Element {
 	return list
 }
 
-// history lists what a node's state has of the operations of a primitive.
-func history(state *etree.Element, name string) []*etree.Element {
+// historyOf lists what a node's state has of the operations of a primitive.
+func historyOf(state *etree.Element, name string) []*etree.Element {
 	var list []*etree.Element
 	for e := range document.All(document.Child(state, "lrm"), "lrm_resource") {
 		if base, _, _ := strings.Cut(document.ID(e), ":"); base == name {

@@ -4,21 +4,26 @@
 package calls
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // cleanup forgets failures or history on one node or all.
@@ -27,24 +32,19 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 		return crmd.ErrNoDC
 	}
 	req := ev.Req
-	var nodes []*peer.Node
-	for _, n := range b.Peers.All() {
-		if n.Online() && (req.Node == "" || strings.EqualFold(n.Name, req.Node)) {
-			nodes = append(nodes, n)
-		}
-	}
-	if len(nodes) == 0 {
-		return fmt.Errorf("%w: node %s is not online", crmd.ErrNoNode, req.Node)
-	}
 	names, err := primitives(b.Root, req.Resource)
 	if err != nil {
 		return err
+	}
+	nodes := b.machines(req.Node)
+	if len(nodes) == 0 {
+		return b.unlock(ev, names)
 	}
 	id := b.Cfg.NewID()
 	call := &forgetCall{token: ev.Token, waiting: map[string]messaging.NodeID{}}
 	b.forgets[id] = call
 	for i, n := range nodes {
-		for _, up := range failureUpdates(n.Name, names, req) {
+		for _, up := range failureUpdates(cmp.Or(n.remote, n.Name), names, req) {
 			b.Emit(step.Attr{Token: b.NextToken(), Up: up})
 		}
 		for j, rsc := range names {
@@ -52,11 +52,71 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 			call.waiting[mid] = n.ID
 			b.byID[mid] = id
 			b.Send(&wire.Message{Forget: &wire.Forget{
-				ID: mid, To: n.ID, Resource: rsc, Operation: req.Operation, Interval: req.Interval, FailuresOnly: req.FailuresOnly,
+				ID: mid, To: n.ID, Remote: n.remote, Resource: rsc, Operation: req.Operation, Interval: req.Interval, FailuresOnly: req.FailuresOnly,
 			}})
 		}
 	}
 	return nil
+}
+
+// A machine is a member, or a remote node behind one.
+type machine struct {
+	*peer.Node
+	remote string
+}
+
+// machines lists those of a name that can answer; "" is all.
+func (b *Book) machines(name string) []machine {
+	var list []machine
+	for _, n := range b.Peers.All() {
+		if n.Online() {
+			list = append(list, machine{Node: n})
+		}
+	}
+	for _, remote := range b.Remotes() {
+		if holders := b.Holders(remote); len(holders) == 1 && document.Get(b.NodeState(remote), "in_ccm") == "true" && b.Speakers.Version() >= 2 {
+			list = append(list, machine{holders[0], remote})
+		}
+	}
+	return slices.DeleteFunc(list, func(m machine) bool { return name != "" && !strings.EqualFold(cmp.Or(m.remote, m.Name), name) })
+}
+
+// unlock is all that can be forgotten of a node that is away: that resources wait for it.
+func (b *Book) unlock(ev step.Cleanup, names []string) error {
+	uuid := attrs.NodeID(b.Root, ev.Req.Node)
+	names = slices.DeleteFunc(names, func(rsc string) bool { return !history.Locked(b.HistoryOf(uuid, rsc)) })
+	if len(names) == 0 || ev.Req.FailuresOnly {
+		return fmt.Errorf("%w: node %s is not online", crmd.ErrNoNode, ev.Req.Node)
+	}
+	for _, rsc := range names {
+		b.Emit(step.Write{Token: b.NextToken(), Req: cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(uuid, rsc), Client: "crmd"}})
+	}
+	b.reply(ev.Token, nil)
+	return nil
+}
+
+// implied lists what the policy engine makes of a resource besides: the connection of a
+// guest node, the containers and addresses of a bundle.
+func implied(root, e *etree.Element) []string {
+	var list []string
+	for nv := range document.All(e, "nvpair") {
+		if guest := document.Get(nv, "value"); document.Get(nv, "name") == "remote-node" && guest != "" {
+			list = append(list, guest)
+		}
+	}
+	if e.Tag != "bundle" {
+		return list
+	}
+	if c, err := status.Unpack(root, status.Settings{LocationOnly: true}); err == nil {
+		if bundle := c.FindResource(document.ID(e), status.MatchHistory); bundle != nil {
+			for _, r := range bundle.Children {
+				if r.Variant == status.Primitive {
+					list = append(list, r.ID)
+				}
+			}
+		}
+	}
+	return list
 }
 
 // failureUpdates returns the attribute updates that forget failures.
@@ -94,10 +154,10 @@ func primitives(root *etree.Element, name string) ([]string, error) {
 	if found == nil {
 		return []string{name}, nil // of a resource that is configured no more
 	}
+	list := implied(root, found)
 	if found.Tag == "primitive" {
-		return []string{base}, nil
+		return append(list, base), nil
 	}
-	var list []string
 	for p := range document.All(found, "primitive") {
 		list = append(list, document.ID(p))
 	}
@@ -130,13 +190,14 @@ func (b *Book) forgotten(mid, why string) {
 
 // fail reports a made-up failure of a resource.
 func (b *Book) fail(ev step.Fail) error {
-	n, err := b.online(ev.Node)
-	if err != nil {
-		return err
+	nodes := b.machines(ev.Node)
+	if len(nodes) == 0 || ev.Node == "" {
+		return fmt.Errorf("%w: node %s is not online", crmd.ErrNoNode, ev.Node)
 	}
+	n := nodes[0]
 	mid := b.Cfg.NewID()
 	b.forgets[mid] = &forgetCall{token: ev.Token, waiting: map[string]messaging.NodeID{mid: n.ID}}
 	b.byID[mid] = mid
-	b.Send(&wire.Message{Fail: &wire.Fail{ID: mid, To: n.ID, Resource: ev.Resource}})
+	b.Send(&wire.Message{Fail: &wire.Fail{ID: mid, To: n.ID, Remote: n.remote, Resource: ev.Resource}})
 	return nil
 }

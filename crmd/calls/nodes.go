@@ -17,6 +17,9 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	if n := b.Peers.ByName(ev.Node); n != nil && n.Ring {
 		return fmt.Errorf("%w: node %s is a member of the ring", crmd.ErrInvalid, ev.Node)
 	}
+	if remote := b.Remote(ev.Node); remote != "" && len(b.Holders(remote)) > 0 {
+		return fmt.Errorf("%w: remote node %s is connected: stop or delete its resource first", crmd.ErrInvalid, ev.Node)
+	}
 	b.Send(&wire.Message{RemoveNode: &wire.RemoveNode{Name: ev.Node}})
 	b.reply(ev.Token, nil)
 	return nil

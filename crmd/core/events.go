@@ -45,6 +45,10 @@ func (c *Core) handle(ev step.Event) {
 
 // toNode hands an event of the executor or of an agent to the node's half.
 func (c *Core) toNode(ev step.Event) bool {
+	if on := machineOf(ev); on != 0 {
+		c.node.OfRemote(on, ev)
+		return true
+	}
 	switch ev := ev.(type) {
 	case step.LRMSnapshot:
 		c.node.LRMSnapshot(ev.Snapshot)
@@ -64,6 +68,25 @@ func (c *Core) toNode(ev step.Event) bool {
 		return false
 	}
 	return true
+}
+
+// machineOf returns the executor that an event is of.
+func machineOf(ev step.Event) step.Machine {
+	switch ev := ev.(type) {
+	case step.LRMSnapshot:
+		return ev.On
+	case step.LRMResult:
+		return ev.On
+	case step.GotMetadata:
+		return ev.On
+	case step.RemoteSilent:
+		return ev.On
+	case step.RemoteLost:
+		return ev.On
+	case step.RemoteLeaves:
+		return ev.On
+	}
+	return 0
 }
 
 // toDC hands an event of the engines to the DC's half.

@@ -6,6 +6,7 @@ package core
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -185,14 +186,14 @@ func TestAServiceThatRunsWithoutTheClustersKnowledgeIsFound(t *testing.T) {
 // cibIsTrue checks that the CIB says of each resource what is the case.
 func (c *cluster) cibIsTrue() {
 	root := c.dc().root
-	for _, n := range c.nodes {
+	for _, n := range slices.Concat(c.nodes, c.remotes) {
 		said := map[string]bool{}
-		if n.core == nil || !n.up || !n.crm {
+		if !n.up || !n.crm && n.far == nil {
 			continue
 		}
 		state := document.ChildWith(document.Section(root, "status"), "node_state", "uname", n.name)
 		for r := range document.All(state, "lrm_resource") {
-			if document.ID(r) != "fence" && history.Runs(document.ChildWith(r, "lrm_rsc_op", "id", document.ID(r)+"_last_0")) {
+			if document.ID(r) != "fence" && history.Runs(history.Last(r)) {
 				said[document.ID(r)] = true
 			}
 		}

@@ -106,6 +106,8 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 		c.node.OnFenceRun(from, m.FenceRun)
 	case m.Forget != nil:
 		c.node.OnForget(m.Forget)
+	case m.Expired != nil:
+		c.node.OnExpired(m.Expired)
 	case m.Fail != nil:
 		c.node.OnFail(m.Fail)
 	}

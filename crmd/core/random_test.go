@@ -150,14 +150,14 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 		}
 	}
 	cleaned := time.Duration(0)
-	took := c.waitFor("rest", 2*time.Minute, func() bool {
+	took := c.waitFor("rest", time.Duration(2+len(c.remotes))*time.Minute, func() bool {
 		c.startWhoIsOut()
 		if d := c.dc(); d != nil && c.idle() && c.now > cleaned+20*time.Second {
 			cleaned = c.now // an operator forgets the failures
 			d.do(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{FailuresOnly: true}})
 			return false
 		}
-		return c.idle() && c.allRunning() && !c.fencing()
+		return c.idle() && c.allRunning() && !c.fencing() && c.allConnected()
 	})
 	c.t.Logf("at rest %v after the last fault", took)
 	c.runFor(30 * time.Second)
@@ -176,6 +176,10 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 
 // startWhoIsOut has an operator start the nodes that were fenced, or left.
 func (c *cluster) startWhoIsOut() {
+	for _, r := range c.remotes {
+		r.far.cut = false
+		c.bootRemote(r)
+	}
 	for i, n := range c.nodes {
 		switch {
 		case !n.up:

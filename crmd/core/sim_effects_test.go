@@ -89,7 +89,9 @@ func (n *simNode) effect(e step.Action) {
 	case step.StopTimer:
 		n.timers[e.Name]++
 	default:
-		n.effectMore(e)
+		if !n.remoteEffect(e) {
+			n.effectMore(e)
+		}
 	}
 }
 
@@ -200,6 +202,7 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 			c.tracef("%s ran %s against %s in vain", n.name, e.Device.ID, e.Run.Target)
 			c.lied = c.now
 		} else if c.fenceOK(e.Run.Target) {
+			c.fenceRemote(e.Run.Target)
 			for i, o := range c.nodes {
 				if o.name == e.Run.Target {
 					c.fenced[o.name]++
@@ -251,7 +254,7 @@ func (c *cluster) inRingWith(n *simNode, target string) bool {
 func (n *simNode) write(t step.Token, apply func(*simNode) (cib.Version, error)) {
 	c := n.c
 	gen, crm := n.gen, n.crmGen
-	c.after(max(time.Millisecond, c.writeTakes[n.name]), func() {
+	c.after(max(time.Millisecond, c.writeTakes[n.name], c.stalls-c.now), func() {
 		if n.gen != gen {
 			return
 		}

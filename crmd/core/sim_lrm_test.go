@@ -107,7 +107,7 @@ func (l *simLRM) run(op lrmd.Op, call int, then func(lrmd.Result)) {
 	c, n, gen, life := l.n.c, l.n, l.n.gen, l.life
 	started := c.now
 	rc, forced := c.failures[op.Resource+" "+op.Action+" "+n.name]
-	if op.Action == "start" && !forced {
+	if op.Action == "start" && !forced && !op.Agent.IsConnection() {
 		c.tracef("%s starts %s", n.name, op.Resource)
 		c.check.start(op.Resource, n.name)
 	}
@@ -122,7 +122,7 @@ func (l *simLRM) run(op lrmd.Op, call int, then func(lrmd.Result)) {
 	if op.Timeout > 0 && takes > op.Timeout {
 		takes, status = op.Timeout, lrmd.StatusTimeout
 	}
-	c.after(takes, func() {
+	l.afterAnswer(op, takes, func() {
 		if n.gen != gen || l.life != life {
 			return
 		}
@@ -155,6 +155,10 @@ func (l *simLRM) run(op lrmd.Op, call int, then func(lrmd.Result)) {
 }
 
 func (l *simLRM) act(op lrmd.Op) int {
+	if op.Agent.IsConnection() {
+		return l.connect(op)
+	}
+	l.launch(op)
 	switch op.Action {
 	case "start":
 		l.active[op.Resource] = true

@@ -31,13 +31,16 @@ import (
 // A cluster is N whole controllers with simulated rings, CIBs, executors, policy
 // engines and real transition machines, driven from one seed.
 type cluster struct {
-	t      *testing.T
-	seed   uint64
-	rng    *rand.Rand
-	now    time.Duration
-	queue  eventQueue
-	seq    int
-	nodes  []*simNode
+	t       *testing.T
+	seed    uint64
+	rng     *rand.Rand
+	now     time.Duration
+	queue   eventQueue
+	seq     int
+	nodes   []*simNode
+	remotes []*simNode
+	// stalls is until when no write gets through, because the ring is broken and nobody knows yet.
+	stalls time.Duration
 	part   map[int]int // node index → partition
 	ring   uint64
 	client uint64
@@ -109,31 +112,33 @@ func (q *eventQueue) Pop() any {
 }
 
 type simNode struct {
-	c       *cluster
-	i       int
-	id      messaging.NodeID
-	name    string
-	up      bool // the machine runs
-	crm     bool // its controller runs
-	gen     int  // of the machine
-	crmGen  int  // of the controller
-	core    *Core
-	member  messaging.MemberID
-	knows   []messaging.MemberID // the members that it was told of
-	inGroup bool
-	noBus   bool     // its messaging daemon is gone
-	held    []func() // writes that wait for it
-	root    *etree.Element
-	table   attrs.Table
-	lrm     *simLRM
-	m       *machine.Machine
-	mGen    int
-	timers  map[string]int
-	last    map[string]time.Duration
-	ids     int
-	exited  error
-	waits   string // for what, as it said last while it was to stop
-	replies map[step.Token]error
+	c        *cluster
+	i        int
+	id       messaging.NodeID
+	name     string
+	up       bool // the machine runs
+	crm      bool // its controller runs
+	gen      int  // of the machine
+	crmGen   int  // of the controller
+	core     *Core
+	member   messaging.MemberID
+	knows    []messaging.MemberID // the members that it was told of
+	inGroup  bool
+	noBus    bool     // its messaging daemon is gone
+	held     []func() // writes that wait for it
+	root     *etree.Element
+	table    attrs.Table
+	lrm      *simLRM
+	m        *machine.Machine
+	mGen     int
+	timers   map[string]int
+	last     map[string]time.Duration
+	ids      int
+	exited   error
+	waits    string // for what, as it said last while it was to stop
+	replies  map[step.Token]error
+	far      *farSide // of a remote node
+	sessions map[step.Machine]*session
 }
 
 var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -254,7 +259,7 @@ func (n *simNode) startCRM() {
 	n.crmGen++
 	n.timers, n.last = map[string]int{}, map[string]time.Duration{}
 	n.m, n.inGroup, n.exited = nil, false, nil
-	n.replies = map[step.Token]error{}
+	n.replies, n.sessions = map[step.Token]error{}, map[step.Machine]*session{}
 	n.member = messaging.MemberID{}
 	cfg := view.DefaultConfig(n.id, n.name, func() string {
 		n.ids++
@@ -300,6 +305,10 @@ func wordsOf(a step.Action) string {
 
 // later delivers to the controller after a while, in order for each channel.
 func (n *simNode) later(channel string, d time.Duration, ev step.Event) {
+	if n.far != nil {
+		n.forward(d, ev)
+		return
+	}
 	n.laterIf(channel, d, func() bool { return true }, ev)
 }
 
@@ -328,6 +337,7 @@ func (c *cluster) crash(i int) {
 	n.up, n.crm, n.inGroup = false, false, false
 	n.gen++
 	c.check.died(n.name)
+	c.guestsDie(n)
 	c.after(time.Second, c.membership)
 }
 
@@ -468,6 +478,9 @@ func (c *cluster) split(part map[int]int) {
 		c.blame(n.name)
 	}
 	c.part = part
+	if len(c.remotes) > 0 {
+		c.stalls = c.now + time.Second + 5*time.Millisecond
+	}
 	c.after(time.Second, c.membership)
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -91,13 +90,9 @@ func (d *Controller) tellAttribute(uuid, name string) {
 	if document.Child(document.Section(d.Root, "alerts"), "alert") == nil {
 		return
 	}
-	id, err := strconv.ParseUint(uuid, 10, 32)
-	if err != nil {
-		return // of a remote node
-	}
-	n := d.Peers.Get(messaging.NodeID(id))
+	id, _ := strconv.ParseUint(uuid, 10, 32) // 0 for a remote node
 	for _, nv := range attrs.Find(d.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: uuid, Name: name}) {
-		d.Tell(alerts.AttributeEvent(n.Name, uint32(id), name, document.Get(nv, "value")))
+		d.Tell(alerts.AttributeEvent(attrs.NodeName(d.Root, uuid), uint32(id), name, document.Get(nv, "value")))
 	}
 }
 
@@ -229,6 +224,13 @@ func (d *Controller) result(r *run, id int, e event) {
 	if e.failed() {
 		d.wantAfter(e.opKey+" "+e.uuid, e.opKey+" failed")
 	}
+	switch {
+	case !a.OfConnection() || a.Operation != "start" || e.failed():
+	case a.Attr("CRM_meta_container") != "":
+		d.abort("guest node " + e.rsc + " is up, and is probed before anything starts there")
+	default:
+		d.want("remote node " + e.rsc + " is up")
+	}
 	d.confirm(id, e.failed(), canFail, false)
 	d.failure(e, canFail, false)
 }
@@ -238,8 +240,8 @@ func (d *Controller) failure(e event, ignore, always bool) {
 	if !e.failed() {
 		return
 	}
-	n := d.Peers.ByUUID(e.uuid)
-	if n == nil {
+	name := attrs.NodeName(d.Root, e.uuid)
+	if name == "" {
 		return
 	}
 	_, op, ms, err := graph.ParseOpKey(e.opKey)
@@ -249,5 +251,5 @@ func (d *Controller) failure(e event, ignore, always bool) {
 	if always && !slices.Contains([]string{"start", "stop", "promote", "demote"}, op) {
 		op = "asyncmon"
 	}
-	d.countFailure(n, e.rsc, op, history.Millis(strconv.Itoa(int(ms))), ignore)
+	d.countFailure(e.uuid, name, e.rsc, op, history.Millis(strconv.Itoa(int(ms))), ignore)
 }

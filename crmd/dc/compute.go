@@ -51,6 +51,9 @@ func (d *Controller) maybeCompute() {
 	if d.holdBack() != "" {
 		return
 	}
+	if d.endShutdowns() {
+		return
+	}
 	d.Input(fsa.InPECalc, t.why)
 	t.computing, t.wanted, t.void, t.deferred = d.NextToken(), false, false, 0
 	if !d.settled {

@@ -99,6 +99,7 @@ func (d *Controller) Release(cause string) {
 // Proceed does whatever an event has made possible.
 func (d *Controller) Proceed() {
 	d.giveUpNeed()
+	d.fenceGuests()
 	d.verify()
 	d.maybeCompute()
 	d.tellState()

@@ -33,7 +33,7 @@ func (d *Controller) expectRemoval(a *graph.Action, key string) {
 	if n == nil || a.Primitive == nil {
 		return
 	}
-	r := removal{uuid: n.UUID(), resource: a.Primitive.ID, at: d.Now.Mono}
+	r := removal{uuid: a.OnNodeUUID, resource: a.Primitive.ID, at: d.Now.Mono}
 	switch a.Operation {
 	case "lrm_delete", "delete":
 	case history.Cancel:

@@ -6,9 +6,11 @@ package dc
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/join"
@@ -175,6 +177,9 @@ func (d *Controller) OnFenceRan(a fencing.Answer) {
 // OnFenced acts on a finished operation.
 func (d *Controller) OnFenced(e fencing.Event) {
 	if e.Abandoned {
+		if d.Remote(e.Target) != "" {
+			d.want("the fencing of a remote node was abandoned")
+		}
 		return // it was another DC's; this one decides for itself
 	}
 	if e.State == fencing.StateFailed {
@@ -188,6 +193,13 @@ func (d *Controller) OnFenced(e fencing.Event) {
 		return
 	}
 	n := d.Peers.ByName(e.Target)
+	if e.Action == "on" {
+		d.noteUnfenced(e.Target)
+	} else if name := d.Remote(e.Target); n == nil && name != "" {
+		d.remoteDown(name, func(err error) { d.confirmFencing(e, err != nil) })
+		d.void("remote node " + name + " was fenced")
+		return
+	}
 	if e.Action == "on" || e.Back || n == nil {
 		d.confirmFencing(e, false)
 		return
@@ -201,6 +213,21 @@ func (d *Controller) OnFenced(e fencing.Event) {
 		return
 	}
 	d.Down(n, e)
+}
+
+// noteUnfenced records that a node was let in, and with which parameters. Without that
+// the policy engine would have it let in before each start, and miss changed ones.
+func (d *Controller) noteUnfenced(target string) {
+	if d.te.run == nil {
+		return
+	}
+	for _, f := range d.te.run.flights { // one at most
+		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, target) {
+			d.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-all", Value: a.Attr("CRM_meta_digests_all")}, nil)
+			d.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-secure", Value: a.Attr("CRM_meta_digests_secure")}, nil)
+			d.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#node-unfenced", Value: strconv.FormatInt(d.Now.Wall.Unix(), 10)}, nil)
+		}
+	}
 }
 
 func (d *Controller) doubted(n *peer.Node) bool {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
@@ -19,6 +18,11 @@ import (
 
 // fire carries one action of the graph out.
 func (d *Controller) fire(r *run, a *graph.Action) {
+	if d.awaitsFencing(r, a) {
+		d.Log(step.Info, "an action waits for the fencing of its remote node", "key", a.OperationKey, "node", a.OnNode)
+		d.confirm(a.ID, true, false, true)
+		return
+	}
 	targetRC, _ := strconv.Atoi(a.Attr("CRM_meta_op_target_rc"))
 	id := graph.Key{ActionID: a.ID, TransitionID: r.id, TargetRC: targetRC, UUID: d.te.uuid}
 	key := id.String()
@@ -39,6 +43,11 @@ func (d *Controller) fire(r *run, a *graph.Action) {
 	case "clear_failcount":
 		d.fireClearFailcount(a)
 	case "lrm_delete":
+		if n := d.nodeOf(a); a.Primitive != nil && (n == nil || !n.Online() || a.RouterNode != "" && len(d.Holders(a.OnNode)) == 0) {
+			// A shutdown lock has expired, and its node is still away.
+			d.deleteOwn(a.OnNodeUUID, view.HistoryPath(a.OnNodeUUID, a.Primitive.ID), func(err error) { d.confirmIn(id, err) })
+			return
+		}
 		d.invoke(a, key)
 	default:
 		d.Log(step.Info, "nothing to do for an event", "operation", a.Operation, "node", a.OnNode)
@@ -82,6 +91,11 @@ func (d *Controller) fireClearFailcount(a *graph.Action) {
 		return
 	}
 	op := a.Attr("CRM_meta_op")
+	if id := a.Primitive.ID + "_last_failure_0"; op == "" && d.Speakers.Version() >= 2 {
+		d.deleteOwn(a.OnNodeUUID, view.RecordPath(a.OnNodeUUID, a.Primitive.ID, id), nil)
+		d.Send(&wire.Message{Expired: &wire.Expired{Node: a.OnNode, Resource: a.Primitive.ID}})
+		d.want("a failure has expired")
+	}
 	pending := 0
 	done := func(cib.Version, error) {
 		if pending--; pending == 0 {
@@ -110,14 +124,14 @@ func (d *Controller) timedOut(r *run, a *graph.Action) {
 		Op: history.Operation(a, f.key.String()), CallID: -1, ExitCode: 1, Status: lrmd.StatusTimeout,
 		ExitReason: "no result within the time allowed", Started: d.Now.Wall, Ended: d.Now.Wall,
 	}
-	node := history.NewNode(n.UUID(), n.Name)
+	node := history.NewNode(a.OnNodeUUID, a.OnNode)
 	records := node.Add(res, history.OriginTimeout, nil)
 	d.writeStatus("timeout of "+a.OperationKey, node.Update(a.Primitive.ID, records, history.OriginTimeout))
-	d.countFailure(n, a.Primitive.ID, a.Operation, res.Op.Interval, a.Attr("CRM_meta_on_fail") == "ignore")
+	d.countFailure(a.OnNodeUUID, a.OnNode, a.Primitive.ID, a.Operation, res.Op.Interval, a.Attr("CRM_meta_on_fail") == "ignore")
 }
 
 // countFailure raises the fail count of a resource on a node, and notes when.
-func (d *Controller) countFailure(n *peer.Node, rsc, op string, interval time.Duration, ignore bool) {
+func (d *Controller) countFailure(uuid, node, rsc, op string, interval time.Duration, ignore bool) {
 	value := "value++"
 	switch {
 	case interval > 0 || op == "promote" || op == "demote" || op == "asyncmon":
@@ -131,10 +145,10 @@ func (d *Controller) countFailure(n *peer.Node, rsc, op string, interval time.Du
 		return
 	}
 	suffix := "-" + rsc + "#" + op + "_" + strconv.FormatInt(interval.Milliseconds(), 10)
-	d.setFailure(n.UUID(), cib.AttrUpdate{Node: n.Name, Name: "last-failure" + suffix, Value: strconv.FormatInt(d.Now.Wall.Unix(), 10)})
+	d.setFailure(uuid, cib.AttrUpdate{Node: node, Name: "last-failure" + suffix, Value: strconv.FormatInt(d.Now.Wall.Unix(), 10)})
 	if !ignore {
-		d.Log(step.Info, "Updating failcount for "+rsc+" on "+n.Name+" after failed "+op, "update", value)
-		d.setFailure(n.UUID(), cib.AttrUpdate{Node: n.Name, Name: "fail-count" + suffix, Value: value})
+		d.Log(step.Info, "Updating failcount for "+rsc+" on "+node+" after failed "+op, "update", value)
+		d.setFailure(uuid, cib.AttrUpdate{Node: node, Name: "fail-count" + suffix, Value: value})
 	}
 }
 

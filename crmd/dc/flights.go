@@ -23,6 +23,8 @@ type run struct {
 	prio    map[int]int
 	flights map[int]*flight
 	results map[int]event
+	inputs  map[int][]graph.Input // of pseudo events
+	guests  []*graph.Action       // pseudo events that fence a guest node, and were not reached yet
 	aborted string
 	leaves  bool // this node itself leaves when the graph is done
 	lost    bool // the transition engine went away: nothing is fired any more
@@ -60,5 +62,12 @@ func (d *Controller) confirm(id int, failed, canFail, quiet bool) {
 	}
 	if !r.lost {
 		d.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})
+	}
+}
+
+// confirmIn confirms the action of a transition key, which may have another id by now.
+func (d *Controller) confirmIn(key graph.Key, err error) {
+	if r, id := d.find(key); r != nil {
+		d.confirm(id, err != nil, false, err != nil)
 	}
 }

@@ -38,7 +38,7 @@ func (d *Controller) isolationLeft() time.Duration {
 func (d *Controller) isolation(n *peer.Node, state *etree.Element) time.Duration {
 	var ran time.Duration
 	for r := range document.All(state, "lrm_resource") {
-		o := document.ChildWith(r, "lrm_rsc_op", "id", document.ID(r)+"_last_0")
+		o := history.Last(r)
 		if !history.Runs(o) {
 			continue
 		}

@@ -44,6 +44,7 @@ func (d *Controller) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
 	}
 	r.index(g)
 	t.last, t.run = id, r
+	d.noteMaintenance(g)
 	d.Input(fsa.InPESuccess, "a graph was computed")
 	d.Log(step.Info, fmt.Sprintf("Processing graph %d derived from %s", id, source),
 		"actions", len(r.actions), "synapses", len(g.Synapses), "under_way", len(opts.Running))
@@ -70,10 +71,16 @@ func (d *Controller) goOn(r, beside *run, g *graph.Graph) (*graph.Graph, []trans
 }
 
 func (r *run) index(g *graph.Graph) {
-	r.actions, r.prio = map[int]*graph.Action{}, map[int]int{}
+	r.actions, r.prio, r.inputs = map[int]*graph.Action{}, map[int]int{}, map[int][]graph.Input{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			r.actions[a.ID], r.prio[a.ID] = a, s.Priority
+			if a.Kind == graph.PseudoEvent {
+				r.inputs[a.ID] = s.Inputs
+				if a.Operation == "stonith" {
+					r.guests = append(r.guests, a)
+				}
+			}
 		}
 	}
 }

@@ -271,20 +271,9 @@ func transient(err error) bool {
 // watchExecutor follows the executor's results.
 func (e *Engine) watchExecutor(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
-		w, err := e.cfg.Exec.Watch(ctx)
-		if err == nil {
+		watched, err := e.follow(ctx, 0, e.cfg.Exec)
+		if watched {
 			attempt = 0
-			snap := w.Snapshot()
-			e.post(step.LRMSnapshot{Snapshot: snap})
-		}
-		for err == nil {
-			var res lrmd.Result
-			if res, err = w.Next(ctx); err == nil {
-				e.post(step.LRMResult{Result: res})
-			}
-		}
-		if w != nil {
-			_ = w.Close()
 		}
 		if ctx.Err() != nil {
 			return
@@ -296,5 +285,22 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 		if !e.pause(ctx, attempt) {
 			return
 		}
+	}
+}
+
+// follow hands what an executor knows to the core, and then its results, until that fails.
+func (e *Engine) follow(ctx context.Context, on step.Machine, x lrmd.Executor) (watched bool, err error) {
+	w, err := x.Watch(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer w.Close()
+	e.post(step.LRMSnapshot{On: on, Snapshot: w.Snapshot()})
+	for {
+		res, err := w.Next(ctx)
+		if err != nil {
+			return true, err
+		}
+		e.post(step.LRMResult{On: on, Result: res})
 	}
 }

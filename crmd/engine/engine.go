@@ -62,6 +62,8 @@ type Config struct {
 	Policy pengine.Engine
 	Engine transition.Engine
 	Fencer Fencer
+	// Remotes reaches remote nodes.
+	Remotes Remotes
 	// Alert starts an alert agent; nil starts none.
 	Alert func(context.Context, lrmd.Alert) error
 	// Panic resets the machine; it returns only where that fails. It may be nil.
@@ -85,15 +87,16 @@ type Engine struct {
 	done   chan struct{}
 
 	// The workers, each with its queue.
-	sends   *queue[*wire.Message]
-	writes  *queue[step.Action]
-	execs   *keyed
-	group   groupHandle
-	run     runHandle
-	leaving atomic.Bool
-	timers  map[string]*timer // owned by the loop
-	runs    int               // transitions begun, owned by the loop
-	endRun  context.CancelFunc
+	sends    *queue[*wire.Message]
+	writes   *queue[step.Action]
+	execs    *keyed
+	machines map[step.Machine]*machine // owned by the loop
+	group    groupHandle
+	run      runHandle
+	leaving  atomic.Bool
+	timers   map[string]*timer // owned by the loop
+	runs     int               // transitions begun, owned by the loop
+	endRun   context.CancelFunc
 	// endCompute ends the computation under way, owned by the loop.
 	endCompute context.CancelFunc
 
@@ -114,7 +117,8 @@ func New(cfg Config) *Engine {
 		cfg: cfg, core: core.New(cfg.Core, step.Time{Mono: cfg.Clock.Now(), Wall: cfg.Clock.Wall()}), ctx: ctx, cancel: cancel,
 		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}),
 		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyed(),
-		timers: map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
+		machines: map[step.Machine]*machine{0: {Executor: cfg.Exec, ctx: ctx}},
+		timers:   map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
 	}
 }
 
@@ -214,14 +218,21 @@ func (e *Engine) act(a step.Action) {
 		e.begin(x)
 	case step.Confirm, step.Abort:
 		e.full(e.run.push(x))
+	case step.Attach:
+		e.attach(x)
+	case step.Detach:
+		e.machines[x.On].end()
+		delete(e.machines, x.On)
 	case step.Execute:
-		e.full(e.execs.push(e, x.Op.Resource, func() { e.execute(x) }))
+		e.inOrder(x.On, x.Op.Resource, func(m *machine) { e.execute(m, x) })
 	case step.CancelOp:
-		e.full(e.execs.push(e, x.Resource, func() { e.cancelOp(x) }))
+		e.inOrder(x.On, x.Resource, func(m *machine) { e.cancelOp(m, x) })
 	case step.ForgetRsc:
-		e.full(e.execs.push(e, x.Resource, func() { e.forget(x) }))
+		e.inOrder(x.On, x.Resource, func(m *machine) { e.forget(m, x) })
 	case step.Metadata:
-		e.wg.Go(func() { e.metadata(x) })
+		if m := e.machines[x.On]; m != nil {
+			e.wg.Go(func() { e.metadata(m, x) })
+		}
 	case step.RunFence:
 		e.wg.Go(func() { e.fence(x) })
 	case step.Alert:

@@ -6,6 +6,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"strconv"
 	"sync"
 	"time"
 
@@ -20,34 +21,48 @@ import (
 // answer: a restart of the daemon takes less.
 const execPatience = 100
 
-func (e *Engine) execute(x step.Execute) {
+// A machine is the executor of this node or of a remote one.
+type machine struct {
+	lrmd.Executor
+	ctx context.Context //nolint:containedctx // of the attachment
+	end context.CancelFunc
+}
+
+// inOrder does a job after those of the same resource on a machine.
+func (e *Engine) inOrder(on step.Machine, resource string, job func(*machine)) {
+	if m := e.machines[on]; m != nil {
+		e.full(e.execs.push(e, strconv.Itoa(int(on))+" "+resource, func() { job(m) }))
+	}
+}
+
+func (e *Engine) execute(m *machine, x step.Execute) {
 	var call int
-	err := e.patiently(func() (err error) {
-		call, err = e.cfg.Exec.Execute(e.ctx, x.Op)
+	err := e.patiently(m, func() (err error) {
+		call, err = m.Execute(m.ctx, x.Op)
 		return err
 	})
 	e.post(step.Accepted{Token: x.Token, CallID: call, Err: err})
 }
 
-func (e *Engine) cancelOp(x step.CancelOp) {
+func (e *Engine) cancelOp(m *machine, x step.CancelOp) {
 	var known bool
-	err := e.patiently(func() (err error) {
-		known, err = e.cfg.Exec.Cancel(e.ctx, x.Resource, x.Action, x.Interval)
+	err := e.patiently(m, func() (err error) {
+		known, err = m.Cancel(m.ctx, x.Resource, x.Action, x.Interval)
 		return err
 	})
 	e.post(step.Cancelled{Token: x.Token, Known: known, Err: err})
 }
 
-func (e *Engine) forget(x step.ForgetRsc) {
-	err := e.patiently(func() error { return e.cfg.Exec.Forget(e.ctx, x.Resource) })
+func (e *Engine) forget(m *machine, x step.ForgetRsc) {
+	err := e.patiently(m, func() error { return m.Forget(m.ctx, x.Resource) })
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
 // patiently tries again while the executor does not answer.
-func (e *Engine) patiently(f func() error) error {
+func (e *Engine) patiently(m *machine, f func() error) error {
 	var err error
 	for attempt := range execPatience {
-		if err = f(); !transient(err) || !e.pause(e.ctx, attempt) {
+		if err = f(); !transient(err) || !e.pause(m.ctx, attempt) {
 			break
 		}
 	}
@@ -57,11 +72,11 @@ func (e *Engine) patiently(f func() error) error {
 // metadataTimeout bounds an agent's meta-data action.
 const metadataTimeout = 10 * time.Second
 
-func (e *Engine) metadata(x step.Metadata) {
-	ctx, cancel := context.WithTimeout(e.ctx, metadataTimeout)
+func (e *Engine) metadata(m *machine, x step.Metadata) {
+	ctx, cancel := context.WithTimeout(m.ctx, metadataTimeout)
 	defer cancel()
-	text, err := e.cfg.Exec.Metadata(ctx, x.Agent)
-	e.post(step.GotMetadata{Agent: x.Agent, Text: text, Err: err})
+	text, err := m.Metadata(ctx, x.Agent)
+	e.post(step.GotMetadata{On: x.On, Agent: x.Agent, Text: text, Err: err})
 }
 
 func (e *Engine) fence(x step.RunFence) {

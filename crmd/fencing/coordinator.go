@@ -333,6 +333,16 @@ func (c *Coordinator) Busy(target string) bool {
 	return false
 }
 
+// TakesDown reports whether a target is being switched off or rebooted, or was and not all
+// have heard of it.
+func (c *Coordinator) TakesDown(target string) bool {
+	open := c.log.open()
+	for _, o := range c.ops {
+		open = append(open, eventOf(o.req, StatePending))
+	}
+	return slices.ContainsFunc(open, func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })
+}
+
 func joinWhy(why, hint string) string {
 	if hint == "" {
 		return why

@@ -27,6 +27,10 @@ type Resource struct {
 	// Started are the instance attributes of the last start, with which it must
 	// be stopped; nil where it was never started here.
 	Started map[string]string
+	// Given are the parameters of the last operation.
+	Given map[string]string
+	// lock is when it was locked to this node, which shut down; "0" once that is over.
+	lock string
 	// Recurring are the operations that the executor repeats, by key.
 	Recurring map[string]lrmd.Op
 	// unproven: the last probe could not find out whether it is active, and since
@@ -36,7 +40,40 @@ type Resource struct {
 
 // Active tells whether the last operation that does not recur left the resource
 // running, as far as is known.
-func (r *Resource) Active() bool { return Runs(r.Records[r.ID+"_last_0"]) }
+func (r *Resource) Active() bool { return Runs(r.Last()) }
+
+// Last returns the record of the last operation that does not recur, or nil.
+func (r *Resource) Last() *etree.Element {
+	return newest(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
+}
+
+// Last is [Resource.Last] for an <lrm_resource> element.
+func Last(rsc *etree.Element) *etree.Element {
+	var last *etree.Element
+	id := document.ID(rsc)
+	for o := range document.Children(rsc, "lrm_rsc_op") {
+		switch strings.TrimPrefix(document.ID(o), id) {
+		case "_last_0", "_migrate_to_0", "_migrate_from_0":
+			last = newest(last, o)
+		}
+	}
+	return last
+}
+
+// newest orders records by their calls; one that is under way has none yet.
+func newest(records ...*etree.Element) (last *etree.Element) {
+	latest := 0
+	for _, e := range records {
+		call, _ := strconv.Atoi(document.Get(e, "call-id"))
+		if call < 0 {
+			return e
+		}
+		if e != nil && call >= latest {
+			last, latest = e, call
+		}
+	}
+	return last
+}
 
 // Runs tells whether an operation, the last one that does not recur, left its resource
 // running, as far as is known. Without a record it does not run. A probe that could
@@ -122,6 +159,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r := n.Know(op.Resource, op.Agent)
 	records := Records(res, n.name, origin, meta)
 	r.prove(res, records)
+	r.Given = op.Params
 	for _, e := range records {
 		r.Records[document.ID(e)] = e
 	}
@@ -129,6 +167,11 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 		return records
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0
+	if lock := op.Params[lockParam]; lock != "" && !r.Active() {
+		r.lock = lock
+	} else if r.lock != "" {
+		r.lock = "0"
+	}
 	key := OpKey(op.Resource, op.Action, op.Interval)
 	switch {
 	case op.Interval > 0:
@@ -211,7 +254,30 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 		r.Recurring[OpKey(op.Resource, op.Action, op.Interval)] = op
 	}
 	n.dropStaleMonitors()
+	n.KeepLocks(state)
 }
+
+// KeepLocks takes over from a node's state which resources have waited for its return.
+func (n *Node) KeepLocks(state *etree.Element) {
+	for e := range document.All(state, "lrm_resource") {
+		if Locked(e) && n.resources[document.ID(e)] == nil {
+			n.Know(document.ID(e), AgentOf(e)).lock = document.Get(e, "shutdown-lock")
+		}
+	}
+}
+
+// Locked reports whether the resource of an <lrm_resource> element waits for its node.
+func Locked(rsc *etree.Element) bool {
+	return strings.TrimLeft(document.Get(rsc, "shutdown-lock"), "0") != ""
+}
+
+// AgentOf returns the agent of an <lrm_resource> element.
+func AgentOf(rsc *etree.Element) lrmd.Agent {
+	return lrmd.Agent{Class: document.Get(rsc, "class"), Provider: document.Get(rsc, "provider"), Type: document.Get(rsc, "type")}
+}
+
+// Container returns the resource that this one is inside of, or "".
+func (r *Resource) Container() string { return r.Given["CRM_meta_container"] }
 
 // dropStaleMonitors forgets records of recurring operations that the executor
 // no longer repeats, so that the policy engine schedules them anew.
@@ -251,7 +317,7 @@ func (n *Node) LRM() *etree.Element {
 	lrm := document.New("lrm", "id", n.uuid)
 	list := document.Add(lrm, "lrm_resources")
 	for _, r := range n.Resources() {
-		if len(r.Records) == 0 {
+		if len(r.Records) == 0 && r.lock == "" {
 			continue
 		}
 		e := document.Add(list, "lrm_resource", agentAttrs(r)...)
@@ -279,8 +345,10 @@ func (n *Node) Update(rsc string, records []*etree.Element, origin Origin) *etre
 
 func agentAttrs(r *Resource) []string {
 	attrs := []string{"id", r.ID, "type", r.Agent.Type, "class", r.Agent.Class}
-	if r.Agent.Provider != "" {
-		attrs = append(attrs, "provider", r.Agent.Provider)
+	for _, a := range [][]string{{"provider", r.Agent.Provider}, {"container", r.Container()}, {"shutdown-lock", r.lock}} {
+		if a[1] != "" {
+			attrs = append(attrs, a...)
+		}
 	}
 	return attrs
 }

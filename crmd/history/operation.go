@@ -34,8 +34,14 @@ func Operation(a *graph.Action, key string) lrmd.Op {
 	for _, at := range slices.Concat(a.Attributes, a.Params) {
 		op.Params[at.Name] = at.Value
 	}
+	if a.ShutdownLock != "" {
+		op.Params[lockParam] = a.ShutdownLock
+	}
 	return op
 }
+
+// lockParam carries a shutdown lock from an action to its record, past the death of a controller.
+const lockParam = "CRM_meta_shutdown_lock"
 
 // Millis reads a time that a graph gives in milliseconds; what is no number is 0.
 func Millis(v string) time.Duration {

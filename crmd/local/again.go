@@ -28,7 +28,7 @@ type repeat struct {
 }
 
 // repeats runs an operation again whose result was lost. It reports whether it does.
-func (l *Node) repeats(res lrmd.Result) bool {
+func (l *machine) repeats(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
 		r.key = op.UserData
@@ -51,7 +51,7 @@ func (l *Node) repeats(res lrmd.Result) bool {
 // mayRepeat reports whether an operation is still right: nothing else was asked of the
 // resource since. A controller that has just begun does not know what was, nor what
 // the others have started; it may stop things and look.
-func (l *Node) mayRepeat(op lrmd.Op, key string) bool {
+func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.asked[op.Resource]; {
 	case last == "":
 		return op.Action == "stop" || op.Action == "monitor"
@@ -62,7 +62,7 @@ func (l *Node) mayRepeat(op lrmd.Op, key string) bool {
 }
 
 // original gives a result the key that its operation had at first.
-func (l *Node) original(res lrmd.Result) lrmd.Result {
+func (l *machine) original(res lrmd.Result) lrmd.Result {
 	if r, repeated := l.repeated[res.Op.UserData]; repeated {
 		delete(l.repeated, res.Op.UserData)
 		res.Op.UserData = r.key
@@ -73,7 +73,7 @@ func (l *Node) original(res lrmd.Result) lrmd.Result {
 // takeLost parts the operations that the end of the executor cut short from what it
 // knows otherwise. What it was not heard to have taken is asked for again by the shell,
 // and reported then.
-func (l *Node) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
+func (l *machine) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil
 	for _, r := range sortedResults(snap) {

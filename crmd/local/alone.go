@@ -121,7 +121,7 @@ func (l *Node) stopNext() {
 			failed = true
 			continue
 		}
-		if call, _ := strconv.Atoi(document.Get(r.Records[r.ID+"_last_0"], "call-id")); call > newest {
+		if call, _ := strconv.Atoi(document.Get(r.Last(), "call-id")); call > newest {
 			newest, last = call, r
 		}
 	}
@@ -150,6 +150,7 @@ func (l *Node) watchStop() {
 
 func (l *Node) stopAlone(last *history.Resource) {
 	l.aloneTried[last.ID] = true
+	l.letGo(last.ID, "this node stops its resources")
 	params := maps.Clone(last.Started)
 	if params == nil {
 		params = map[string]string{}

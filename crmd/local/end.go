@@ -81,7 +81,7 @@ func (l *Node) drainWaitsFor() string {
 }
 
 func whyActive(r *history.Resource) string {
-	last := r.Records[r.ID+"_last_0"]
+	last := r.Last()
 	switch document.Get(last, "operation") {
 	case "stop":
 	case "monitor":

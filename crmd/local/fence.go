@@ -48,6 +48,7 @@ const FencedLimit = 30 * time.Second
 // OnFenced takes in that a node was fenced. A node that learns of its own fencing stops
 // everything and stays out, or resets the machine where fence-reaction says so.
 func (l *Node) OnFenced(e fencing.Event) {
+	l.remoteFenced(e)
 	reaction := fencing.React(e, l.Cfg.Name, l.Options.Text("fence-reaction"))
 	if reaction == fencing.GoOn || l.fenced || l.leaving {
 		return

@@ -62,6 +62,7 @@ func (l *Node) Proceed() {
 	}
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
+	l.compareRemotes()
 	if l.writesFor == id {
 		return // the DC has repeated itself, and hears when that is done
 	}

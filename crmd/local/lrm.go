@@ -4,7 +4,6 @@
 package local
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -22,13 +22,13 @@ const maxHeld = 1024
 // compareAfter is waited before this node's history is compared with the CIB.
 const compareAfter = time.Second
 
-// LRMSnapshot takes in what the executor knows: at the start, and whenever the
+// takeSnapshot takes in what the executor knows: at the start, and whenever the
 // watch of it began again.
-func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
+func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
 	switch {
 	case !l.ready && l.boot == "":
 		kept, lost := l.takeLost(snap)
-		l.history.Restore(kept, l.NodeState(l.UUID()))
+		l.history.Restore(kept, l.NodeState(l.uuid))
 		for _, r := range lost {
 			l.LRMResult(r)
 		}
@@ -41,15 +41,11 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	for _, r := range snap.Results {
 		l.calls = max(l.calls, r.CallID)
 	}
-	first := !l.ready
 	l.ready, l.boot = true, snap.Boot
-	if first && l.draining() {
-		l.drain(true)
-	}
 }
 
 // catchUp records the results that came while the executor was not watched.
-func (l *Node) catchUp(snap lrmd.Snapshot) {
+func (l *machine) catchUp(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		r := l.history.Resource(res.Op.Resource)
 		_, waited := l.accepted[res.Op.UserData]
@@ -73,7 +69,7 @@ func knows(r *history.Resource, res lrmd.Result) bool {
 // executorRestarted replaces the history by what the new executor knows. What
 // was in flight and is not known any more has failed: whether it took effect, a
 // recovery will find out.
-func (l *Node) executorRestarted(snap lrmd.Snapshot) {
+func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 	kept, lost := l.takeLost(snap)
 	known := map[string]bool{}
 	for _, op := range snap.InFlight {
@@ -87,7 +83,7 @@ func (l *Node) executorRestarted(snap lrmd.Snapshot) {
 			lost = append(lost, lostResult(l.accepted[key], l.Now.Wall, "the executor restarted while it ran"))
 		}
 	}
-	l.history.Restore(kept, l.NodeState(l.UUID()))
+	l.history.Restore(kept, l.NodeState(l.uuid))
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)
@@ -98,12 +94,12 @@ func (l *Node) executorRestarted(snap lrmd.Snapshot) {
 }
 
 // pushHistory replaces this node's history in the CIB where it differs.
-func (l *Node) pushHistory() {
-	if l.joined == 0 {
-		return // the confirmation of the join brings it
+func (l *machine) pushHistory() {
+	if !l.speaks() {
+		return
 	}
 	lrm := l.history.LRM()
-	if state := l.NodeState(l.UUID()); state != nil {
+	if state := l.NodeState(l.uuid); state != nil {
 		if was := document.Child(state, "lrm"); was != nil && history.Same(was, lrm) {
 			return
 		}
@@ -113,9 +109,17 @@ func (l *Node) pushHistory() {
 
 // writeHistory replaces this node's history in the CIB. Only the node itself
 // does that: what it writes of later results comes after.
-func (l *Node) writeHistory(then func(cib.Version, error)) {
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf("//node_state[@id='%s']/lrm", l.UUID())}, nil)
-	state := document.New("node_state", "id", l.UUID(), "uname", l.Cfg.Name)
+func (l *machine) writeHistory(then func(cib.Version, error)) {
+	state := document.New("node_state", "id", l.uuid, "uname", l.name)
+	if l.on != 0 {
+		// In one change: no join keeps the DC from computing between two.
+		document.Add(state, "lrm", "id", l.uuid)
+		l.ownWrite(update(state), nil)
+		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
+		return
+	}
+	l.history.KeepLocks(l.NodeState(l.uuid))
+	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(l.uuid, "lrm")}, nil)
 	state.AddChild(l.history.LRM())
 	l.ownWrite(update(state), then)
 }

@@ -15,23 +15,8 @@ import (
 
 // A Node is this node's half of the controller.
 type Node struct {
-	*view.Cluster
-
-	// What ran here, and what the executor knows.
-	history *history.Node
-	ready   bool   // the executor has told what it knows
-	boot    string // of the executor
-	calls   int    // greatest call id seen
-	// accepted are the operations that the executor took and that have no result;
-	// handed those that it has not answered for, with whether the result is there.
-	accepted map[string]lrmd.Op // by transition key
-	handed   map[string]bool
-	asked    map[string]string // by resource: the key of the last operation that does not recur
-	repeated map[string]repeat // by the key under which an operation runs again
-	// answers are for what the executor was asked, writes for changes of the CIB.
-	answers map[step.Token]func(err error, callID int)
-	writes  map[step.Token]func(v cib.Version, err error)
-	agents  map[lrmd.Agent]*agent
+	*machine
+	remotes map[string]*remote // whose connections run here, by name
 
 	// Joining.
 	joined    int  // the join id under which the DC accepted this node, 0 for none
@@ -49,23 +34,50 @@ type Node struct {
 	aloneStop  string          // the transition key of the stop that it awaits, or ""
 	aloneUntil time.Duration   // how long at most
 	stays      map[string]stay // what is left running then, by resource
-	leaving    bool
-	fenced     bool // this node has heard of its own fencing, and stops everything
-}
-
-// An agent is what is known of a resource agent's metadata.
-type agent struct {
-	asked bool              // the metadata is asked for
-	meta  *history.Metadata // nil until an answer came
-	held  []lrmd.Result     // they wait for it
+	fenced     bool            // this node has heard of its own fencing, and stops everything
 }
 
 // New makes the half of a node on which nothing is known to run.
 func New(c *view.Cluster) *Node {
-	return &Node{
-		Cluster: c, history: history.NewNode(c.UUID(), c.Cfg.Name),
-		accepted: map[string]lrmd.Op{}, handed: map[string]bool{}, asked: map[string]string{}, repeated: map[string]repeat{}, answers: map[step.Token]func(error, int){},
-		writes: map[step.Token]func(cib.Version, error){}, agents: map[lrmd.Agent]*agent{}, aloneTried: map[string]bool{},
+	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, aloneTried: map[string]bool{}}
+	l.speaks = l.Joined // else the confirmation of the join brings the history
+	l.holdsBack, l.afterRecord = l.awaitsRemote, l.stoppedAlone
+	return l
+}
+
+// LRMSnapshot takes in what the executor knows: at the start, and whenever the
+// watch of it began again.
+func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
+	first := !l.ready
+	l.takeSnapshot(snap)
+	for _, r := range l.history.Resources() {
+		l.reach(r.ID)
+	}
+	if first && l.draining() {
+		l.drain(true)
+	}
+}
+
+// Answered takes in an executor's answer to what it was asked.
+func (l *Node) Answered(t step.Token, callID int, err error) {
+	l.answered(t, callID, err)
+	for _, r := range l.remotes { // one at most knows the token
+		r.answered(t, callID, err)
+	}
+}
+
+// WriteDone answers a write of this half. What was refused, or may not be in
+// effect, is compared later: the executor reports changes only, so that nobody
+// would hear of a lost result again.
+func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
+	then, ours := l.writes[t]
+	delete(l.writes, t)
+	if ours && err != nil && !view.NoSuch(err) {
+		l.Log(step.Error, "this node's own state may not be in the cib: it will be compared", "error", err.Error())
+		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+	}
+	if then != nil {
+		then(v, err)
 	}
 }
 
@@ -104,6 +116,9 @@ func (l *Node) Timer(name string) {
 		l.announce()
 	case timerCompare:
 		l.pushHistory()
+		l.compareRemotes()
+	default:
+		l.remoteTimer(name)
 	}
 }
 

@@ -21,16 +21,16 @@ import (
 
 // askMetadata asks for the agent's metadata before the first result that needs
 // it.
-func (l *Node) askMetadata(op lrmd.Op) {
+func (l *machine) askMetadata(op lrmd.Op) {
 	if op.Agent.Class != "ocf" || l.agent(op.Agent).asked {
 		return
 	}
 	l.agent(op.Agent).asked = true
-	l.Emit(step.Metadata{Agent: op.Agent})
+	l.Emit(step.Metadata{On: l.on, Agent: op.Agent})
 }
 
 // GotMetadata takes in an agent's metadata, XML text.
-func (l *Node) GotMetadata(name lrmd.Agent, text string, err error) {
+func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
 	a := l.agent(name)
 	var meta history.Metadata
 	if err == nil {
@@ -49,7 +49,7 @@ func (l *Node) GotMetadata(name lrmd.Agent, text string, err error) {
 	}
 }
 
-func (l *Node) agent(name lrmd.Agent) *agent {
+func (l *machine) agent(name lrmd.Agent) *agent {
 	a := l.agents[name]
 	if a == nil {
 		a = &agent{}
@@ -59,7 +59,11 @@ func (l *Node) agent(name lrmd.Agent) *agent {
 }
 
 // LRMResult takes in a result of the executor.
-func (l *Node) LRMResult(res lrmd.Result) {
+func (l *machine) LRMResult(res lrmd.Result) {
+	if l.givenUp {
+		l.ack(l.original(res).Op.UserData, res.ExitReason, cib.Version{})
+		return
+	}
 	_, waited := l.accepted[res.Op.UserData]
 	delete(l.accepted, res.Op.UserData)
 	if _, handed := l.handed[res.Op.UserData]; handed {
@@ -86,7 +90,7 @@ func (l *Node) LRMResult(res lrmd.Result) {
 
 // dropPending removes the record that a recurring operation is about to run for the
 // first time, where it was cut short before.
-func (l *Node) dropPending(op lrmd.Op) {
+func (l *machine) dropPending(op lrmd.Op) {
 	id := history.OpKey(op.Resource, op.Action, op.Interval)
 	r := l.history.Resource(op.Resource)
 	if op.Interval == 0 || r == nil {
@@ -97,25 +101,29 @@ func (l *Node) dropPending(op lrmd.Op) {
 		return
 	}
 	l.history.ForgetRecord(op.Resource, id)
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(
-		"//node_state[@id='%s']//lrm_resource[@id='%s']/lrm_rsc_op[@id='%s']", l.UUID(), op.Resource, id)}, nil)
+	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, op.Resource, id)}, nil)
 }
 
 // record writes a result into the CIB, where the DC sees it.
-func (l *Node) record(res lrmd.Result) {
+func (l *machine) record(res lrmd.Result) {
+	if l.holdsBack != nil && l.holdsBack(res) {
+		return
+	}
 	if res.CallID <= 0 && res.Status != lrmd.StatusPending {
 		l.calls++
 		res.CallID = l.calls
 	}
-	l.Log(step.Info, fmt.Sprintf("Result of %s operation for %s on %s: %d", res.Op.Action, res.Op.Resource, l.Cfg.Name, res.ExitCode),
+	l.Log(step.Info, fmt.Sprintf("Result of %s operation for %s on %s: %d", res.Op.Action, res.Op.Resource, l.name, res.ExitCode),
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
-	l.writeResult(res, l.agent(res.Op.Agent).meta)
-	l.stoppedAlone(res)
+	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
+	if l.afterRecord != nil {
+		l.afterRecord(res)
+	}
 	l.tell(res)
 }
 
 // tell has alert agents know of a result.
-func (l *Node) tell(res lrmd.Result) {
+func (l *machine) tell(res lrmd.Result) {
 	if res.Status == lrmd.StatusPending {
 		return
 	}
@@ -125,7 +133,7 @@ func (l *Node) tell(res lrmd.Result) {
 		text = res.Status.String()
 	}
 	if e, ok := alerts.ResourceEvent(alerts.Operation{
-		Node: l.Cfg.Name, Resource: res.Op.Resource, Task: res.Op.Action, Interval: res.Op.Interval, Took: res.Ran,
+		Node: l.name, Resource: res.Op.Resource, Task: res.Op.Action, Interval: res.Op.Interval, Took: res.Ran,
 		RC: int(res.ExitCode), TargetRC: key.TargetRC, Status: int(res.Status), Text: text,
 	}); ok {
 		l.Tell(e)
@@ -133,12 +141,12 @@ func (l *Node) tell(res lrmd.Result) {
 }
 
 // writeResult adds a result to the history, here and in the CIB.
-func (l *Node) writeResult(res lrmd.Result, meta *history.Metadata) {
+func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	l.emitWrite(step.Write{
 		Req:     update(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
-		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending,
-	}, nil)
+		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
+	}, then)
 }
 
 // update returns the request that writes a fragment of this node's state.
@@ -148,31 +156,16 @@ func update(state *etree.Element) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}
 }
 
-func (l *Node) ownWrite(req cib.Request, then func(cib.Version, error)) {
+func (l *machine) ownWrite(req cib.Request, then func(cib.Version, error)) {
 	l.emitWrite(step.Write{Req: req}, then)
 }
 
-func (l *Node) emitWrite(w step.Write, then func(cib.Version, error)) {
+func (l *machine) emitWrite(w step.Write, then func(cib.Version, error)) {
 	w.Token, w.Req.Client = l.NextToken(), "crmd"
 	l.writes[w.Token] = then
 	l.Emit(w)
 }
 
-// WriteDone answers a write of this half. What was refused, or may not be in
-// effect, is compared later: the executor reports changes only, so that nobody
-// would hear of a lost result again.
-func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
-	then, ours := l.writes[t]
-	delete(l.writes, t)
-	if ours && err != nil && !view.NoSuch(err) {
-		l.Log(step.Error, "this node's own state may not be in the cib: it will be compared", "error", err.Error())
-		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
-	}
-	if then != nil {
-		then(v, err)
-	}
-}
-
-func (l *Node) ack(key, why string, v cib.Version) {
+func (l *machine) ack(key, why string, v cib.Version) {
 	l.Send(&wire.Message{Ack: &wire.Ack{Key: key, OK: why == "", Why: why, Version: v.String()}})
 }

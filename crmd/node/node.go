@@ -15,15 +15,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	cibclient "github.com/quorate/quorate/cib/client"
 	"github.com/quorate/quorate/crmd/engine"
 	"github.com/quorate/quorate/crmd/haexporter"
 	"github.com/quorate/quorate/crmd/local"
+	"github.com/quorate/quorate/crmd/remote"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd/classes"
 	lrmdclient "github.com/quorate/quorate/lrmd/client"
+	"github.com/quorate/quorate/lrmd/link"
 	"github.com/quorate/quorate/lrmd/reset"
 	"github.com/quorate/quorate/messaging"
 	messagingclient "github.com/quorate/quorate/messaging/client"
@@ -47,7 +50,7 @@ func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 
 // run returns when this node has left the cluster.
 func run(ctx context.Context, env *daemon.Env, hidden []string) error {
-	cfg, executor, closeAll, err := connect(env)
+	cfg, below, closeAll, err := connect(env)
 	defer closeAll()
 	if err != nil {
 		return err
@@ -60,7 +63,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	lazy := &engine.Lazy{Node: host}
 	serveCtx, stopServing := context.WithCancel(context.WithoutCancel(ctx))
 	served := make(chan error, 1)
-	kept := newKeeper(env, cfg, executor)
+	kept := newKeeper(env, cfg, below.executor)
 	go func() { served <- serve(serveCtx, env, lazy, kept, lis) }()
 	defer func() {
 		stopServing()
@@ -77,12 +80,16 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	}
 	cfg.Core = coreConfig(st, host)
 	devices := &lrmdclient.Devices{
-		Client: executor, Clock: env.Clock, Log: env.Log,
+		Client: below.executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
 	}
 	cfg.Fencer = &engine.AgentFencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
-	cfg.Alert = executor.Alert
+	cfg.Alert = below.executor.Alert
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
+	cfg.Remotes = remote.Host{
+		Name: cfg.Core.Name, Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv)}, Log: env.Log,
+		Store: func(user string) cib.Store { return below.store.As(user) }, Controller: lazy.As,
+	}.Prepare
 	e := engine.New(cfg)
 	lazy.Set(e)
 	env.Metrics.MustRegister(haexporter.New(haexporter.Config{
@@ -96,9 +103,15 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	return err
 }
 
+// clients can do more than the interfaces of their layers.
+type clients struct {
+	executor *lrmdclient.Client
+	store    *cibclient.Client
+}
+
 // connect prepares the connections to the daemons below; none of them need be
 // there yet.
-func connect(env *daemon.Env) (cfg engine.Config, executor *lrmdclient.Client, closeAll func(), err error) {
+func connect(env *daemon.Env) (cfg engine.Config, below clients, closeAll func(), err error) {
 	var closers []func() error
 	closeAll = func() {
 		for _, c := range closers {
@@ -111,14 +124,14 @@ func connect(env *daemon.Env) (cfg engine.Config, executor *lrmdclient.Client, c
 	policy, err4 := pengineclient.Dial(env.Paths.Socket("pengined"))
 	transitions, err5 := transitionclient.Dial(env.Paths.Socket("transitiond"))
 	if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
-		return cfg, executor, closeAll, err
+		return cfg, below, closeAll, err
 	}
 	closers = append(closers, bus.Close, store.Close, executor.Close, policy.Close, transitions.Close)
 	return engine.Config{
 		Bus: bus, Store: store, Exec: executor, Policy: policy, Engine: transitions,
 		Clock: env.Clock, Log: env.Log, Observer: engine.NewMetrics(env.Metrics),
 		Draining: func(waitsFor string) { env.Stopping("stopping, waits for " + waitsFor) },
-	}, executor, closeAll, nil
+	}, clients{executor, store}, closeAll, nil
 }
 
 // resetMachine restarts the machine: by itself where this daemon may, else by the

@@ -25,6 +25,10 @@ type Action interface{ action() }
 // [Reply].
 type Token int
 
+// A Machine names an executor: zero is that of this node, any other value one attachment
+// to a remote node.
+type Machine int
+
 // Level is the weight of a log line.
 type Level int
 
@@ -79,25 +83,40 @@ type (
 	Confirm struct{ Confirm transition.Confirm }
 	// Abort ends the transition early.
 	Abort struct{ Abort transition.Abort }
-	// Execute runs an operation on this node; Accepted answers it, results come
+	// Attach keeps a session with a remote node that this one holds, until Detach or
+	// [RemoteLost]. Each time that it is reached, an [LRMSnapshot] comes.
+	Attach struct {
+		On     Machine
+		Node   string
+		Params map[string]string // of the connection resource
+	}
+	// Detach ends that. What was asked of the machine is not answered any more.
+	Detach struct{ On Machine }
+	// Execute runs an operation; Accepted answers it, results come
 	// as [LRMResult].
 	Execute struct {
+		On    Machine
 		Token Token
 		Op    lrmd.Op
 	}
 	// CancelOp ends a recurring operation; Cancelled answers it.
 	CancelOp struct {
+		On               Machine
 		Token            Token
 		Resource, Action string
 		Interval         time.Duration
 	}
 	// ForgetRsc has the executor forget a resource; Cancelled answers it.
 	ForgetRsc struct {
+		On       Machine
 		Token    Token
 		Resource string
 	}
 	// Metadata asks for an agent's metadata; GotMetadata answers it.
-	Metadata struct{ Agent lrmd.Agent }
+	Metadata struct {
+		On    Machine
+		Agent lrmd.Agent
+	}
 	// RunFence runs a fence device on this node; FenceRan answers it.
 	RunFence struct {
 		Run    wire.FenceRun
@@ -172,3 +191,5 @@ func (Note) action()         {}
 func (Draining) action()     {}
 func (Panic) action()        {}
 func (Exit) action()         {}
+func (Attach) action()       {}
+func (Detach) action()       {}

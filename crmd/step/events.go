@@ -90,12 +90,18 @@ type (
 type (
 	// LRMSnapshot is what the executor knows: at the start, and whenever the watch
 	// of it began again.
-	LRMSnapshot struct{ Snapshot lrmd.Snapshot }
+	LRMSnapshot struct {
+		On       Machine
+		Snapshot lrmd.Snapshot
+	}
 	// LRMLost tells that the executor does not answer; a snapshot follows when it
 	// does again.
 	LRMLost struct{}
 	// LRMResult is a result of the executor.
-	LRMResult struct{ Result lrmd.Result }
+	LRMResult struct {
+		On     Machine
+		Result lrmd.Result
+	}
 	// Accepted answers an [Execute].
 	Accepted struct {
 		Token  Token
@@ -110,6 +116,7 @@ type (
 	}
 	// GotMetadata answers a [Metadata] with XML text.
 	GotMetadata struct {
+		On    Machine
 		Agent lrmd.Agent
 		Text  string
 		Err   error
@@ -119,6 +126,23 @@ type (
 		ID, Op string
 		Err    error
 	}
+)
+
+// Events of attached remote nodes.
+type (
+	// RemoteSilent says that the session has ended, and another one is being tried.
+	RemoteSilent struct {
+		On  Machine
+		For time.Duration // nothing was heard
+	}
+	// RemoteLost says that there will be no other session.
+	RemoteLost struct {
+		On    Machine
+		Err   error
+		Taken bool // another node holds the machine now
+	}
+	// RemoteLeaves says, again and again, that the machine wants to shut down.
+	RemoteLeaves struct{ On Machine }
 )
 
 // TimerFired tells that a timer's time has come.
@@ -202,6 +226,9 @@ func (Fail) event()           {}
 func (RemoveNode) event()     {}
 func (NodeStatus) event()     {}
 func (Shutdown) event()       {}
+func (RemoteSilent) event()   {}
+func (RemoteLost) event()     {}
+func (RemoteLeaves) event()   {}
 func (Abandon) event()        {}
 
 // Caller implements [Call].

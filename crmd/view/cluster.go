@@ -173,7 +173,7 @@ func (c *Cluster) UUID() string { return strconv.FormatUint(uint64(c.Cfg.Self), 
 // Runs reports whether something runs on a node, or may, as far as the CIB knows.
 func (c *Cluster) Runs(uuid string) bool {
 	for r := range document.All(c.NodeState(uuid), "lrm_resource") {
-		if history.Runs(document.ChildWith(r, "lrm_rsc_op", "id", document.ID(r)+"_last_0")) {
+		if history.Runs(history.Last(r)) {
 			return true
 		}
 	}

@@ -54,6 +54,7 @@ type Message struct {
 	DCState      *DCState      `codec:"dc_state,omitempty"`
 	Ask          *Ask          `codec:"ask,omitempty"`
 	Answer       *Answer       `codec:"answer,omitempty"`
+	Expired      *Expired      `codec:"expired,omitempty" since:"2"`
 }
 
 // A Vote is one controller's part in a round of the election.
@@ -189,6 +190,8 @@ type Forget struct {
 	Interval           time.Duration
 	FailuresOnly       bool
 	ResourceIsInstance bool
+	// Remote names the remote node behind To that is meant, if any.
+	Remote string `since:"2"`
 }
 
 // A Forgotten answers a Forget.
@@ -203,7 +206,11 @@ type Fail struct {
 	ID       string
 	To       messaging.NodeID
 	Resource string
+	Remote   string `since:"2"` // as in Forget
 }
+
+// An Expired says that the DC has removed the record of a resource's last failure on a node.
+type Expired struct{ Node, Resource string }
 
 // A DCState tells whether the DC has something to do.
 type DCState struct {

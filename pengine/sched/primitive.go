@@ -71,7 +71,7 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	switch {
 	case n == nil:
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
-		n.Online = true
+		n.Online = n.Online || !n.RemoteAbsent || len(n.Running) > 0
 		if !n.Seen {
 			n.Unclean = false
 		}

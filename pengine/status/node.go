@@ -33,15 +33,19 @@ type Node struct {
 	IsDC                      bool
 	NoProbes                  bool // resource-discovery-enabled=false on a remote node
 	RemoteReset, RemoteFenced bool
-	RemoteMaintenance         bool
-	FeatureSet                string
-	Member, Controller        int64 // since when in the membership, in the controller's group
-	Join, Expected            string
-	Attrs, Utilization        map[string]string
-	Running                   []*Resource // primitives active here
-	Connection                *Resource   // the resource that connects a remote or guest node
-	Priority                  int         // sum of the priorities of what is active here
-	unpacked                  bool
+	// RemoteAbsent: the machine was fenced or has shut down. Nothing is planned for it before
+	// it is connected again. Pacemaker has no such mark, and leaves a resource that prefers
+	// the node stopped until each cluster node has tried to connect.
+	RemoteAbsent       bool
+	RemoteMaintenance  bool
+	FeatureSet         string
+	Member, Controller int64 // since when in the membership, in the controller's group
+	Join, Expected     string
+	Attrs, Utilization map[string]string
+	Running            []*Resource // primitives active here
+	Connection         *Resource   // the resource that connects a remote or guest node
+	Priority           int         // sum of the priorities of what is active here
+	unpacked           bool
 }
 
 // IsGuest tells whether the node lives inside a resource of the cluster.

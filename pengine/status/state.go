@@ -91,6 +91,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	if n.Remote {
 		n.RemoteFenced = minInt(document.Get(e, "node_fenced"), 0, 0) != 0
+		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		return
 	}
 	c.nodeAttrs(document.Child(e, "transient_attributes"), n, true)

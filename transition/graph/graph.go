@@ -64,6 +64,13 @@ func (a *Action) Attr(name string) string {
 	return ""
 }
 
+// OfConnection reports whether the action's resource connects a remote node, whose name
+// it has.
+func (a *Action) OfConnection() bool {
+	p := a.Primitive
+	return p != nil && p.Class == "ocf" && p.Provider == "pacemaker" && p.Type == "remote"
+}
+
 // Parameters returns what the agent gets: all attributes by name.
 func (a *Action) Parameters() map[string]string {
 	m := make(map[string]string, len(a.Attributes)+len(a.Params))

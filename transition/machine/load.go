@@ -66,12 +66,13 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf are the nodes that an action loads.
+// nodesOf are the nodes that an action loads. Neither a connection nor what happens behind
+// it is work for the node that holds it.
 func nodesOf(a *graph.Action) []string {
-	node := a.RouterNode
-	if node == "" {
-		node = a.OnNode
+	if a.OfConnection() {
+		return nil
 	}
+	node := a.OnNode
 	if !isMigration(a) {
 		return []string{node}
 	}

@@ -1,0 +1,151 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// OnInvoke carries out what the DC asks of this node.
+func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
+	if m.To != l.Cfg.Self {
+		return
+	}
+	if from != l.DC || l.joined == 0 || l.leaving || l.alone {
+		l.Log(step.Warn, "refused an action that is not of this node's dc", "key", m.Action.OperationKey, "from", from.Node)
+		// Who asked must not wait for the action's timeout to learn it.
+		l.ack(m.Key, "refused: this node is not joined to who asks", cib.Version{})
+		return
+	}
+	a := &m.Action
+	if a.RouterNode == "" || a.RouterNode == a.OnNode {
+		if a.OfConnection() {
+			l.beforeConnection(a.Primitive.ID, a.Operation)
+		}
+		l.invoke(m)
+		return
+	}
+	switch r := l.reach(a.OnNode); {
+	case r == nil || len(r.waiting) >= maxHeld:
+		l.ack(m.Key, a.OnNode+" is not connected to "+l.name, cib.Version{})
+	case !r.ready:
+		r.waiting = append(r.waiting, m)
+	default:
+		r.invoke(m)
+	}
+}
+
+// machineOf returns this node's machine for "", else that of a remote node. Where that is
+// not connected here, it says so in answer to the message id.
+func (l *Node) machineOf(remote, id string) *machine {
+	if remote == "" {
+		return l.machine
+	}
+	if r := l.remotes[remote]; r != nil && r.ready && !r.leaving {
+		return r.machine
+	}
+	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: id, Why: remote + " is not connected to " + l.name}})
+	return nil
+}
+
+// OnForget forgets history of this node, or of a remote one behind it.
+func (l *Node) OnForget(f *wire.Forget) {
+	if f.To != l.Cfg.Self {
+		return
+	}
+	m := l.machineOf(f.Remote, f.ID)
+	if m == nil {
+		return
+	}
+	var list []string
+	for rsc, failed := range m.recorded() {
+		base, _, _ := strings.Cut(rsc, ":")
+		if (f.Resource == "" || f.Resource == rsc || f.Resource == base) && (failed || !f.FailuresOnly) {
+			list = append(list, rsc)
+		}
+	}
+	slices.Sort(list)
+	left := len(list)
+	if left == 0 {
+		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
+		return
+	}
+	why := ""
+	for _, rsc := range list {
+		forget := m.forgetResource
+		if m.carriesNode(rsc) {
+			forget = m.forgetFailure
+		}
+		forget(rsc, func(v cib.Version, err error) {
+			if err != nil && !view.NoSuch(err) {
+				why = err.Error()
+			}
+			if left--; left == 0 {
+				l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why, Version: v.String()}})
+			}
+		})
+	}
+}
+
+// OnFail records a made-up failure of a resource.
+func (l *Node) OnFail(f *wire.Fail) {
+	if f.To != l.Cfg.Self {
+		return
+	}
+	m := l.machineOf(f.Remote, f.ID)
+	if m == nil {
+		return
+	}
+	r := m.history.Resource(f.Resource)
+	if r == nil {
+		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: "resource " + f.Resource + " is not known on " + m.name}})
+		return
+	}
+	m.calls++
+	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
+	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
+}
+
+// carriesNode reports whether a resource runs well here and is the connection or the
+// container of a node. Without its history that node would count as lost, and be fenced.
+func (l *machine) carriesNode(rsc string) bool {
+	r := l.history.Resource(rsc)
+	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {
+		return false
+	}
+	if failure := r.Records[rsc+"_last_failure_0"]; failure != nil && status.NewerOp(failure, r.Last()) > 0 {
+		return false
+	}
+	return r.Agent.IsConnection() || slices.ContainsFunc(l.Remotes(), func(guest string) bool {
+		return slices.ContainsFunc(l.Holders(guest), func(n *peer.Node) bool { return document.Get(l.HistoryOf(n.UUID(), guest), "container") == rsc })
+	})
+}
+
+func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
+	id := rsc + "_last_failure_0"
+	l.history.ForgetRecord(rsc, id)
+	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
+}
+
+// OnExpired keeps a failure that has expired from coming back with the next join.
+func (l *Node) OnExpired(e *wire.Expired) {
+	m := l.machine
+	if r := l.remotes[e.Node]; r != nil {
+		m = r.machine
+	}
+	if m.name == e.Node {
+		m.history.ForgetRecord(e.Resource, e.Resource+"_last_failure_0")
+	}
+}

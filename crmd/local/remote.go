@@ -1,0 +1,364 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/alerts"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// The connection to a remote node is a resource of this node's executor, so its history
+// outlasts this controller. Wherever that history says that it runs, this node is attached,
+// runs the DC's actions there, and is the only one to write that machine's history.
+
+// How long a remote node may be silent.
+const (
+	usualSilence = 30 * time.Second // unless its connection has a monitor, whose timeout counts
+	leastSilence = 3 * time.Second  // after its session has ended: this node may be the one that paused
+)
+
+const timerRemote = "remote " // and its name
+
+var errNotConnected = errors.New("the remote node is not connected")
+
+// A remote is an attachment to a remote node. One that is leaving has failed, and stays
+// until its connection is stopped.
+type remote struct {
+	*machine
+	guest   bool
+	live    bool           // there is a session
+	shown   bool           // the CIB has its state
+	held    []lrmd.Result  // of its connection; they count once it is shown
+	waiting []*wire.Invoke // for the first snapshot
+}
+
+// reach returns the attachment for a connection that runs here, else nil.
+func (l *Node) reach(name string) *remote {
+	if r := l.remotes[name]; r != nil && !r.leaving {
+		return r
+	}
+	conn := l.history.Resource(name)
+	if conn == nil || !conn.Agent.IsConnection() || !conn.Active() || document.Get(conn.Last(), "rc-code") != "0" {
+		return nil
+	}
+	return l.attach(name, conn.Given)
+}
+
+func (l *Node) attach(name string, params map[string]string) *remote {
+	r := &remote{machine: newMachine(l.Cluster, name, name), guest: params["CRM_meta_container"] != ""}
+	r.on, r.writes = step.Machine(l.NextToken()), l.writes
+	r.speaks = func() bool { return r.live }
+	l.remotes[name] = r
+	l.Emit(step.Attach{On: r.on, Node: name, Params: history.InstanceParams(params)})
+	l.awaitWord(r, 0)
+	return r
+}
+
+func (l *Node) awaitWord(r *remote, silent time.Duration) {
+	r.live = false
+	limit := usualSilence
+	if monitor, ok := l.monitorOf(r.name); ok {
+		limit = monitor.Timeout
+	}
+	l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + max(limit-silent, leastSilence)})
+}
+
+func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
+	r := l.history.Resource(rsc)
+	if r == nil || len(r.Recurring) == 0 {
+		return lrmd.Op{}, false
+	}
+	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
+}
+
+// awaitsRemote keeps back that a connection runs until the CIB says what runs behind it.
+func (l *Node) awaitsRemote(res lrmd.Result) bool {
+	op := res.Op
+	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
+		return false
+	}
+	runs, r := !history.Failed(res, 0), l.remotes[op.Resource]
+	switch asked := l.asked[op.Resource]; {
+	case op.Interval > 0:
+		if runs {
+			l.reach(op.Resource)
+		}
+		return false
+	case asked != "" && asked != op.UserData: // its stop is under way
+		return false
+	case !runs:
+		l.letGo(op.Resource, "its connection does not run here")
+		return false
+	case r == nil || r.leaving:
+		r = l.attach(op.Resource, op.Params)
+	case r.shown:
+		return false
+	}
+	r.held = append(r.held, res)
+	return true
+}
+
+// OfRemote takes in an event of a remote node. Those of former attachments are dropped.
+func (l *Node) OfRemote(on step.Machine, ev step.Event) {
+	var r *remote
+	for _, o := range l.remotes {
+		if o.on == on && !o.leaving {
+			r = o
+		}
+	}
+	if r == nil {
+		return
+	}
+	switch ev := ev.(type) {
+	case step.LRMSnapshot:
+		l.reached(r, ev.Snapshot)
+	case step.LRMResult:
+		r.LRMResult(ev.Result)
+	case step.GotMetadata:
+		r.GotMetadata(ev.Agent, ev.Text, ev.Err)
+	case step.RemoteSilent:
+		l.Log(step.Warn, "a remote node does not answer: connecting again", "node", r.name, "silent", ev.For)
+		l.awaitWord(r, ev.For)
+	case step.RemoteLost:
+		l.lose(r, ev.Err.Error(), ev.Taken)
+	case step.RemoteLeaves:
+		l.drainRemote(r)
+	}
+}
+
+func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
+	l.Emit(step.StopTimer{Name: timerRemote + r.name})
+	first := !r.ready
+	r.live = true
+	r.takeSnapshot(snap)
+	if first {
+		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
+		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results) == 0 {
+			l.erase(r, "transient_attributes") // of a former life
+			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
+		}
+	}
+	l.show(r)
+	for _, m := range r.waiting {
+		r.invoke(m)
+	}
+	r.waiting = nil
+}
+
+// show writes the state of a remote node, and then that its connection runs.
+func (l *Node) show(r *remote) {
+	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
+		// It outlives the status section, and says that something may run there.
+		nodes := document.New("nodes")
+		document.Add(nodes, "node", "id", r.name, "uname", r.name, "type", "remote")
+		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
+	}
+	whole := true
+	l.ownWrite(update(view.RemoteState(r.name, "in_ccm", "true", "absent", "false")), func(_ cib.Version, err error) { whole = err == nil })
+	r.writeHistory(func(_ cib.Version, err error) {
+		if !whole || err != nil {
+			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+			return
+		}
+		held := r.held
+		r.shown, r.held = true, nil
+		for _, res := range held {
+			l.record(res)
+		}
+		// Last: while the start is pending the failure before it counts, and would be fenced again.
+		if !r.leaving {
+			l.ownWrite(update(view.RemoteState(r.name, "node_fenced", "0")), nil)
+		}
+	})
+}
+
+// compareRemotes writes again what the CIB has lost of the remote nodes.
+func (l *Node) compareRemotes() {
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		r, state := l.remotes[name], l.NodeState(name)
+		switch {
+		case !r.live:
+		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
+			history.Same(document.Child(state, "lrm"), r.history.LRM()):
+		case len(r.held) == 0 && l.heldElsewhere(r):
+			// After a partition one of the two has yet to learn that it was displaced.
+			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+		default:
+			l.show(r)
+		}
+	}
+}
+
+func (l *Node) heldElsewhere(r *remote) bool {
+	return slices.ContainsFunc(l.Holders(r.name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
+}
+
+func (l *Node) erase(r *remote, part string) {
+	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
+}
+
+// beforeConnection ends an attachment before its connection stops or moves, so that all
+// that this node writes of the machine comes before what the next holder does.
+func (l *Node) beforeConnection(name, action string) {
+	r := l.remotes[name]
+	switch {
+	case r == nil:
+	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
+		l.letGo(name, "its connection moves")
+	case action == "stop":
+		l.detach(r, "its connection stops")
+		delete(l.remotes, name)
+		state := view.RemoteState(name, "in_ccm", "false")
+		if l.Seen.Attr(name, "shutdown") != "" && r.ready && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active) {
+			document.Set(state, "absent", "true")
+		}
+		l.ownWrite(update(state), nil)
+		l.erase(r, "transient_attributes")
+		l.Tell(alerts.NodeEvent(name, 0, "lost"))
+	}
+}
+
+// letGo leaves a remote node as it is, for another node to take.
+func (l *Node) letGo(name, why string) {
+	if r := l.remotes[name]; r != nil {
+		delete(l.remotes, name)
+		r.givenUp = true
+		l.detach(r, why)
+	}
+}
+
+// detach ends the session and all that waits for it.
+func (l *Node) detach(r *remote, why string) {
+	if r.leaving {
+		return
+	}
+	r.leaving, r.live = true, false
+	l.Emit(step.Detach{On: r.on})
+	l.Emit(step.StopTimer{Name: timerRemote + r.name})
+	err := fmt.Errorf("%w: %s", errNotConnected, why)
+	for _, name := range slices.SortedFunc(maps.Keys(r.agents), func(a, b lrmd.Agent) int { return strings.Compare(a.Provider+a.Type, b.Provider+b.Type) }) {
+		a := r.agents[name]
+		a.asked = false
+		for _, res := range a.held {
+			r.LRMResult(res)
+		}
+	}
+	for _, t := range slices.Sorted(maps.Keys(r.answers)) {
+		r.answered(t, 0, err)
+	}
+	for _, key := range slices.Sorted(maps.Keys(r.accepted)) {
+		r.LRMResult(refused(r.accepted[key], err, l.Now.Wall))
+	}
+	for _, m := range r.waiting {
+		l.ack(m.Key, err.Error(), cib.Version{})
+	}
+	held := r.held
+	r.held = nil
+	for _, res := range held {
+		res.ExitCode, res.ExitReason = outcome.GenericError, why
+		l.record(res)
+	}
+}
+
+func (l *Node) remoteTimer(timer string) {
+	name, ok := strings.CutPrefix(timer, timerRemote)
+	if r := l.remotes[name]; ok && r != nil && !r.live && !r.leaving {
+		l.lose(r, "no answer from "+name+" in time", false)
+	}
+}
+
+// lose reports at once that a connection has failed; its monitor may be a minute away. A
+// machine that another node holds has not failed, and must not be fenced.
+func (l *Node) lose(r *remote, why string, taken bool) {
+	l.Log(step.Warn, "remote node lost", "node", r.name, "why", why)
+	switch {
+	case len(r.held) > 0:
+		l.letGo(r.name, why)
+	case taken || l.heldElsewhere(r):
+		l.letGo(r.name, why)
+		l.stopConnection(r.name)
+	default:
+		l.failConnection(r.name, why)
+		l.detach(r, why)
+	}
+}
+
+func (l *Node) failConnection(name, why string) {
+	conn := l.history.Resource(name)
+	if conn == nil {
+		return
+	}
+	// Records of one call are ordered by their seconds, and this one has to be the later.
+	res := history.MadeUpFailure(name, conn.Agent, conn.Given, l.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
+	res.ExitReason = why
+	if op, ok := l.monitorOf(name); ok {
+		if document.Get(conn.Records[name+"_last_failure_0"], "transition-key") == op.UserData {
+			return // the monitor was first
+		}
+		if call, _ := strconv.Atoi(document.Get(conn.Records[history.OpKey(name, op.Action, op.Interval)], "call-id")); call > 0 {
+			res.Op, res.CallID = op, call
+		}
+	}
+	l.record(res)
+}
+
+// stopConnection stops a connection without an order of the DC.
+func (l *Node) stopConnection(name string) {
+	if conn := l.history.Resource(name); conn != nil {
+		params := history.InstanceParams(conn.Given)
+		params["crm_feature_set"] = history.FeatureSet
+		key := graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}
+		l.invokeOp(lrmd.Op{Resource: name, Agent: conn.Agent, Action: "stop", Timeout: aloneStop, Params: params, UserData: key.String()})
+	}
+}
+
+// remoteFenced drops a remote node that was fenced, and what was written of it after the
+// DC has erased its history.
+func (l *Node) remoteFenced(e fencing.Event) {
+	r := l.remotes[l.Remote(e.Target)]
+	if r == nil || e.State != fencing.StateSuccess || e.Action == "on" {
+		return
+	}
+	if r.givenUp = true; !r.leaving {
+		l.lose(r, "the node was fenced", false)
+	}
+	l.erase(r, "lrm")
+}
+
+// drainRemote has the DC empty a remote node that wants to shut down. Where the DC may not
+// stop the connection, the node goes as it is.
+func (l *Node) drainRemote(r *remote) {
+	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
+		return
+	}
+	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {
+		if n := c.FindNode(r.name); n != nil && n.Connection != nil && !n.Connection.Is(status.Managed) {
+			l.Log(step.Info, "a remote node leaves while it is not managed", "node", r.name)
+			l.beforeConnection(r.name, "stop")
+			l.stopConnection(r.name)
+			return
+		}
+	}
+	l.Log(step.Info, "shutdown requested", "node", r.name)
+	l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: r.name, Name: "shutdown", Value: strconv.FormatInt(l.Now.Wall.Unix(), 10)}})
+}

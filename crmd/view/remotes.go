@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
+)
+
+// Remotes lists the remote and guest nodes that have a state. Their names are their ids.
+func (c *Cluster) Remotes() []string {
+	var names []string
+	for state := range document.Children(document.Section(c.Root, "status"), "node_state") {
+		if document.Get(state, "remote_node") == "true" {
+			names = append(names, document.ID(state))
+		}
+	}
+	return names
+}
+
+// Remote returns the name of a remote or guest node as the CIB spells it, "" where it has
+// no such node.
+func (c *Cluster) Remote(name string) string {
+	names := c.Remotes()
+	for n := range document.Children(document.Section(c.Root, "nodes"), "node") {
+		if document.Get(n, "type") == "remote" {
+			names = append(names, document.ID(n))
+		}
+	}
+	if i := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, name) }); i >= 0 {
+		return names[i]
+	}
+	return ""
+}
+
+// Holders lists the members on which the connection of a remote node runs, or may.
+func (c *Cluster) Holders(remote string) []*peer.Node {
+	return slices.DeleteFunc(c.Peers.All(), func(n *peer.Node) bool {
+		return !n.Online() || !history.Runs(history.Last(c.HistoryOf(n.UUID(), remote)))
+	})
+}
+
+// HistoryOf finds the <lrm_resource> element of a resource on a node, or nil.
+func (c *Cluster) HistoryOf(uuid, rsc string) *etree.Element {
+	return document.ChildWith(document.At(c.NodeState(uuid), "lrm", "lrm_resources"), "lrm_resource", "id", rsc)
+}
+
+// RemoteState returns the <node_state> element of a remote node with more attributes.
+func RemoteState(name string, attrs ...string) *etree.Element {
+	return document.New("node_state", append([]string{"id", name, "uname", name, "remote_node", "true"}, attrs...)...)
+}
+
+// StatePath returns the XPath of a part of a node's state.
+func StatePath(uuid, part string) string { return "/cib/status/node_state[@id='" + uuid + "']/" + part }
+
+// HistoryPath returns the XPath of the history of a resource on a node.
+func HistoryPath(uuid, rsc string) string {
+	return StatePath(uuid, "lrm/lrm_resources/lrm_resource[@id='"+rsc+"']")
+}
+
+// RecordPath returns the XPath of one record in it.
+func RecordPath(uuid, rsc, id string) string {
+	return HistoryPath(uuid, rsc) + "/lrm_rsc_op[@id='" + id + "']"
+}

@@ -1,0 +1,221 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// withRemoteKey gives all machines the key of remote nodes.
+func (c *cluster) withRemoteKey() {
+	c.t.Helper()
+	c.run(c.Node(1), "quorate", "remote", "authkey")
+	key, err := c.Node(1).ReadFile("/etc/pacemaker/authkey")
+	for _, n := range c.Nodes()[1:] {
+		if err = errors.Join(err, n.WriteFile("/etc/pacemaker/authkey", 0o600, key)); err == nil && n.Running() {
+			c.run(n, "quorate", "remote", "authkey")
+		}
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// awaitLine waits until a shell command prints something.
+func (c *cluster) awaitLine(n *lab.Node, command, pattern string) time.Duration {
+	c.t.Helper()
+	return lab.Until(c.t, 2*formTimeout, pattern, func() error {
+		if r := c.try(n, "sh", "-c", command); !regexp.MustCompile(pattern).MatchString(r.Stdout) {
+			return errors.New(r.String())
+		}
+		return nil
+	})
+}
+
+func (c *cluster) crmConfigure(n *lab.Node, text string) {
+	c.t.Helper()
+	if r := n.ExecInput(c.t.Context(), strings.NewReader(text), "crm", "-F", "configure", "load", "update", "-"); r.Code != 0 {
+		c.t.Fatal(r)
+	}
+}
+
+func TestRemoteNodeKeepsItsServiceUntilItIsLost(t *testing.T) {
+	c := startedCluster(t, 2, "two_node: 1")
+	one, far := c.Node(1), c.Node(3)
+	if err := far.Boot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	c.withRemoteKey()
+	c.run(far, "systemctl", "enable", "--now", "pacemaker_remote")
+	c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
+	c.typePageOn(one, "remote")
+	c.crmConfigure(one, `location there web 100: node3
+primitive db ocf:quorate:Stateful op monitor interval=2s role=Promoted op monitor interval=3s
+clone dbs db meta promotable=true
+location db-there dbs role=Promoted 1000: node3`)
+	c.awaitLine(far, "crm_mon -1", `Promoted: \[ node3 \]`)
+	c.awaitStatus(one, settleTimeout, "the group is on the remote node", webRuns(far))
+	c.awaitLine(far, "attrd_updater -n colour -U red && crm_node -n && crm_attribute -l reboot -n colour -Gq", "node3\nred")
+	started := c.run(far, "systemctl", "show", "-p", "InvocationID", lab.WebUnit)
+
+	attachments := func(n *lab.Node) int {
+		return strings.Count(n.Journal(t.Context(), "-u", "quorate-crmd"), "remote node attached")
+	}
+	attaches := func(n *lab.Node, after func()) {
+		t.Helper()
+		before := attachments(n)
+		after()
+		c.awaitLine(n, "journalctl -u quorate-crmd | grep -c 'remote node attached'", fmt.Sprintf("^%d\n", before+1))
+		c.awaitIdle()
+	}
+	hold, _ := strings.CutPrefix(c.run(far, "cat", "/run/quorate/remote.hold"), "node3\n")
+	first := c.ByName(hold)
+	second := c.other(first)
+	attaches(second, func() { c.run(one, "crm_resource", "--move", "-r", "node3", "-N", second.Name) })
+	attaches(second, func() { second.Signal("crmd", syscall.SIGKILL) })
+	far.Signal("remoted", syscall.SIGKILL)
+	c.awaitLine(second, "journalctl -u quorate-crmd", "the executor restarted")
+	c.run(one, "crm_resource", "--refresh")
+	c.awaitIdle()
+	attaches(first, second.Kill)
+	if now := c.run(far, "systemctl", "show", "-p", "InvocationID", lab.WebUnit); now != started {
+		t.Fatal("the service on the remote node was restarted")
+	}
+
+	c.run(first, "crm_attribute", "-n", "enable-acl", "-v", "true")
+	c.run(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-v", "blue")
+	for _, line := range []string{"CIB_user=root crm_attribute -n enable-acl -v false", "cibadmin -Q | grep fence-hosts", "stonith_admin --reboot " + first.Name} {
+		if r := c.try(far, "sh", "-c", line); r.Code == 0 {
+			t.Errorf("under access control: %v", r)
+		}
+	}
+
+	c.run(far, "systemctl", "stop", "pacemaker_remote")
+	if r := c.try(far, "systemctl", "is-active", lab.WebUnit); r.Code == 0 {
+		t.Error("the daemon has stopped before its resources")
+	}
+	c.moved(far, settleTimeout)
+	c.run(far, "systemctl", "start", "pacemaker_remote")
+	c.moved(first, settleTimeout)
+	c.awaitIdle()
+	cut := time.Now()
+	if err := far.Silence(); err != nil {
+		t.Fatal(err)
+	}
+	c.moved(far, formTimeout)
+	c.figure("remote node falls silent, monitor timeout 10 s: to the group whole elsewhere", time.Since(cut))
+	if r := c.Fence().Records(); len(r) != 2 || r[1].Node != far.Name {
+		t.Errorf("the holder and the remote node were to be fenced once each: %+v", r)
+	}
+}
+
+func (c *cluster) typePageOn(n *lab.Node, name string) {
+	c.t.Helper()
+	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
+	if err != nil || len(steps(string(page))) == 0 {
+		c.t.Fatalf("%s has no commands: %v", name, err)
+	}
+	for _, s := range steps(string(page)) {
+		_, shows, _ := strings.Cut(s.line, "# shows: ")
+		if r := c.as(n, s.who, s.line); r.Code != 0 || !strings.Contains(r.Stdout, strings.TrimSpace(shows)) {
+			c.t.Fatalf("%s: %v", name, r)
+		}
+	}
+}
+
+func longRemoteRows(t *testing.T) {
+	t.Helper()
+	if os.Getenv("E2E_REMOTE") == "" {
+		t.Skip("set E2E_REMOTE=1")
+	}
+}
+
+// The daemons share one machine, each with a root and a key of its own.
+func TestFiftyRemoteNodes(t *testing.T) {
+	longRemoteRows(t)
+	const count = 50
+	c := startedCluster(t, 2, "two_node: 1")
+	one, far := c.Node(1), c.Node(3)
+	if err := far.Boot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	c.configure(one, options{"stonith-enabled": "true"}, fenceDevice)
+	trusted := c.run(one, "quorate", "remote", "fingerprint") + c.run(c.Node(2), "quorate", "remote", "fingerprint")
+	var config strings.Builder
+	config.WriteString("primitive d ocf:quorate:Dummy op monitor interval=30s\nclone all d\n")
+	for i := range count {
+		pin := c.run(far, "sh", "-c", fmt.Sprintf(`export QUORATE_ROOT=/srv/r%d; quorate remote fingerprint && echo '%s' >$QUORATE_ROOT/etc/pacemaker/remote.trusted &&
+			systemd-run -q /usr/libexec/quorate/remoted --root $QUORATE_ROOT --port %d`, i, trusted, 4000+i))
+		fmt.Fprintf(&config, "primitive r%d ocf:pacemaker:remote server=%s port=%d fingerprint=%s op monitor interval=30s timeout=30s\n", i, far.Address(), 4000+i, strings.TrimSpace(pin))
+	}
+	c.crmConfigure(one, config.String())
+	all := fmt.Sprintf("^%d\n", count)
+	c.figure("50 remote nodes connected, with a resource each", c.awaitLine(far, "ls /srv/r*/run/resource-agents/Dummy* | wc -l", all))
+	c.awaitIdle()
+	const states = "stat -c '%n %y' /srv/r*/run/resource-agents/Dummy*"
+	before := c.run(far, "sh", "-c", states)
+	c.Node(2).Kill()
+	c.figure("25 connections taken over from a dead node", c.awaitLine(far, "grep -l node1 /srv/r*/run/quorate/remote.hold | wc -l", all))
+	c.awaitIdle()
+	if c.run(far, "sh", "-c", states) != before || len(c.Fence().Records()) != 1 {
+		t.Errorf("resources were restarted, or more than node2 was fenced: %+v", c.Fence().Records())
+	}
+}
+
+// smallImage has a shell and nothing of a cluster. The settings are those with which podman
+// runs inside a container.
+const smallImage = `set -e
+printf '[storage]\ndriver="vfs"\ngraphroot="/var/lib/containers/storage"\nrunroot="/run/containers/storage"\n' >/etc/containers/storage.conf
+printf '[containers]\ncgroups="disabled"\nkeyring=false\ndefault_sysctls=[]\n[engine]\nruntime="crun"\ncgroup_manager="cgroupfs"\n' >/etc/containers/containers.conf
+tar -ch /bin/sh /bin/true $(ldd /bin/sh | grep -o '/[^ ]*') | podman import -q - localhost/small
+podman run --rm --net=host localhost/small /bin/true`
+
+func TestBundleWithAPromotedReplicaInPodman(t *testing.T) {
+	longRemoteRows(t)
+	c := startedCluster(t, 3)
+	one := c.Node(1)
+	c.withRemoteKey()
+	for _, n := range c.members() {
+		c.run(n, "sh", "-c", smallImage)
+	}
+	c.configure(one, options{"stonith-enabled": "true"}, fenceDevice, `<bundle id="box">
+  <podman image="localhost/small" replicas="2" promoted-max="1" network="host"/>
+  <network ip-range-start="198.51.100.101" host-netmask="24" control-port="3122"/>
+  <storage><storage-mapping id="box-data" source-dir-root="/srv/data" target-dir="/data" options="rw"/></storage>
+  <primitive id="db" class="ocf" provider="quorate" type="Stateful">
+    <operations><op id="db-1" name="monitor" interval="2s" role="Promoted"/><op id="db-2" name="monitor" interval="3s"/></operations>
+  </primitive></bundle>`)
+	const both = `(?s)Promoted node.*Unpromoted node|Unpromoted node.*Promoted node`
+	promoted := func(ask *lab.Node) *lab.Node {
+		c.awaitLine(ask, "crm_mon -1", both)
+		c.awaitIdle()
+		out := c.run(ask, "crm_mon", "-1")
+		t.Log(out)
+		return c.ByName(regexp.MustCompile(`Promoted (node\d)`).FindStringSubmatch(out)[1])
+	}
+	host := promoted(one)
+	c.run(host, "sh", "-c", "podman exec -l /bin/sh -c 'crm_node -n >/data/name' && grep box- /srv/data/box-?/name && podman kill -a")
+	c.awaitLine(one, "crm_mon -1", "Failed Resource Actions")
+	host = promoted(one)
+	before := c.run(host, "podman", "ps", "-q")
+	c.run(one, "crm_resource", "--cleanup", "-r", "box")
+	c.awaitIdle()
+	if out := c.run(one, "crm_mon", "-1"); strings.Contains(out, "Failed") || c.run(host, "podman", "ps", "-q") != before {
+		t.Errorf("a clean-up left a failure, or restarted the container:\n%s", out)
+	}
+	host.Kill()
+	c.awaitLine(c.other(), "crm_mon -1", "OFFLINE")
+	if promoted(c.other()) == host || len(c.Fence().Records()) != 1 {
+		t.Errorf("fenced: %+v", c.Fence().Records())
+	}
+}
