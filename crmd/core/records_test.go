@@ -72,3 +72,15 @@ func TestANodeIsUnfencedOnceAndAgainForOtherParameters(t *testing.T) {
 	c.modify("resources", `<primitive id="fence"><instance_attributes id="fi"><nvpair id="disks" name="devices" value="/dev/sdb"/></instance_attributes></primitive>`)
 	want(2)
 }
+
+func TestAWatchThatBeginsAgainBringsNoOldResults(t *testing.T) {
+	c := formed(t, 8, plain())
+	graphs := c.graphs
+	for _, n := range c.nodes {
+		n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	}
+	if c.runFor(time.Second); c.graphs != graphs {
+		c.fatalf("%d computations for nothing new", c.graphs-graphs)
+	}
+	c.cibIsTrue()
+}

@@ -200,6 +200,9 @@ func (d *Controller) OnFenced(e fencing.Event) {
 		d.void("remote node " + name + " was fenced")
 		return
 	}
+	if e.Back {
+		d.void(e.Target + " is back") // the plan is for a cluster without it
+	}
 	if e.Action == "on" || e.Back || n == nil {
 		d.confirmFencing(e, false)
 		return

@@ -73,6 +73,7 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 		}
 		l.history.Forget(rsc)
 		delete(l.asked, rsc)
+		delete(l.heard, rsc)
 		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}, then)
 	}
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
@@ -109,6 +110,7 @@ var errNoQuorum = errors.New("the node that holds the connection has lost quorum
 func (l *machine) writeAhead(op lrmd.Op) {
 	l.prepare(op)
 	run := l.hand(op)
+	l.ahead[op.UserData] = op
 	l.writeResult(history.Pending(op, l.Now.Wall), nil, func(_ cib.Version, err error) {
 		if err == nil && !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy")) {
 			err = errNoQuorum
@@ -117,6 +119,7 @@ func (l *machine) writeAhead(op lrmd.Op) {
 		case l.answers[run.Token] == nil: // the connection has ended
 		case l.asked[op.Resource] != op.UserData:
 			delete(l.answers, run.Token)
+			delete(l.ahead, op.UserData)
 			delete(l.handed, op.UserData)
 			l.ack(op.UserData, "another operation has overtaken it", cib.Version{})
 		case err != nil:

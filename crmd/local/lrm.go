@@ -40,30 +40,19 @@ func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
 	}
 	for _, r := range snap.Results {
 		l.calls = max(l.calls, r.CallID)
+		l.hear(r)
 	}
 	l.ready, l.boot = true, snap.Boot
 }
 
-// catchUp records the results that came while the executor was not watched.
+// catchUp records the results that came while the executor was not watched. The records
+// cannot tell which those are: that of a start has replaced that of the probe before it.
 func (l *machine) catchUp(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
-		r := l.history.Resource(res.Op.Resource)
-		_, waited := l.accepted[res.Op.UserData]
-		if !waited && r != nil && knows(r, res) {
-			continue
-		}
-		l.LRMResult(res)
-	}
-}
-
-func knows(r *history.Resource, res lrmd.Result) bool {
-	magic := history.Magic(res)
-	for _, e := range r.Records {
-		if document.Get(e, "transition-magic") == magic {
-			return true
+		if _, waited := l.accepted[res.Op.UserData]; l.hear(res) || waited {
+			l.LRMResult(res)
 		}
 	}
-	return false
 }
 
 // executorRestarted replaces the history by what the new executor knows. What
@@ -84,6 +73,11 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 		}
 	}
 	l.history.Restore(kept, l.NodeState(l.uuid))
+	for _, key := range slices.Sorted(maps.Keys(l.ahead)) {
+		if op := l.ahead[key]; !known[op.UserData] && l.asked[op.Resource] == op.UserData {
+			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil) // it is still on its way
+		}
+	}
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)

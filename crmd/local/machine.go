@@ -27,8 +27,10 @@ type machine struct {
 	// handed those that it has not answered for, with whether the result is there.
 	accepted map[string]lrmd.Op // by transition key
 	handed   map[string]bool
-	asked    map[string]string // by resource: the key of the last operation that does not recur
-	repeated map[string]repeat // by the key under which an operation runs again
+	asked    map[string]string             // by resource: the key of the last operation that does not recur
+	repeated map[string]repeat             // by the key under which an operation runs again
+	ahead    map[string]lrmd.Op            // by transition key: recorded before they were sent, and without a result
+	heard    map[string]map[string]verdict // the last results, by resource and operation
 	// answers are for what the executor was asked, writes for changes of the CIB.
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
@@ -58,6 +60,28 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 	return &machine{
 		Cluster: c, uuid: uuid, name: name, history: history.NewNode(uuid, name),
 		accepted: map[string]lrmd.Op{}, handed: map[string]bool{}, asked: map[string]string{}, repeated: map[string]repeat{},
+		ahead: map[string]lrmd.Op{}, heard: map[string]map[string]verdict{},
 		answers: map[step.Token]func(error, int){}, writes: map[step.Token]func(cib.Version, error){}, agents: map[lrmd.Agent]*agent{},
 	}
+}
+
+type verdict struct {
+	call   int
+	exit   lrmd.ExitCode
+	status lrmd.OpStatus
+}
+
+// hear notes a result of the executor, and reports whether it is news.
+func (l *machine) hear(res lrmd.Result) bool {
+	rsc := res.Op.Resource
+	if res.CallID <= 0 || res.Status == lrmd.StatusCancelled {
+		return false
+	}
+	if l.heard[rsc] == nil {
+		l.heard[rsc] = map[string]verdict{}
+	}
+	key, now := history.OpKey("", res.Op.Action, res.Op.Interval), verdict{res.CallID, res.ExitCode, res.Status}
+	was := l.heard[rsc][key]
+	l.heard[rsc][key] = now
+	return was != now
 }

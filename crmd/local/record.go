@@ -64,6 +64,8 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		l.ack(l.original(res).Op.UserData, res.ExitReason, cib.Version{})
 		return
 	}
+	l.hear(res)
+	delete(l.ahead, res.Op.UserData)
 	_, waited := l.accepted[res.Op.UserData]
 	delete(l.accepted, res.Op.UserData)
 	if _, handed := l.handed[res.Op.UserData]; handed {
