@@ -42,7 +42,9 @@ func (c *cluster) startArbiter(server *lab.Node) {
 			c.t.Fatal(err)
 		}
 	}
-	c.boot(server)
+	if err := server.Boot(c.t.Context()); err != nil {
+		c.t.Fatal(err)
+	}
 	c.run(server, "corosync-qnetd-certutil", "-i")
 	first := c.members()[0]
 	for _, n := range c.members() {
