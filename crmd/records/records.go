@@ -6,6 +6,8 @@ package records
 import (
 	"context"
 	"time"
+
+	"github.com/quorate/quorate/cib/merge"
 )
 
 // Records are the cluster's records as one user may see them. Errors are those of package crmd.
@@ -14,6 +16,8 @@ type Records interface {
 	Access(ctx context.Context) (Access, error)
 	// Changes lists the latest changes of the configuration that this node stored, newest first.
 	Changes(ctx context.Context) ([]Change, error)
+	// Reverse returns what undoes the change that led to an epoch.
+	Reverse(ctx context.Context, epoch uint64) (merge.Change, error)
 	// Inputs lists the saved inputs, oldest first, and the nodes that answered.
 	Inputs(ctx context.Context) (inputs []Input, nodes []string, err error)
 	// Read returns a saved input, for document.Parse.

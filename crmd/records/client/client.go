@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/crmd/server/wire"
 	"github.com/quorate/quorate/internal/ipc"
@@ -46,6 +47,15 @@ func (c *Client) Changes(ctx context.Context) (list []records.Change, err error)
 		list = append(list, records.Change{Epoch: ch.GetEpoch(), At: ch.GetAt().AsTime(), User: ch.GetUser(), Client: ch.GetClient(), Node: ch.GetNode(), Words: ch.GetWords()})
 	}
 	return list, c.errs.FromStatus(err)
+}
+
+// Reverse implements [records.Records].
+func (c *Client) Reverse(ctx context.Context, epoch uint64) (merge.Change, error) {
+	r, err := c.api.Reverse(ctx, &recordsv1.ReverseRequest{Epoch: epoch})
+	if err != nil {
+		return merge.Change{}, c.errs.FromStatus(err)
+	}
+	return merge.Parse(r.GetChange())
 }
 
 // Inputs implements [records.Records].

@@ -20,6 +20,9 @@ import (
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/history"
+	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/internal/clock"
@@ -124,6 +127,26 @@ func (r reader) Changes(ctx context.Context) (list []records.Change, err error) 
 		return nil
 	})
 	return list, err
+}
+
+// Reverse implements [records.Records].
+func (r reader) Reverse(ctx context.Context, epoch uint64) (change merge.Change, err error) {
+	err = r.with(ctx, func(a records.Access) error {
+		if a.Hides {
+			return fmt.Errorf("%w to undo a past change: that takes the right to read the whole configuration", crmd.ErrDenied)
+		}
+		now, err := r.document(ctx)
+		if err != nil {
+			return err
+		}
+		admin, _, _ := document.Versions(now)
+		before, after, err := history.Around(now, disk.Changes(r.cfg.Paths.CIBDir()), cib.Version{AdminEpoch: admin, Epoch: epoch})
+		if err == nil {
+			change = merge.Diff(trial.Without(after), trial.Without(before))
+		}
+		return err
+	})
+	return change, err
 }
 
 // Inputs implements [records.Records].

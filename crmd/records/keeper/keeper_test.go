@@ -119,6 +119,9 @@ func TestAccessControlListsHoldForThePast(t *testing.T) {
 		if _, err := r.CheckDevice(t.Context(), "power"); !errors.Is(err, crmd.ErrDenied) {
 			t.Errorf("check: %v", err)
 		}
+		if _, err := r.Reverse(t.Context(), 3); !errors.Is(err, crmd.ErrDenied) {
+			t.Errorf("reverse: %v", err)
+		}
 		for _, name := range []string{"narrow", "unlisted"} {
 			r := k.As(acl.User{Name: name})
 			_, errRead := r.Read(t.Context(), "node1", "pe-input-1")

@@ -21,6 +21,7 @@ func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		recordsv1.Records_Access_FullMethodName:      ipc.AccessRead,
 		recordsv1.Records_Changes_FullMethodName:     ipc.AccessRead,
+		recordsv1.Records_Reverse_FullMethodName:     ipc.AccessRead,
 		recordsv1.Records_Inputs_FullMethodName:      ipc.AccessRead,
 		recordsv1.Records_Read_FullMethodName:        ipc.AccessRead,
 		recordsv1.Records_CheckDevice_FullMethodName: ipc.AccessWrite,
@@ -53,6 +54,14 @@ func (s *service) Changes(ctx context.Context, _ *recordsv1.ChangesRequest) (*re
 		resp.Changes = append(resp.Changes, &recordsv1.Change{Epoch: c.Epoch, At: timestamppb.New(c.At), User: c.User, Client: c.Client, Node: c.Node, Words: c.Words})
 	}
 	return resp, err
+}
+
+func (s *service) Reverse(ctx context.Context, r *recordsv1.ReverseRequest) (*recordsv1.ReverseResponse, error) {
+	change, err := s.of(ctx).Reverse(ctx, r.GetEpoch())
+	if err != nil {
+		return nil, err
+	}
+	return &recordsv1.ReverseResponse{Change: change.Bytes()}, nil
 }
 
 func (s *service) Inputs(ctx context.Context, _ *recordsv1.InputsRequest) (*recordsv1.InputsResponse, error) {

@@ -314,6 +314,98 @@ func (x *Change) GetWords() []string {
 	return nil
 }
 
+// ReverseRequest asks for Reverse.
+type ReverseRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// That the change led to.
+	Epoch         uint64 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReverseRequest) Reset() {
+	*x = ReverseRequest{}
+	mi := &file_records_v1_records_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReverseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReverseRequest) ProtoMessage() {}
+
+func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_records_v1_records_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
+func (*ReverseRequest) Descriptor() ([]byte, []int) {
+	return file_records_v1_records_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReverseRequest) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+// ReverseResponse carries a change for a three-way merge.
+type ReverseResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As package cib/merge writes it.
+	Change        []byte `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReverseResponse) Reset() {
+	*x = ReverseResponse{}
+	mi := &file_records_v1_records_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReverseResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReverseResponse) ProtoMessage() {}
+
+func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_records_v1_records_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
+func (*ReverseResponse) Descriptor() ([]byte, []int) {
+	return file_records_v1_records_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReverseResponse) GetChange() []byte {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
 // InputsRequest asks for Inputs.
 type InputsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -323,7 +415,7 @@ type InputsRequest struct {
 
 func (x *InputsRequest) Reset() {
 	*x = InputsRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[5]
+	mi := &file_records_v1_records_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -335,7 +427,7 @@ func (x *InputsRequest) String() string {
 func (*InputsRequest) ProtoMessage() {}
 
 func (x *InputsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[5]
+	mi := &file_records_v1_records_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -348,7 +440,7 @@ func (x *InputsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputsRequest.ProtoReflect.Descriptor instead.
 func (*InputsRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{5}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{7}
 }
 
 // InputsResponse lists inputs, oldest first.
@@ -363,7 +455,7 @@ type InputsResponse struct {
 
 func (x *InputsResponse) Reset() {
 	*x = InputsResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[6]
+	mi := &file_records_v1_records_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +467,7 @@ func (x *InputsResponse) String() string {
 func (*InputsResponse) ProtoMessage() {}
 
 func (x *InputsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[6]
+	mi := &file_records_v1_records_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +480,7 @@ func (x *InputsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputsResponse.ProtoReflect.Descriptor instead.
 func (*InputsResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{6}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InputsResponse) GetInputs() []*Input {
@@ -418,7 +510,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_records_v1_records_proto_msgTypes[7]
+	mi := &file_records_v1_records_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -430,7 +522,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[7]
+	mi := &file_records_v1_records_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -443,7 +535,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{7}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Input) GetNode() string {
@@ -478,7 +570,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[8]
+	mi := &file_records_v1_records_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +582,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[8]
+	mi := &file_records_v1_records_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +595,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{8}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReadRequest) GetNode() string {
@@ -531,7 +623,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[9]
+	mi := &file_records_v1_records_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -543,7 +635,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[9]
+	mi := &file_records_v1_records_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -556,7 +648,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{9}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReadResponse) GetData() []byte {
@@ -576,7 +668,7 @@ type CheckDeviceRequest struct {
 
 func (x *CheckDeviceRequest) Reset() {
 	*x = CheckDeviceRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[10]
+	mi := &file_records_v1_records_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +680,7 @@ func (x *CheckDeviceRequest) String() string {
 func (*CheckDeviceRequest) ProtoMessage() {}
 
 func (x *CheckDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[10]
+	mi := &file_records_v1_records_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +693,7 @@ func (x *CheckDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDeviceRequest.ProtoReflect.Descriptor instead.
 func (*CheckDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{10}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CheckDeviceRequest) GetDevice() string {
@@ -621,7 +713,7 @@ type CheckDeviceResponse struct {
 
 func (x *CheckDeviceResponse) Reset() {
 	*x = CheckDeviceResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[11]
+	mi := &file_records_v1_records_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -633,7 +725,7 @@ func (x *CheckDeviceResponse) String() string {
 func (*CheckDeviceResponse) ProtoMessage() {}
 
 func (x *CheckDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[11]
+	mi := &file_records_v1_records_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -646,7 +738,7 @@ func (x *CheckDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDeviceResponse.ProtoReflect.Descriptor instead.
 func (*CheckDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{11}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CheckDeviceResponse) GetChecks() []*Check {
@@ -669,7 +761,7 @@ type Check struct {
 
 func (x *Check) Reset() {
 	*x = Check{}
-	mi := &file_records_v1_records_proto_msgTypes[12]
+	mi := &file_records_v1_records_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +773,7 @@ func (x *Check) String() string {
 func (*Check) ProtoMessage() {}
 
 func (x *Check) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[12]
+	mi := &file_records_v1_records_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +786,7 @@ func (x *Check) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Check.ProtoReflect.Descriptor instead.
 func (*Check) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{12}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Check) GetNode() string {
@@ -740,7 +832,11 @@ const file_records_v1_records_proto_rawDesc = "" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x04 \x01(\tR\x06client\x12\x12\n" +
 	"\x04node\x18\x05 \x01(\tR\x04node\x12\x14\n" +
-	"\x05words\x18\x06 \x03(\tR\x05words\"\x0f\n" +
+	"\x05words\x18\x06 \x03(\tR\x05words\"&\n" +
+	"\x0eReverseRequest\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\")\n" +
+	"\x0fReverseResponse\x12\x16\n" +
+	"\x06change\x18\x01 \x01(\fR\x06change\"\x0f\n" +
 	"\rInputsRequest\"Q\n" +
 	"\x0eInputsResponse\x12)\n" +
 	"\x06inputs\x18\x01 \x03(\v2\x11.records.v1.InputR\x06inputs\x12\x14\n" +
@@ -761,10 +857,11 @@ const file_records_v1_records_proto_rawDesc = "" +
 	"\x05Check\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12-\n" +
-	"\x04took\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x04took2\xda\x02\n" +
+	"\x04took\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x04took2\x9e\x03\n" +
 	"\aRecords\x12?\n" +
 	"\x06Access\x12\x19.records.v1.AccessRequest\x1a\x1a.records.v1.AccessResponse\x12B\n" +
-	"\aChanges\x12\x1a.records.v1.ChangesRequest\x1a\x1b.records.v1.ChangesResponse\x12?\n" +
+	"\aChanges\x12\x1a.records.v1.ChangesRequest\x1a\x1b.records.v1.ChangesResponse\x12B\n" +
+	"\aReverse\x12\x1a.records.v1.ReverseRequest\x1a\x1b.records.v1.ReverseResponse\x12?\n" +
 	"\x06Inputs\x12\x19.records.v1.InputsRequest\x1a\x1a.records.v1.InputsResponse\x129\n" +
 	"\x04Read\x12\x17.records.v1.ReadRequest\x1a\x18.records.v1.ReadResponse\x12N\n" +
 	"\vCheckDevice\x12\x1e.records.v1.CheckDeviceRequest\x1a\x1f.records.v1.CheckDeviceResponseB7Z5github.com/quorate/quorate/proto/records/v1;recordsv1b\x06proto3"
@@ -781,43 +878,47 @@ func file_records_v1_records_proto_rawDescGZIP() []byte {
 	return file_records_v1_records_proto_rawDescData
 }
 
-var file_records_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_records_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_records_v1_records_proto_goTypes = []any{
 	(*AccessRequest)(nil),         // 0: records.v1.AccessRequest
 	(*AccessResponse)(nil),        // 1: records.v1.AccessResponse
 	(*ChangesRequest)(nil),        // 2: records.v1.ChangesRequest
 	(*ChangesResponse)(nil),       // 3: records.v1.ChangesResponse
 	(*Change)(nil),                // 4: records.v1.Change
-	(*InputsRequest)(nil),         // 5: records.v1.InputsRequest
-	(*InputsResponse)(nil),        // 6: records.v1.InputsResponse
-	(*Input)(nil),                 // 7: records.v1.Input
-	(*ReadRequest)(nil),           // 8: records.v1.ReadRequest
-	(*ReadResponse)(nil),          // 9: records.v1.ReadResponse
-	(*CheckDeviceRequest)(nil),    // 10: records.v1.CheckDeviceRequest
-	(*CheckDeviceResponse)(nil),   // 11: records.v1.CheckDeviceResponse
-	(*Check)(nil),                 // 12: records.v1.Check
-	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 14: google.protobuf.Duration
+	(*ReverseRequest)(nil),        // 5: records.v1.ReverseRequest
+	(*ReverseResponse)(nil),       // 6: records.v1.ReverseResponse
+	(*InputsRequest)(nil),         // 7: records.v1.InputsRequest
+	(*InputsResponse)(nil),        // 8: records.v1.InputsResponse
+	(*Input)(nil),                 // 9: records.v1.Input
+	(*ReadRequest)(nil),           // 10: records.v1.ReadRequest
+	(*ReadResponse)(nil),          // 11: records.v1.ReadResponse
+	(*CheckDeviceRequest)(nil),    // 12: records.v1.CheckDeviceRequest
+	(*CheckDeviceResponse)(nil),   // 13: records.v1.CheckDeviceResponse
+	(*Check)(nil),                 // 14: records.v1.Check
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
 }
 var file_records_v1_records_proto_depIdxs = []int32{
 	4,  // 0: records.v1.ChangesResponse.changes:type_name -> records.v1.Change
-	13, // 1: records.v1.Change.at:type_name -> google.protobuf.Timestamp
-	7,  // 2: records.v1.InputsResponse.inputs:type_name -> records.v1.Input
-	13, // 3: records.v1.Input.saved:type_name -> google.protobuf.Timestamp
-	12, // 4: records.v1.CheckDeviceResponse.checks:type_name -> records.v1.Check
-	14, // 5: records.v1.Check.took:type_name -> google.protobuf.Duration
+	15, // 1: records.v1.Change.at:type_name -> google.protobuf.Timestamp
+	9,  // 2: records.v1.InputsResponse.inputs:type_name -> records.v1.Input
+	15, // 3: records.v1.Input.saved:type_name -> google.protobuf.Timestamp
+	14, // 4: records.v1.CheckDeviceResponse.checks:type_name -> records.v1.Check
+	16, // 5: records.v1.Check.took:type_name -> google.protobuf.Duration
 	0,  // 6: records.v1.Records.Access:input_type -> records.v1.AccessRequest
 	2,  // 7: records.v1.Records.Changes:input_type -> records.v1.ChangesRequest
-	5,  // 8: records.v1.Records.Inputs:input_type -> records.v1.InputsRequest
-	8,  // 9: records.v1.Records.Read:input_type -> records.v1.ReadRequest
-	10, // 10: records.v1.Records.CheckDevice:input_type -> records.v1.CheckDeviceRequest
-	1,  // 11: records.v1.Records.Access:output_type -> records.v1.AccessResponse
-	3,  // 12: records.v1.Records.Changes:output_type -> records.v1.ChangesResponse
-	6,  // 13: records.v1.Records.Inputs:output_type -> records.v1.InputsResponse
-	9,  // 14: records.v1.Records.Read:output_type -> records.v1.ReadResponse
-	11, // 15: records.v1.Records.CheckDevice:output_type -> records.v1.CheckDeviceResponse
-	11, // [11:16] is the sub-list for method output_type
-	6,  // [6:11] is the sub-list for method input_type
+	5,  // 8: records.v1.Records.Reverse:input_type -> records.v1.ReverseRequest
+	7,  // 9: records.v1.Records.Inputs:input_type -> records.v1.InputsRequest
+	10, // 10: records.v1.Records.Read:input_type -> records.v1.ReadRequest
+	12, // 11: records.v1.Records.CheckDevice:input_type -> records.v1.CheckDeviceRequest
+	1,  // 12: records.v1.Records.Access:output_type -> records.v1.AccessResponse
+	3,  // 13: records.v1.Records.Changes:output_type -> records.v1.ChangesResponse
+	6,  // 14: records.v1.Records.Reverse:output_type -> records.v1.ReverseResponse
+	8,  // 15: records.v1.Records.Inputs:output_type -> records.v1.InputsResponse
+	11, // 16: records.v1.Records.Read:output_type -> records.v1.ReadResponse
+	13, // 17: records.v1.Records.CheckDevice:output_type -> records.v1.CheckDeviceResponse
+	12, // [12:18] is the sub-list for method output_type
+	6,  // [6:12] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name
 	6,  // [6:6] is the sub-list for extension extendee
 	0,  // [0:6] is the sub-list for field type_name
@@ -834,7 +935,7 @@ func file_records_v1_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_records_v1_records_proto_rawDesc), len(file_records_v1_records_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

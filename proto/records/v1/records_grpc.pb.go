@@ -26,6 +26,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Records_Access_FullMethodName      = "/records.v1.Records/Access"
 	Records_Changes_FullMethodName     = "/records.v1.Records/Changes"
+	Records_Reverse_FullMethodName     = "/records.v1.Records/Reverse"
 	Records_Inputs_FullMethodName      = "/records.v1.Records/Inputs"
 	Records_Read_FullMethodName        = "/records.v1.Records/Read"
 	Records_CheckDevice_FullMethodName = "/records.v1.Records/CheckDevice"
@@ -41,6 +42,8 @@ type RecordsClient interface {
 	Access(ctx context.Context, in *AccessRequest, opts ...grpc.CallOption) (*AccessResponse, error)
 	// Changes lists the latest changes of the configuration that this node stored.
 	Changes(ctx context.Context, in *ChangesRequest, opts ...grpc.CallOption) (*ChangesResponse, error)
+	// Reverse returns what undoes one of those changes.
+	Reverse(ctx context.Context, in *ReverseRequest, opts ...grpc.CallOption) (*ReverseResponse, error)
 	// Inputs lists the saved inputs of the policy engine on all nodes.
 	Inputs(ctx context.Context, in *InputsRequest, opts ...grpc.CallOption) (*InputsResponse, error)
 	// Read returns one saved input.
@@ -71,6 +74,16 @@ func (c *recordsClient) Changes(ctx context.Context, in *ChangesRequest, opts ..
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ChangesResponse)
 	err := c.cc.Invoke(ctx, Records_Changes_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *recordsClient) Reverse(ctx context.Context, in *ReverseRequest, opts ...grpc.CallOption) (*ReverseResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReverseResponse)
+	err := c.cc.Invoke(ctx, Records_Reverse_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -117,6 +130,8 @@ type RecordsServer interface {
 	Access(context.Context, *AccessRequest) (*AccessResponse, error)
 	// Changes lists the latest changes of the configuration that this node stored.
 	Changes(context.Context, *ChangesRequest) (*ChangesResponse, error)
+	// Reverse returns what undoes one of those changes.
+	Reverse(context.Context, *ReverseRequest) (*ReverseResponse, error)
 	// Inputs lists the saved inputs of the policy engine on all nodes.
 	Inputs(context.Context, *InputsRequest) (*InputsResponse, error)
 	// Read returns one saved input.
@@ -138,6 +153,9 @@ func (UnimplementedRecordsServer) Access(context.Context, *AccessRequest) (*Acce
 }
 func (UnimplementedRecordsServer) Changes(context.Context, *ChangesRequest) (*ChangesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Changes not implemented")
+}
+func (UnimplementedRecordsServer) Reverse(context.Context, *ReverseRequest) (*ReverseResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Reverse not implemented")
 }
 func (UnimplementedRecordsServer) Inputs(context.Context, *InputsRequest) (*InputsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Inputs not implemented")
@@ -201,6 +219,24 @@ func _Records_Changes_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(RecordsServer).Changes(ctx, req.(*ChangesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Records_Reverse_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReverseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RecordsServer).Reverse(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Records_Reverse_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RecordsServer).Reverse(ctx, req.(*ReverseRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -273,6 +309,10 @@ var Records_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Changes",
 			Handler:    _Records_Changes_Handler,
+		},
+		{
+			MethodName: "Reverse",
+			Handler:    _Records_Reverse_Handler,
 		},
 		{
 			MethodName: "Inputs",
