@@ -33,6 +33,9 @@ var layers = []layer{
 	{"pengine", []string{"proto/pengine", "internal", "transition/graph", "pengine", "cib"}},
 	{"crmd", everything},
 	{"cli", append([]string{"cli"}, everything...)},
+	{"console", append([]string{"console", "cli/crm"}, everything...)},
+	{"cmd/consoled", []string{"console", "internal"}}, // and no tool: it would start later
+	{"cmd/console-login", []string{"console/login", "internal/paths"}},
 	{"cmd", append([]string{"cli"}, everything...)},
 	{"test", append([]string{"test", "cli"}, everything...)},
 }
@@ -111,6 +114,7 @@ var cores = []string{
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
 	"lrmd/queue",
+	"console/view", "console/form", "console/plan",
 	"cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
 	"cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }

@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package form
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/internal/value"
+)
+
+// expect returns a check that says what a wrong value should be.
+func expect(what string, ok func(string) bool) func(string) error {
+	return func(v string) error {
+		if ok(v) || v == secret.Placeholder {
+			return nil
+		}
+		return fmt.Errorf("This must be %s.", what)
+	}
+}
+
+func parses[T any](parse func(string) (T, bool)) func(string) bool {
+	return func(v string) bool { _, ok := parse(v); return ok }
+}
+
+var typeWords = map[options.Type]string{
+	options.Boolean: "true or false", options.Duration: "a time such as 30s or 5min", options.Timeout: "a time such as 30s or 5min",
+	options.Integer: "a whole number in the option's range", options.Score: "a number, INFINITY or -INFINITY",
+	options.Percentage: "a percentage such as 80%", options.Port: "a port number", options.Select: "one from the list",
+}
+
+func optionField(prefix string, o *options.Option) *Field {
+	f := &Field{Name: prefix + o.Name, Label: o.Name, Help: o.Text, Default: o.Default, check: expect(cmp.Or(typeWords[o.Type], "a valid value"), o.Valid)}
+	switch o.Type {
+	case options.Boolean:
+		f.Choices = []string{"", "true", "false"}
+	case options.Select:
+		f.Choices = append([]string{""}, o.Values...)
+	}
+	if o.Idle != "" {
+		f.Help += ". No effect: " + o.Idle
+	}
+	return f
+}
+
+func parameterField(agent string, p metadata.Parameter) *Field {
+	f := &Field{
+		Name: "p:" + p.Name, Label: p.Name, Help: strings.TrimSpace(cmp.Or(p.Long, p.Short)), Default: p.Default,
+		Required: p.Required && p.Default == "" && !p.Deprecated,
+		Secret:   p.Private && p.Name != "user", // which counts as private for digests only
+	}
+	switch p.Type {
+	case "integer":
+		f.check = expect("a whole number", parses(value.Int))
+	case "boolean":
+		f.check = expect("true or false", parses(value.Bool))
+	}
+	if check := addressCheck(p.Name); check != nil && strings.Contains(agent, ":IPaddr") {
+		f.check = check
+	}
+	return f
+}
+
+// addressCheck knows the parameters of the address agents, whose metadata call them all strings.
+func addressCheck(name string) func(string) error {
+	switch name {
+	case "ip":
+		return expect("an IP address without a prefix, such as 192.0.2.10", func(v string) bool { _, err := netip.ParseAddr(v); return err == nil })
+	case "cidr_netmask":
+		return expect("a prefix length such as 24", func(v string) bool {
+			n, err := strconv.Atoi(v)
+			mask, _ := netip.ParseAddr(v)
+			return err == nil && n > 0 && n <= 128 || mask.Is4()
+		})
+	case "nic":
+		return expect("the name of an interface, such as eth0", func(v string) bool { return len(v) < 16 && !strings.ContainsAny(v, " /") })
+	}
+	return nil
+}
+
+func (f *Form) checkID(id string) error {
+	switch {
+	case !schema.NCName(id):
+		return errors.New("A name begins with a letter and has only letters, digits, '.', '-' and '_'.")
+	case document.ByID(f.root, "", id) != nil:
+		return errors.New("This name is taken.")
+	}
+	return nil
+}

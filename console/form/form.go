@@ -1,0 +1,226 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package form
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/quote"
+)
+
+// A Field is one question.
+type Field struct {
+	Name, Label, Help       string
+	Value, Default          string
+	Choices                 []string // all that it may be
+	Required, Secret, Lines bool
+	Problem                 string
+
+	changed bool
+	check   func(string) error
+	set     func(string)
+}
+
+// A Group is fields under one heading.
+type Group struct {
+	Title           string
+	Folded, Compact bool
+	Fields          []*Field
+}
+
+// A Form changes one thing.
+type Form struct {
+	Title, Intro string
+	Section      string // of the CIB, for the user's rights
+	Creates      bool   // it adds something, which is meant to last
+	Groups       []Group
+
+	root   *etree.Element // the copy that it edits
+	finish func() error
+}
+
+// A Source is what forms are made from.
+type Source struct {
+	Picture  *view.Picture
+	Describe func(agent string) (metadata.Agent, error) // as in ocf:heartbeat:IPaddr2
+}
+
+// Open returns the form that a query names in "form", filled in with the query's values.
+func Open(src Source, q url.Values) (*Form, error) {
+	build := map[string]func(*Form, Source, url.Values) error{
+		"resource": (*Form).resource, "new": (*Form).newResource, "recipe": (*Form).recipe, "options": (*Form).options,
+		"node": (*Form).node, "text": (*Form).text, "xml": (*Form).xml, "object": (*Form).object,
+	}[q.Get("form")]
+	if build == nil {
+		return nil, fmt.Errorf("there is no form %q", q.Get("form"))
+	}
+	f := &Form{Section: "resources", root: view.Configuration(src.Picture.Root)}
+	if err := build(f, src, q); err != nil {
+		return nil, err
+	}
+	f.Groups = slices.DeleteFunc(f.Groups, func(g Group) bool { return len(g.Fields) == 0 })
+	for _, field := range f.Fields() {
+		field.fill(q, f.Creates)
+	}
+	return f, nil
+}
+
+// Fields lists the fields of all groups.
+func (f *Form) Fields() []*Field {
+	var all []*Field
+	for _, g := range f.Groups {
+		all = append(all, g.Fields...)
+	}
+	return all
+}
+
+// Apply returns the configuration with the change made. It may be called once.
+func (f *Form) Apply() (*etree.Element, error) {
+	for _, field := range f.Fields() {
+		if field.Problem != "" {
+			return nil, fmt.Errorf("%s: %s", field.Label, field.Problem)
+		}
+		if field.changed && field.set != nil {
+			field.set(field.Value)
+		}
+	}
+	if f.finish != nil {
+		if err := f.finish(); err != nil {
+			return nil, err
+		}
+	}
+	return f.root, nil
+}
+
+func (f *Field) fill(q url.Values, creates bool) {
+	switch {
+	case f.Secret && f.Value != "":
+		f.Value = records.Hidden
+	case !f.Lines:
+		f.Value = quote.Line(f.Value)
+	}
+	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) { // such as "on" for "true"
+		f.Choices = append([]string{f.Value}, f.Choices...)
+	}
+	was := f.Value
+	if q.Has("was:" + f.Name) {
+		was = q.Get("was:" + f.Name)
+	}
+	if q.Has(f.Name) {
+		f.Value = q.Get(f.Name)
+	}
+	if f.changed = creates || f.Value != was; !f.changed {
+		return
+	}
+	if !f.Secret {
+		f.Value = strings.TrimSpace(f.Value)
+	}
+	var err error
+	switch {
+	case f.Value == "" && f.Required:
+		err = errors.New("This is required.")
+	case f.Value == "":
+	case f.Secret && strings.Contains(f.Value, records.Hidden):
+		err = errors.New("Clear the field, then type the new secret.")
+	case f.check != nil:
+		err = f.check(f.Value)
+	case f.Choices != nil && !slices.Contains(f.Choices, f.Value):
+		err = errors.New("Choose one from the list.")
+	}
+	if err != nil {
+		f.Problem = err.Error()
+	}
+}
+
+// pair binds a field to a name-value pair of an element. Sets with rules are left to the text editor.
+func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
+	var nv *etree.Element
+	for _, set := range plainSets(owner, tag) {
+		for _, name := range names {
+			nv = cmp.Or(nv, document.ChildWith(set, "nvpair", "name", name))
+		}
+	}
+	field.Value = document.Get(nv, "value")
+	field.Secret = field.Secret || secret.Named(field.Label)
+	field.set = func(v string) {
+		switch {
+		case nv != nil && v == "":
+			nv.Parent().RemoveChild(nv)
+		case nv != nil:
+			document.Set(nv, "value", v)
+		case v != "":
+			f.addPair(owner, tag, field.Label, v)
+		}
+	}
+	return field
+}
+
+func (f *Form) addPair(owner *etree.Element, tag, name, v string) {
+	if len(plainSets(owner, tag)) == 0 {
+		id := cmp.Or(map[string]string{"crm_config": "cib-bootstrap-options", "node": "nodes-" + document.ID(owner)}[owner.Tag], cmp.Or(document.ID(owner), owner.Tag)+"-"+tag)
+		document.Add(owner, tag, "id", f.freeID(id))
+	}
+	set := plainSets(owner, tag)[0]
+	document.Add(set, "nvpair", "id", f.freeID(document.ID(set)+"-"+name), "name", name, "value", v)
+}
+
+func plainSets(owner *etree.Element, tag string) []*etree.Element {
+	return slices.DeleteFunc(slices.Collect(document.Children(owner, tag)), func(set *etree.Element) bool {
+		return document.Child(set, "rule") != nil || document.ID(set) == ""
+	})
+}
+
+// others returns fields for the pairs of an element that no known field is for.
+func (f *Form) others(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
+	for _, set := range plainSets(owner, tag) {
+		for nv := range document.Children(set, "nvpair") {
+			name := document.Get(nv, "name")
+			if name != "" && quote.Plain(name) && !slices.ContainsFunc(known, func(k *Field) bool { return k.Label == name }) {
+				known = append(known, f.pair(&Field{Name: prefix + name, Label: name}, owner, tag, name))
+			}
+		}
+	}
+	return known
+}
+
+var notInID = regexp.MustCompile(`[^A-Za-z0-9_.-]`)
+
+func (f *Form) freeID(want string) string {
+	want = notInID.ReplaceAllString(want, ".")
+	id := want
+	for n := 2; document.ByID(f.root, "", id) != nil; n++ {
+		id = want + "-" + strconv.Itoa(n)
+	}
+	return id
+}
+
+// split parts fields into those to show, the required ones first, and those to fold away.
+func split(fields []*Field) (shown, rest []*Field) {
+	var set []*Field
+	for _, f := range fields {
+		switch {
+		case f.Required:
+			shown = append(shown, f)
+		case f.Value != "":
+			set = append(set, f)
+		default:
+			rest = append(rest, f)
+		}
+	}
+	return append(shown, set...), rest
+}

@@ -1,0 +1,144 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package form
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/console/view"
+)
+
+func (f *Form) recipe(_ Source, q url.Values) error {
+	r, err := recipe.Find(q.Get("recipe"))
+	if err != nil {
+		return err
+	}
+	f.Title, f.Intro, f.Creates = "Add "+r.Short, "The nodes need "+r.Needs+".", true
+	var fields []*Field
+	for _, p := range r.Params() {
+		short := p.Name[strings.LastIndex(p.Name, ":")+1:]
+		field := &Field{
+			Name: "r:" + p.Name, Label: strings.ReplaceAll(p.Name, ":", ": "), Help: p.Short, Value: p.Default,
+			Required: p.Required, Secret: secret.Named(short), check: addressCheck(short),
+		}
+		if short == "id" {
+			field.Label, field.check = strings.TrimSuffix(field.Label, "id")+"name", f.checkID
+		}
+		fields = append(fields, field)
+	}
+	shown, rest := split(fields)
+	f.Groups = []Group{{Title: "Service", Fields: shown}, {Title: "More parameters", Folded: true, Fields: rest}}
+	f.finish = func() error {
+		var args []string
+		for _, field := range fields {
+			if field.Value != "" {
+				args = append(args, strings.TrimPrefix(field.Name, "r:")+"="+field.Value)
+			}
+		}
+		text, err := recipe.Render(r.Name, args)
+		if err != nil {
+			return err
+		}
+		return f.define(text)
+	}
+	return nil
+}
+
+// define adds objects in the crm shell's language. It refuses to replace any.
+func (f *Form) define(text string) error {
+	conf := config.New(f.root, nil)
+	for command, err := range words.Commands(strings.NewReader(text)) {
+		list, errSplit := grammar.Split(command.Text)
+		if err := cmp.Or(err, errSplit); err != nil {
+			return err
+		}
+		if err := conf.Define(list); err != nil {
+			return err
+		}
+	}
+	f.root = conf.Root()
+	return nil
+}
+
+// An outline is a form that fills in one line of the crm shell's language.
+type outline struct {
+	title, section string
+	line           string // a verb for the name, then one for each field
+	fields         []*Field
+}
+
+func outlines(p *view.Picture) map[string]outline {
+	var nodes, services, inRoles, inActions, roles []string
+	for _, n := range p.Nodes {
+		nodes = append(nodes, n.Name)
+	}
+	for _, s := range slices.Concat(p.Services, p.Devices) {
+		services, inRoles, inActions = append(services, s.ID), append(inRoles, s.ID), append(inActions, s.ID+":start")
+		if s.Promotable {
+			inRoles, inActions = append(inRoles, s.ID+":Promoted"), append(inActions, s.ID+":promote")
+		}
+	}
+	for _, g := range p.Grants() {
+		if g.Kind == "role" {
+			roles = append(roles, g.ID)
+		}
+	}
+	one := func(label string, of ...string) *Field {
+		return &Field{Label: label, Choices: append([]string{}, of...)}
+	}
+	score := func(v string) *Field {
+		return &Field{Label: "Score", Value: v, Help: "INFINITY is always, -INFINITY is never; numbers are weighed against each other", check: expect(typeWords[options.Score], schema.Score)}
+	}
+	sets := &Field{Label: "Resources", Lines: true, Help: "Names with blanks between them. Those in ( ) do not depend on each other, as in: disk ( web mail ) address"}
+	kind := one("Kind", "Mandatory", "Optional", "Serialize")
+	kind.Value = kind.Choices[0]
+	return map[string]outline{
+		"location":       {"a location", "constraints", "location %s %s %[4]s: %[3]s", []*Field{one("Service", services...), one("Node", nodes...), score("100")}},
+		"colocation":     {"a colocation", "constraints", "colocation %s %[4]s: %[2]s %[3]s", []*Field{one("Service", inRoles...), one("Runs with", inRoles...), score("INFINITY")}},
+		"order":          {"an order", "constraints", "order %s %[4]s: %[2]s %[3]s", []*Field{one("First", inActions...), one("Then", inActions...), kind}},
+		"colocation-set": {"a colocation of sets", "constraints", "colocation %s %s: %s", []*Field{score("INFINITY"), sets}},
+		"order-set":      {"an order of sets", "constraints", "order %s %s: %s", []*Field{kind, sets}},
+		"ticket":         {"a dependency on a ticket", "constraints", "rsc_ticket %s %s: %s loss-policy=%s", []*Field{{Label: "Ticket"}, one("Service", inRoles...), one("Without the ticket", "stop", "demote", "freeze", "fence")}},
+		"group":          {"a group", "resources", "group %s %s", []*Field{{Label: "Members", Lines: true, Help: "Resources in the order in which they start, with blanks between them"}}},
+		"role":           {"a role", "acls", "role %s %s", []*Field{{Label: "Permissions", Lines: true, Value: "read xpath:/cib", Help: "read, write or deny, each followed by xpath:PATH, ref:ID or type:ELEMENT"}}},
+		"user":           {"a user", "acls", "acl_target %s %s", []*Field{one("Role", roles...)}},
+		"user-group":     {"a group of users", "acls", "acl_group %s %s", []*Field{one("Role", roles...)}},
+	}
+}
+
+func (f *Form) object(src Source, q url.Values) error {
+	o, ok := outlines(src.Picture)[q.Get("kind")]
+	if !ok {
+		return fmt.Errorf("there is no form for %q", q.Get("kind"))
+	}
+	f.Title, f.Section, f.Creates = "Add "+o.title, o.section, true
+	fields := append([]*Field{{Label: "Name", check: f.checkID}}, o.fields...)
+	for _, field := range fields {
+		field.Name, field.Required = "f:"+strings.ToLower(strings.Fields(field.Label)[0]), true
+	}
+	f.Groups = []Group{{Title: "Definition", Fields: fields}}
+	f.finish = func() error {
+		var args []any
+		for _, field := range fields {
+			if field.Lines {
+				args = append(args, strings.NewReplacer("\r", "", "\n", " ").Replace(field.Value))
+			} else {
+				args = append(args, words.Quote(field.Value))
+			}
+		}
+		return f.define(fmt.Sprintf(o.line, args...))
+	}
+	return nil
+}

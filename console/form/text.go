@@ -1,0 +1,93 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package form
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd/records"
+)
+
+func (f *Form) text(src Source, q url.Values) error {
+	shown := view.Shown(src.Picture.Root)
+	conf := config.New(shown, nil)
+	objects, id := conf.Objects(), q.Get("id")
+	if o, ok := conf.Find(id); ok {
+		objects = []grammar.Object{o}
+	} else if id == grammar.FencingTopology {
+		objects = nil
+		f.Intro = "For example: fencing_topology node1: ipmi1 pdu-a,pdu-b. "
+	} else if id != "" {
+		return conf.Missing(id)
+	}
+	config.Sort(objects)
+	f.Title = "Edit " + cmp.Or(id, "the configuration")
+	f.editor(q, shown, "Text, as in crm configure", conf.Text(objects, grammar.Style{IDs: true}), func(text string) (*etree.Element, error) {
+		list, err := conf.ReadText(strings.NewReader(text))
+		if err == nil {
+			err = conf.Exchange(objects, list)
+		}
+		return conf.Root(), err
+	})
+	return nil
+}
+
+func (f *Form) xml(src Source, q url.Values) error {
+	shown := view.Shown(src.Picture.Root)
+	whole := document.Child(shown, "configuration")
+	if whole == nil {
+		return errors.New("you may not read the configuration")
+	}
+	f.Title = "Edit the configuration as XML"
+	f.editor(q, shown, "XML", string(document.Format(whole)), func(text string) (*etree.Element, error) {
+		e, err := document.Parse([]byte(text))
+		if err != nil {
+			return nil, err
+		}
+		edited := &etree.Element{Tag: shown.Tag, Attr: shown.Attr}
+		edited.AddChild(e)
+		if faults := schema.Validate(edited, nil); len(faults) > 0 {
+			return nil, fmt.Errorf("%s: %s", faults[0].Path, faults[0].Msg)
+		}
+		return edited, nil
+	})
+	return nil
+}
+
+// editor is a form of one text. What differs between the document that was shown and the
+// edited one is merged into the real one, which so keeps its secrets.
+func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
+	f.Intro += "What you remove is deleted. Secrets show as " + records.Hidden + " and stay unless you replace them."
+	unix := strings.NewReplacer("\r\n", "\n").Replace
+	edited := shown
+	field := &Field{Name: "text", Label: label, Value: text, Lines: true, Required: true, check: func(v string) (err error) {
+		if q.Has("was:text") && unix(q.Get("was:text")) != text {
+			return errors.New("Somebody changed this since the page was loaded. Copy your edits and reload.")
+		}
+		edited, err = read(unix(v))
+		return err
+	}}
+	f.Groups = []Group{{Title: "Configuration", Fields: []*Field{field}}}
+	f.finish = func() error {
+		f.root, _ = merge.Diff(shown, edited).Apply(f.root) // the conflicts are with masked values
+		for nv := range document.All(f.root, "nvpair") {
+			if document.Get(nv, "value") == records.Hidden {
+				return fmt.Errorf("%s was renamed or copied, so type its secret again", document.ID(nv))
+			}
+		}
+		return nil
+	}
+}

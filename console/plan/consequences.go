@@ -1,0 +1,226 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/acl"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd/survival"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+const (
+	maxRounds      = 4 // transitions that one step may take on paper
+	maxRegressions = 4
+)
+
+// A Row is all that happens to one service or node.
+type Row struct {
+	Name   string
+	Moves  []Move
+	Outage string
+}
+
+// A Move is one line of a transition.
+type Move struct {
+	sched.Change
+	Step int
+	Text string
+}
+
+// Lines words the moves. What all members of a service do alike is said once.
+func (r Row) Lines() []string {
+	var lines []string
+	for i, m := range r.Moves {
+		if !slices.ContainsFunc(r.Moves[:i], func(o Move) bool { return o.Step == m.Step && o.Text == m.Text }) {
+			lines = append(lines, m.Text)
+		}
+	}
+	return lines
+}
+
+func (b *builder) decide(root *etree.Element) (*sched.Result, error) {
+	return sched.Schedule(sched.Input{CIB: root, Now: b.Now, Canceled: b.Canceled})
+}
+
+// settle lets the cluster on paper react, and notes what it does.
+func (b *builder) settle() error {
+	var seen []sched.Change
+	for range maxRounds {
+		r, err := b.decide(b.paper)
+		if err != nil {
+			return err
+		}
+		for _, e := range r.Errors {
+			if !slices.Contains(b.baseline.Errors, e) {
+				b.warn(e)
+			}
+		}
+		fresh := slices.DeleteFunc(r.Changes, func(c sched.Change) bool {
+			known := func(o sched.Change) bool { return o.Resource == c.Resource && (c.Blocked || o == c) }
+			return view.Decision(r.Cluster, c) == "" || slices.ContainsFunc(seen, known) || c.Blocked && slices.ContainsFunc(b.baseline.Changes, known)
+		})
+		b.note(r.Cluster, fresh)
+		seen = append(seen, fresh...)
+		if (&simulate.Run{CIB: b.paper, Graph: r.Graph, Cluster: r.Cluster, Now: b.Now}).Execute(); len(fresh) == 0 {
+			break
+		}
+	}
+	return nil
+}
+
+func (b *builder) note(c *status.Cluster, changes []sched.Change) {
+	topOf := func(ch sched.Change) *status.Resource {
+		if r := c.FindResource(ch.Resource, status.MatchHistory); ch.Resource != "" && r != nil {
+			return r.Top(true)
+		}
+		return nil
+	}
+	type act struct {
+		top  *status.Resource
+		text string
+	}
+	alike := map[act]int{}
+	for _, ch := range changes {
+		alike[act{topOf(ch), view.Decision(c, ch)}]++
+	}
+	late := map[string]int{"Promote": 1} // after the demotion, as in the cluster
+	slices.SortStableFunc(changes, func(x, y sched.Change) int { return late[x.Verb] - late[y.Verb] })
+	for _, ch := range changes {
+		name, text := cmp.Or(ch.Node, ch.Resource), view.Decision(c, ch)
+		if top := topOf(ch); top != nil {
+			name = top.ID
+			if members := len(slices.Collect(document.All(top.XML, "primitive"))); alike[act{top, text}] < members {
+				text = status.StripInstance(ch.Resource) + " " + text
+			}
+		}
+		b.add(name, Move{ch, len(b.Steps) - 1, text})
+	}
+}
+
+func (b *builder) add(name string, m Move) {
+	i := slices.IndexFunc(b.Rows, func(r Row) bool { return r.Name == name })
+	if i < 0 {
+		i, b.Rows = len(b.Rows), append(b.Rows, Row{Name: name})
+	}
+	b.Rows[i].Moves = append(b.Rows[i].Moves, m)
+}
+
+// sortRows puts nodes first and fence devices last.
+func (b *builder) sortRows() {
+	rank := func(r Row) int {
+		switch {
+		case r.Moves[0].Node != "":
+			return 0
+		case slices.Contains(b.Scene.Devices, b.Scene.Service(r.Name)):
+			return 2
+		}
+		return 1
+	}
+	slices.SortFunc(b.Rows, func(x, y Row) int { return cmp.Or(rank(x)-rank(y), status.CompareNames(x.Name, y.Name)) })
+}
+
+// compare says how the cluster differs at the end.
+func (b *builder) compare() {
+	var down, unmanaged, unelected []string
+	for _, is := range b.After.Services {
+		was := b.Scene.Service(is.ID)
+		i := slices.IndexFunc(b.Rows, func(r Row) bool { return r.Name == is.ID })
+		switch {
+		case is.Up || is.Stopped:
+		case is.Promotable && len(is.On) > 0 && b.After.Quorate && i >= 0 && slices.ContainsFunc(b.Rows[i].Moves, func(m Move) bool { return m.Verb == "Start" }):
+			unelected = append(unelected, is.ID)
+		case was == nil || was.Up || was.Stopped:
+			down = append(down, is.ID)
+		}
+		switch {
+		case was == nil:
+		case is.Unmanaged && !was.Unmanaged:
+			unmanaged = append(unmanaged, is.ID)
+		case i < 0 && was.Where() == is.Where():
+			b.Untouched = append(b.Untouched, is.ID)
+		case i >= 0 && was.Up && is.Up:
+			b.Rows[i].Outage = b.outage(was, b.Rows[i].Moves)
+		}
+	}
+	say := func(holds bool, text string) {
+		if holds {
+			b.Afterwards = append(b.Afterwards, text)
+		}
+	}
+	say(b.Scene.Quorate && !b.After.Quorate, "The cluster has no quorum.")
+	say(len(down) > 0, "Down: "+view.List(down)+".")
+	say(len(unelected) > 0, "The agent decides where "+view.List(unelected)+" is promoted, once it runs.")
+	say(len(unmanaged) > 0, "Failures of "+view.List(unmanaged)+" are not repaired.")
+	say(b.Scene.Options.FencingEnabled && !b.After.Options.FencingEnabled, "Fencing is off: a node failure can damage data.")
+	say(b.After.Options.NoQuorum == status.NoQuorumIgnore && b.Scene.Options.NoQuorum != status.NoQuorumIgnore, "Both sides of a broken network may run the same service.")
+	say(acl.Enabled(b.conf) && !acl.Enabled(b.first), "Users without a role lose all access. hacluster keeps it.")
+	if b.After.Quorate && len(b.Steps) > 0 && b.Off == "" {
+		b.regressions()
+	}
+}
+
+// regressions names the single failures that services survive now and would not afterwards.
+func (b *builder) regressions() {
+	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.paper)
+	if err != nil && !errors.Is(err, survival.ErrNoNodes) {
+		b.Afterwards = append(b.Afterwards, "There was no time to work out what the next failure would do; ask quorate survives.")
+	}
+	for i, r := range list {
+		if i == maxRegressions {
+			b.Afterwards = append(b.Afterwards, fmt.Sprintf("The same goes for %d more failures; see quorate survives.", len(list)-i))
+			break
+		}
+		tops := slices.DeleteFunc(slices.Clone(b.After.Services), func(s *view.Service) bool {
+			return !slices.ContainsFunc(s.Parts(), func(p *view.Service) bool { return slices.Contains(r.Resources, p.ID) })
+		})
+		b.Afterwards = append(b.Afterwards, fmt.Sprintf("%s would no longer survive the failure of %s: %s.", view.List(view.IDs(tops)), r.Failure.Name, r.Detail))
+	}
+}
+
+// outage adds up how long the operations that interrupt a service took the last time.
+func (b *builder) outage(s *view.Service, moves []Move) string {
+	var total time.Duration
+	interrupted, known := false, true
+	left := slices.Clone(s.On)
+	for _, m := range moves {
+		part := b.Scene.Service(m.Resource)
+		if part == nil || m.Blocked || m.Verb == "Reload" || m.Verb == "Migrate" || m.From == "" || s.Promotable && m.Role != status.RolePromoted {
+			continue
+		}
+		left = slices.DeleteFunc(left, func(n string) bool { return n == m.From })
+		longest := map[string]time.Duration{}
+		for _, op := range part.Ops {
+			if !op.Failed && !op.Pending {
+				longest[op.Task] = max(longest[op.Task], op.Took)
+			}
+		}
+		for _, d := range longest {
+			total += d
+		}
+		interrupted, known = true, known && len(longest) > 0
+	}
+	switch {
+	case !interrupted || moves[len(moves)-1].Verb == "Stop" && !s.Cloned || !s.Promotable && len(left) > 0:
+		return ""
+	case !known:
+		return "outage not known yet"
+	}
+	text := fmt.Sprintf("about %.0f s without %s", max(1, total.Seconds()), s.ID)
+	if slices.ContainsFunc(home(s), func(name string) bool { n := b.After.Node(name); return n != nil && !n.Online }) {
+		text += ", plus the time to detect and fence"
+	}
+	return text
+}

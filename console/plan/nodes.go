@@ -1,0 +1,139 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/simulate"
+)
+
+// mode switches standby or maintenance of a node.
+func (b *builder) mode(n *view.Node, name, v string) error {
+	e := explain.Edit{Kind: explain.SetNodeAttr, Node: n.Name, Name: name, Value: v}
+	b.Title = view.Label(e)
+	b.needs("nodes")
+	b.Commands = append(b.Commands, e.Command())
+	err := b.edit(Write, func(c *config.Config) error { c.SetNodeAttribute(n.Name, name, v); return nil })
+	// A value that lasts until the next boot overrides the permanent one.
+	if e.Value, e.Lifetime = "", "reboot"; err == nil && e.Apply(b.paper) {
+		b.Commands = append(b.Commands, e.Command())
+		return b.step(Step{Kind: Status, Edit: e})
+	}
+	return err
+}
+
+func (b *builder) maintenance(verb, v string) error {
+	if b.q.Has("node") {
+		return onNode(func(b *builder, n *view.Node) error { return b.mode(n, "maintenance", v) })(b)
+	}
+	err := b.edits(explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: v})
+	b.Title = verb + " maintenance"
+	return err
+}
+
+// next is one turn of a rolling update: this node comes back, and the one after it is drained.
+func (b *builder) next(n *view.Node) error {
+	rest := b.Scene.Nodes[slices.Index(b.Scene.Nodes, n)+1:]
+	i := slices.IndexFunc(rest, func(o *view.Node) bool { return o.Tone == view.Good })
+	switch {
+	case !n.Online:
+		return fmt.Errorf("%s is not back yet", n.Name)
+	case i < 0:
+		return b.mode(n, "standby", "off")
+	}
+	err := cmp.Or(b.mode(n, "standby", "off"), b.mode(rest[i], "standby", "on"))
+	b.Title = fmt.Sprintf("End standby of %s, then put %s in standby", n.Name, rest[i].Name)
+	return err
+}
+
+func (b *builder) fence(n *view.Node) error {
+	b.Title = "Fence " + n.Name
+	b.command("stonith_admin", cmp.Or(map[string]string{"reboot": "--reboot"}[b.Scene.Options.FencingAction], "--fence"), n.Name)
+	if n.Name == b.Scene.Self {
+		b.warn(n.Name + " serves this page. Follow the rest on another node's console.")
+	}
+	return b.powerOff(Fence, n, "is fenced ("+b.Scene.Options.FencingAction+"); what still runs there ends without a stop")
+}
+
+func (b *builder) confirmOff(n *view.Node) error {
+	b.Title = "Confirm that " + n.Name + " is off"
+	b.command("stonith_admin", "--confirm", n.Name)
+	b.warn("The cluster takes your word. If " + n.Name + " still runs, services run twice and can destroy their data. Look at its power first.")
+	if n.Online || b.votesOf(n.Name) > 0 {
+		b.Off = n.Name + " is not off: " + b.Scene.Self + " still hears it."
+	}
+	return b.powerOff(ConfirmOff, n, "counts as fenced")
+}
+
+func (b *builder) powerOff(kind Kind, n *view.Node, text string) error {
+	b.Final, b.Confirm = true, n.Name
+	b.Off = cmp.Or(b.Scene.FenceAct("", "", n.Name).Off, b.Off)
+	b.add(n.Name, Move{sched.Change{Verb: "Fence", Node: n.Name}, len(b.Steps), text})
+	b.loseVotes(n.Name)
+	return cmp.Or(b.inject(simulate.Injections{Down: []string{n.Name}}), b.step(Step{Kind: kind, Name: n.Name}))
+}
+
+// drill proves fencing on a node that runs nothing.
+func (b *builder) drill(n *view.Node) (err error) {
+	switch {
+	case n.Name == b.Scene.Self:
+		return fmt.Errorf("%s serves this page and could not finish its own drill. Use another node's console.", n.Name)
+	case !n.Online:
+		return fmt.Errorf("%s is not online, so a drill would prove nothing.", n.Name)
+	case !n.Standby:
+		err = b.mode(n, "standby", "on")
+	}
+	drained, errDraw := view.Draw(b.paper, b.Now)
+	if err := cmp.Or(err, errDraw); err != nil {
+		return err
+	}
+	if left := drained.Node(n.Name).Runs; len(left) > 0 {
+		b.Off = cmp.Or(b.Off, n.Name+" cannot be drained of "+view.List(left)+".")
+	}
+	err = b.fence(n)
+	if !value.True(document.Get(b.paper, "have-quorum")) {
+		b.Off = cmp.Or(b.Off, "The cluster would lose quorum without "+n.Name+".")
+	}
+	b.add(n.Name, Move{sched.Change{Verb: "Join", Node: n.Name}, len(b.Steps), "joins again, once it has booted and started the cluster"})
+	explain.Edit{Kind: explain.BringUp, Node: n.Name}.Apply(b.paper)
+	b.Title = "Run a fencing drill on " + n.Name
+	return cmp.Or(err, b.step(Step{Kind: AwaitNode, Name: n.Name}), b.write(Write, b.first))
+}
+
+// votesOf returns the votes that a node adds to this partition.
+func (b *builder) votesOf(name string) uint32 {
+	if m := b.member(name); m.Member {
+		return m.Votes
+	}
+	return 0
+}
+
+func (b *builder) member(name string) messaging.Node {
+	for _, m := range b.Scene.Ring.View.Nodes {
+		if b.Scene.Node(name).Is(m) {
+			return m
+		}
+	}
+	return messaging.Node{}
+}
+
+func (b *builder) loseVotes(name string) { b.setVotes(b.votes - min(b.votes, b.votesOf(name))) }
+
+func (b *builder) setVotes(votes uint32) {
+	if b.votes != votes {
+		b.votes = votes
+		document.Set(b.paper, "have-quorum", strconv.FormatBool(votes >= b.Scene.Ring.View.Quorum))
+	}
+}

@@ -1,0 +1,197 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/console/form"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/pengine/explain"
+)
+
+func setMeta(id, name, v string) func(*config.Config) error {
+	return func(c *config.Config) error {
+		list, err := c.Resources([]string{id})
+		for _, e := range list {
+			c.SetMeta(e, name, v, func(string, string) bool { return true })
+		}
+		return err
+	}
+}
+
+func (b *builder) meta(s *view.Service, verb, name, v string) error {
+	b.Title = verb + " " + s.ID
+	b.needs("resources")
+	b.command("crm", "resource", strings.ToLower(verb), s.ID)
+	return b.edit(Write, setMeta(s.ID, name, v))
+}
+
+func (b *builder) restart(s *view.Service) error {
+	b.Title = "Restart " + s.ID
+	b.needs("resources")
+	b.command("crm", "resource", "restart", s.ID)
+	if len(s.On) == 0 || s.Unmanaged {
+		return fmt.Errorf("%s cannot be restarted: it does not run, or the cluster does not manage it", s.ID)
+	}
+	return cmp.Or(b.edit(Borrow, setMeta(s.ID, "target-role", "Stopped")), b.write(Return, b.first))
+}
+
+func (b *builder) cleanup(s *view.Service) error {
+	e := explain.Edit{Kind: explain.CleanUp, Node: b.q.Get("node")}
+	for _, part := range s.Parts() {
+		e.Resource = part.ID
+		e.Apply(b.paper)
+	}
+	e.Resource = s.ID
+	return b.edits(e)
+}
+
+// choose has the dialog ask something, and returns the answer; the first choice is the default.
+func (b *builder) choose(name, label string, choices ...string) (string, error) {
+	answer := cmp.Or(b.q.Get(name), choices[0])
+	b.Choices = append(b.Choices, form.Field{Name: name, Label: label, Choices: choices, Value: answer})
+	if !slices.Contains(choices, answer) {
+		return "", fmt.Errorf("%s: %q is none of %s", label, answer, view.List(choices))
+	}
+	return answer, nil
+}
+
+// home returns the nodes on which a service serves.
+func home(s *view.Service) []string {
+	if s.Promotable {
+		return s.Promoted
+	}
+	return s.On
+}
+
+// target asks for a node, and suggests one that the service could go to.
+func (b *builder) target(s *view.Service) (string, error) {
+	var likely, rest []string
+	for i, n := range b.Scene.Nodes {
+		if n.Tone == view.Good && s.Cells[i].Word != "banned" && !slices.Contains(home(s), n.Name) {
+			likely = append(likely, n.Name)
+		} else {
+			rest = append(rest, n.Name)
+		}
+	}
+	if len(b.Scene.Nodes) == 0 {
+		return "", errors.New("the cluster has no nodes")
+	}
+	return b.choose("node", "Node", append(likely, rest...)...)
+}
+
+// locate sets a location constraint, which is for the promoted role where there is one.
+func locate(id string, s *view.Service, node, score string) func(*config.Config) error {
+	return func(c *config.Config) error {
+		explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
+		e := document.Add(document.Section(c.Root(), "constraints"), "rsc_location", "id", id, "rsc", s.ID, "node", node, "score", score)
+		if s.Promotable {
+			if document.Set(e, "role", "Promoted"); len(schema.Validate(c.Root(), nil)) > 0 {
+				document.Set(e, "role", "Master") // before schema 3.7
+			}
+		}
+		return nil
+	}
+}
+
+const (
+	leaveNothing   = "leave no constraint"
+	makeSticky     = "make it stay: stickiness 100"
+	keepPreference = "keep a preference"
+)
+
+func (b *builder) move(s *view.Service) error {
+	s = s.Top
+	node, err := b.target(s)
+	if err != nil {
+		return err
+	}
+	then, err := b.choose("then", "After the move", leaveNothing, makeSticky, keepPreference)
+	if err != nil {
+		return err
+	}
+	b.Title = "Move " + s.ID + " to " + node
+	b.needs("constraints")
+	b.command(slices.Concat([]string{"crm_resource", "--move", "--resource", s.ID, "--node", node}, map[bool][]string{true: {"--promoted"}}[s.Promotable])...)
+	pin, kind := "cli-prefer-"+s.ID, Borrow
+	if then == keepPreference {
+		kind, b.Timer = Write, editTimer
+	}
+	if err := b.edit(kind, locate(pin, s, node, "INFINITY")); err != nil {
+		return err
+	}
+	if !b.servesOn(s, node) {
+		b.Off = cmp.Or(b.Off, fmt.Sprintf("%s cannot run on %s. Its page tells why.", s.ID, node))
+	}
+	if then == keepPreference {
+		return nil
+	}
+	b.command("crm_resource", "--wait")
+	b.command("crm_resource", "--clear", "--resource", s.ID)
+	err = b.edit(Return, func(c *config.Config) error {
+		if then != makeSticky {
+			return c.Delete(pin)
+		}
+		b.Commands = slices.Insert(b.Commands, 0, explain.Edit{Kind: explain.SetMeta, Resource: s.ID, Name: "resource-stickiness", Value: "100"}.Command())
+		return cmp.Or(setMeta(s.ID, "resource-stickiness", "100")(c), c.Delete(pin))
+	})
+	if err != nil {
+		return err
+	}
+	switch {
+	case slices.Contains(home(s), node):
+		b.Off = cmp.Or(b.Off, s.ID+" is on "+node+" already.")
+	case !b.servesOn(s, node):
+		b.Off = cmp.Or(b.Off, fmt.Sprintf("Without a constraint %s would not stay on %s. Choose what holds it there after the move.", s.ID, node))
+	case len(home(s)) > 0 && merge.Diff(b.conf, b.first).Empty():
+		b.Back = view.Query("do", "move", "id", s.ID, "node", home(s)[0])
+	}
+	return nil
+}
+
+func (b *builder) servesOn(s *view.Service, node string) bool {
+	p, err := view.Draw(b.paper, b.Now)
+	return err == nil && p.Service(s.ID) != nil && slices.Contains(home(p.Service(s.ID)), node)
+}
+
+// prefer points the strongest preference of a service to a node, or makes one.
+func (b *builder) prefer(s *view.Service) error {
+	s = s.Top
+	node, err := b.target(s)
+	if err != nil {
+		return err
+	}
+	b.Title, b.Timer = "Prefer "+node+" for "+s.ID, editTimer
+	b.needs("constraints")
+	err = b.edit(Write, func(c *config.Config) error {
+		var best *etree.Element
+		most := 0
+		for e := range document.Children(document.Section(c.Root(), "constraints"), "rsc_location") {
+			if score, _ := value.Score(document.Get(e, "score")); document.Get(e, "rsc") == s.ID && score > most {
+				best, most = e, score
+			}
+		}
+		if best == nil {
+			return locate(s.ID+"-preferred-node", s, node, "100")(c)
+		}
+		document.Set(best, "node", node)
+		return nil
+	})
+	if err == nil && s.Up && !b.servesOn(s, node) {
+		b.Afterwards = append(b.Afterwards, fmt.Sprintf("%s does not go to %s now: stickiness or something else outweighs the preference.", s.ID, node))
+	}
+	return err
+}

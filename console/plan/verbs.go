@@ -1,0 +1,239 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package plan
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/console/form"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// editTimer is after how long an edit undoes itself, unless the user chooses otherwise.
+// Standby, maintenance, start and stop have none: a node that leaves standby in the middle
+// of a repair does harm.
+const editTimer = 5 * time.Minute
+
+func verbs() map[string]func(*builder) error {
+	return map[string]func(*builder) error{
+		"start":       onService(func(b *builder, s *view.Service) error { return b.meta(s, "Start", "target-role", "Started") }),
+		"stop":        onService(func(b *builder, s *view.Service) error { return b.meta(s, "Stop", "target-role", "Stopped") }),
+		"manage":      onService(func(b *builder, s *view.Service) error { return b.meta(s, "Manage", "is-managed", "true") }),
+		"unmanage":    onService(func(b *builder, s *view.Service) error { return b.meta(s, "Unmanage", "is-managed", "false") }),
+		"restart":     onService((*builder).restart),
+		"move":        onService((*builder).move),
+		"prefer":      onService((*builder).prefer),
+		"cleanup":     onService((*builder).cleanup),
+		"standby":     onNode(func(b *builder, n *view.Node) error { return b.mode(n, "standby", "on") }),
+		"online":      onNode(func(b *builder, n *view.Node) error { return b.mode(n, "standby", "off") }),
+		"next":        onNode((*builder).next),
+		"fence":       onNode((*builder).fence),
+		"confirm":     onNode((*builder).confirmOff),
+		"drill":       onNode((*builder).drill),
+		"maintenance": func(b *builder) error { return b.maintenance("Begin", "true") },
+		"ready":       func(b *builder) error { return b.maintenance("End", "false") },
+		"grant":       func(b *builder) error { return b.edits(explain.Edit{Kind: explain.GrantTicket, ID: b.q.Get("id")}) },
+		"revoke":      (*builder).revoke,
+		"remedy":      (*builder).remedy,
+		"form":        (*builder).form,
+		"delete":      (*builder).remove,
+		"undo":        (*builder).undo,
+		"takeback":    (*builder).takeBack,
+		"whatif":      (*builder).whatIf,
+	}
+}
+
+func onService(do func(*builder, *view.Service) error) func(*builder) error {
+	return func(b *builder) error {
+		if s := b.Scene.Service(b.q.Get("id")); s != nil {
+			return do(b, s)
+		}
+		return fmt.Errorf("there is no service %q", b.q.Get("id"))
+	}
+}
+
+func onNode(do func(*builder, *view.Node) error) func(*builder) error {
+	return func(b *builder) error {
+		if n := b.Scene.Node(b.q.Get("node")); n != nil {
+			return do(b, n)
+		}
+		return fmt.Errorf("there is no node %q", b.q.Get("node"))
+	}
+}
+
+func (b *builder) remedy() error {
+	var edits []explain.Edit
+	if json.Unmarshal([]byte(b.q.Get("edits")), &edits) != nil || len(edits) == 0 || slices.ContainsFunc(edits, view.Unsafe) {
+		return errors.New("this is no remedy that the console offers")
+	}
+	return b.edits(edits...)
+}
+
+// edits makes those of the configuration in one write, then the others one by one.
+func (b *builder) edits(edits ...explain.Edit) error {
+	b.Title = view.Labels(edits)
+	next := document.Clone(b.conf)
+	var later []explain.Edit
+	lasting := false
+	for _, e := range edits {
+		section := view.SectionOf(e)
+		switch section {
+		case "":
+			return fmt.Errorf("the console cannot do this: %s", view.Label(e))
+		case "status":
+			later = append(later, e)
+		default:
+			e.Apply(next)
+		}
+		b.needs(section)
+		b.Commands = append(b.Commands, e.Command())
+		lasting = lasting || slices.Contains([]string{"target-role", "is-managed", "standby", "maintenance", "maintenance-mode"}, e.Name)
+	}
+	if !lasting {
+		b.Timer = editTimer
+	}
+	err := b.write(Write, next)
+	for _, e := range later {
+		err = cmp.Or(err, b.status(e))
+	}
+	return err
+}
+
+func (b *builder) status(e explain.Edit) error {
+	switch e.Apply(b.paper); e.Kind {
+	case explain.GrantTicket:
+		b.warn("Other sites are not asked. If one of them holds " + e.ID + ", its services run twice.")
+		b.Back = view.Query("do", "revoke", "id", e.ID)
+		if err := b.ticket(e.ID); err != nil {
+			return err
+		}
+	case explain.CleanUp, explain.Forget:
+		b.Afterwards = append(b.Afterwards, e.Resource+" is probed again. This plan assumes that the fault is gone.")
+		b.Final = true
+	default:
+		b.Final = true
+	}
+	return b.step(Step{Kind: Status, Edit: e})
+}
+
+func (b *builder) ticket(id string) error {
+	if b.Confirm = id; !slices.ContainsFunc(b.Scene.Tickets, func(t *status.Ticket) bool { return t.ID == id }) {
+		return fmt.Errorf("there is no ticket %q", id)
+	}
+	return nil
+}
+
+func (b *builder) revoke() error {
+	id := b.q.Get("id")
+	b.Title, b.Back = "Revoke ticket "+id, view.Query("do", "grant", "id", id)
+	b.needs("status")
+	b.command("crm_ticket", "--ticket", id, "--revoke", "--force")
+	return cmp.Or(b.ticket(id), b.inject(simulate.Injections{Revoke: []string{id}}), b.step(Step{Kind: Revoke, Name: id}))
+}
+
+func (b *builder) form() error {
+	f, err := form.Open(form.Source{Picture: b.Scene.Picture, Describe: b.Describe}, b.q)
+	if err != nil {
+		return err
+	}
+	next, err := f.Apply()
+	if err != nil {
+		return err
+	}
+	b.Title = strings.Replace(f.Title, "Edit", "Change", 1)
+	if b.needs(f.Section); !f.Creates || f.Section == "constraints" {
+		b.Timer = editTimer
+	}
+	for e := range document.All(next, "primitive") {
+		agent := strings.Replace(document.Get(e, "class")+":"+document.Get(e, "provider")+":"+document.Get(e, "type"), "::", ":", 1)
+		if b.Scene.Service(document.ID(e)) != nil || agent == ":" {
+			continue
+		}
+		if _, err := b.Describe(agent); err != nil {
+			b.warn(agent + " is not installed on " + b.Scene.Self + ". " + document.ID(e) + " cannot start where it is missing.")
+		}
+	}
+	return b.write(Write, next)
+}
+
+// remove stops a resource first, while its constraints still order the stop.
+func (b *builder) remove() error {
+	id := b.q.Get("id")
+	o, ok := config.View(b.conf).Find(id)
+	if !ok {
+		return config.View(b.conf).Missing(id)
+	}
+	ids := []string{id}
+	if s := b.Scene.Service(id); s != nil {
+		if ids, b.Confirm = append(view.IDs(s.Members), id), id; len(s.On) > 0 {
+			if err := b.meta(s, "Stop", "target-role", "Stopped"); err != nil {
+				return err
+			}
+		}
+	} else {
+		b.Timer = editTimer
+	}
+	b.Title = "Delete " + id
+	b.needs(o.Kind.Section)
+	return b.edit(Write, func(c *config.Config) (err error) {
+		for _, id := range ids {
+			if _, ok := c.Find(id); ok { // a group goes with its last member
+				b.command("crm", "configure", "delete", id)
+				err = cmp.Or(err, c.Delete(id))
+			}
+		}
+		return err
+	})
+}
+
+func (b *builder) undo() error {
+	title, reverse, err := b.Undo(b.q)
+	if err != nil {
+		return err
+	}
+	next, conflicts := reverse.Apply(b.conf)
+	var names []string
+	for _, c := range conflicts {
+		names = append(names, c.String())
+	}
+	if len(names) > 0 {
+		return fmt.Errorf("Nothing is undone: somebody has changed %s since.", view.List(names))
+	}
+	b.Title = "Undo: " + title
+	b.needs("resources")
+	return b.write(Write, next)
+}
+
+func (b *builder) takeBack() error {
+	diff, lost, err := trial.TakeBack(b.Scene.Root)
+	if errors.Is(err, trial.ErrNone) {
+		return errors.New("No change waits to be kept any more.")
+	} else if err != nil {
+		return err
+	}
+	next, err := patch.Apply(document.Clone(b.Scene.Root), diff)
+	if err != nil {
+		return err
+	}
+	if len(lost) > 0 {
+		b.warn("Later changes of " + view.List(lost) + " are lost too.")
+	}
+	b.Title = "Undo the change"
+	b.needs("acls")
+	b.command("crm", "configure", "undo")
+	return b.write(TakeBack, view.Configuration(next))
+}

@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+// A Proof says how far a device can be trusted to fence a node.
+type Proof struct {
+	Mark
+	Device, Detail string
+	Level          int
+}
+
+const proven = "proven"
+
+func (p *Picture) findLevels() {
+	p.levels = map[string][][]fencing.Device{}
+	var devices []fencing.Device
+	if len(p.Devices) > 0 {
+		devices = fencing.Registered(Configuration(p.Root), p.At, "")
+	}
+	for _, n := range p.Nodes {
+		p.levels[n.Name] = fencing.Levels(p.Root, devices, n.Name)
+		if len(p.levels[n.Name]) == 0 && !n.Remote && !p.watchdog() {
+			p.unfenced = append(p.unfenced, n.Name)
+		}
+	}
+}
+
+func (p *Picture) watchdog() bool {
+	return p.Options.Bool("have-watchdog") && p.Options.Duration("stonith-watchdog-timeout") != 0
+}
+
+// Proofs lists the devices for a node in the order in which they are tried.
+func (s *Scene) Proofs(node string) []Proof {
+	var list []Proof
+	for i, level := range s.levels[node] {
+		for _, d := range level {
+			proof := s.proof(d.ID, node)
+			proof.Device, proof.Level = d.ID, i+1
+			list = append(list, proof)
+		}
+	}
+	switch {
+	case len(list) > 0:
+		return list
+	case s.watchdog():
+		return []Proof{{Mark: Mark{Tone: Warn, Word: "watchdog only"}}}
+	}
+	return []Proof{{Mark: Mark{Tone: Bad, Word: "no device"}}}
+}
+
+func (s *Scene) proof(device, node string) Proof {
+	v := s.Service(device)
+	for _, f := range s.Failures {
+		if f.Resource == device && v != nil && !v.Up {
+			return Proof{Mark: Mark{Bad, "fails", f.At}, Detail: cmp.Or(f.Reason, f.Result)}
+		}
+	}
+	for _, e := range s.Fences {
+		switch {
+		case e.Target != node || e.Device != device || e.Action == "on":
+		case e.State == fencing.StateSuccess:
+			return Proof{Mark: Mark{Good, proven, e.Completed}, Detail: e.Action + " from " + e.Dlg}
+		case e.State == fencing.StateFailed:
+			return Proof{Mark: Mark{Bad, "fails", e.Completed}, Detail: e.Reason}
+		}
+	}
+	if v != nil && v.Up {
+		return Proof{Mark: Mark{Tone: Warn, Word: "answers, never proven"}}
+	}
+	return Proof{Mark: Mark{Tone: Warn, Word: "never proven"}}
+}
+
+func (s *Scene) unproven() bool {
+	return slices.ContainsFunc(s.Nodes, func(n *Node) bool {
+		return !n.Remote && !slices.ContainsFunc(s.Proofs(n.Name), func(p Proof) bool { return p.Tone == Good })
+	})
+}

@@ -1,0 +1,238 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A Moment is what is worth keeping of a saved input. It holds no part of the document.
+type Moment struct {
+	records.Input
+	At       time.Time
+	Epoch    uint64
+	Quorate  bool
+	Decided  []string
+	Names    []string // of the services and nodes that were decided on
+	Nodes    map[string]string
+	Failures []string
+	// After has the nodes of each service once the decision is carried out, and whether it is promoted there.
+	After map[string][]Place
+}
+
+// A Place is a node on which a service is active.
+type Place struct {
+	Node     string
+	Promoted bool
+}
+
+// Recall decides again on a saved input.
+func Recall(in records.Input, s *Scene) (*Moment, error) {
+	r, err := sched.Schedule(sched.Input{CIB: s.Decidable(), Now: s.At})
+	if err != nil {
+		return nil, err
+	}
+	m := &Moment{Input: in, At: s.At, Epoch: s.Epoch(), Quorate: s.Quorate, Nodes: map[string]string{}, After: map[string][]Place{}}
+	// The strings of a document are parts of its whole text, which they would keep alive.
+	for _, n := range s.Nodes {
+		m.Nodes[own(n.Name)] = n.Word
+	}
+	for _, v := range s.Services {
+		for _, n := range v.On {
+			m.After[own(v.ID)] = append(m.After[v.ID], Place{own(n), slices.Contains(v.Promoted, n)})
+		}
+	}
+	for _, f := range s.Failures {
+		m.Failures = append(m.Failures, fmt.Sprintf("%d %s of %s failed on %s: %s", f.At.Unix(), f.Task, f.Resource, f.Node, cmp.Or(f.Reason, f.Result)))
+	}
+	for _, c := range r.Changes {
+		if text := Decision(r.Cluster, c); text != "" && !c.Blocked {
+			m.add(c, s.Service(c.Resource), text)
+		}
+	}
+	return m, nil
+}
+
+func own(s string) string { return strings.Clone(s) }
+
+func (m *Moment) add(c sched.Change, of *Service, text string) {
+	if c.Reason != "" && c.Reason != "node availability" { // which the scheduler says of nearly every stop
+		text += " (" + c.Reason + ")"
+	}
+	m.Decided = append(m.Decided, cmp.Or(c.Node, status.StripInstance(c.Resource))+" "+text)
+	m.Names = append(m.Names, own(c.Node), own(c.From), own(c.To))
+	if of == nil {
+		return
+	}
+	id, to := own(of.Top.ID), cmp.Or(c.To, c.From)
+	m.Names = append(m.Names, id)
+	m.After[id] = slices.DeleteFunc(m.After[id], func(p Place) bool { return p.Node == c.From || p.Node == to })
+	if c.Verb != "Stop" {
+		m.After[id] = append(m.After[id], Place{own(to), c.Next == status.RolePromoted})
+	}
+}
+
+// Outcome says from a later picture whether the decision was carried out.
+func (m *Moment) Outcome(later *Picture) Mark {
+	var missed []string
+	end := m.At
+	for _, s := range later.Services {
+		if !slices.Contains(m.Names, s.ID) {
+			continue
+		}
+		if want := m.After[s.ID]; s.Tone == Busy || len(want) != len(s.On) || slices.ContainsFunc(want, func(p Place) bool {
+			return !slices.Contains(s.On, p.Node) || p.Promoted != slices.Contains(s.Promoted, p.Node)
+		}) {
+			missed = append(missed, s.ID)
+		}
+		for _, part := range s.Parts() {
+			for _, op := range part.Ops {
+				if op.At.Add(op.Took).After(end) {
+					end = op.At.Add(op.Took)
+				}
+			}
+		}
+	}
+	for _, n := range later.Nodes {
+		if n.Unclean && m.Nodes[n.Name] == n.Word {
+			missed = append(missed, n.Name)
+		}
+	}
+	if len(missed) > 0 {
+		return Mark{Tone: Warn, Word: "in the next state, " + List(missed) + agree(len(missed), " was", " were") + " not as decided"}
+	}
+	return Mark{Tone: Good, Word: fmt.Sprintf("all, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
+}
+
+// A Chapter is a moment with what led to it and what came of it.
+type Chapter struct {
+	*Moment
+	Tone     Tone
+	Happened []string
+	Changed  []records.Change
+	Fenced   []crmd.FenceEvent // as decided here
+	Undoable bool
+}
+
+// Story tells moments, given oldest first, from the newest on. Those that bring nothing
+// new are left out, but for the one that is chosen. A change that led to no action has no
+// saved input, and gets a chapter without a name; toNow adds those after the last moment.
+func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
+	var story []Chapter
+	changes := s.Recent(len(s.Changes))
+	undoable := s.Refusal("resources") == "" && !s.Access.Hides
+	alone := func(ch records.Change) {
+		story = append(story, Chapter{Moment: &Moment{At: ch.At}, Tone: Off, Changed: []records.Change{ch}, Undoable: undoable})
+	}
+	for i, m := range moments {
+		before := moments[max(0, i-1)]
+		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
+		c.compare(before)
+		for _, ch := range slices.Backward(changes) {
+			switch {
+			case ch.Epoch <= before.Epoch || ch.Epoch > m.Epoch:
+			case ch.Epoch < m.Epoch || m.At.Sub(ch.At) > time.Second && (c.Tone == Bad || m.At.Sub(ch.At) > time.Minute):
+				alone(ch)
+			default:
+				c.Changed = append(c.Changed, ch)
+			}
+		}
+		if len(c.Happened)+len(c.Changed) > 0 || m.String() == chosen || len(m.Decided) > 0 && (i == 0 || !slices.Equal(m.Decided, before.Decided)) {
+			story = append(story, c)
+		}
+	}
+	for _, ch := range slices.Backward(changes) {
+		if toNow && (len(moments) == 0 || ch.Epoch > moments[len(moments)-1].Epoch) {
+			alone(ch)
+		}
+	}
+	slices.Reverse(story)
+	for _, e := range slices.Backward(s.Fences) {
+		if i := slices.IndexFunc(story, func(c Chapter) bool { return c.asksFor(e) }); i >= 0 {
+			story[i].Fenced = append(story[i].Fenced, e)
+		}
+	}
+	return story
+}
+
+// fenceWindow is how long after a decision its fencing can end.
+const fenceWindow = 30 * time.Minute
+
+func (c *Chapter) asksFor(e crmd.FenceEvent) bool {
+	return !c.At.After(e.Completed) && e.Completed.Sub(c.At) < fenceWindow &&
+		slices.ContainsFunc(c.Decided, func(d string) bool { return strings.HasPrefix(d, e.Target+" is fenced") })
+}
+
+func (c *Chapter) compare(before *Moment) {
+	tell := func(bad bool, text string) {
+		if c.Happened = append(c.Happened, text); bad {
+			c.Tone = Bad
+		}
+	}
+	if c.Quorate && !before.Quorate {
+		tell(false, "quorum is back")
+	} else if before.Quorate && !c.Quorate {
+		tell(true, "quorum is lost, as seen by "+c.Node)
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(c.Nodes), status.CompareNames) {
+		switch is := c.Nodes[name]; is {
+		case before.Nodes[name]:
+		case "standby", "maintenance":
+			tell(false, name+" is in "+is)
+		default:
+			tell(is == "lost" || is == "to be fenced", name+" is "+is)
+		}
+	}
+	for _, f := range c.Failures {
+		if _, text, _ := strings.Cut(f, " "); !slices.Contains(before.Failures, f) {
+			tell(true, text)
+		}
+	}
+}
+
+// About reports whether the chapter concerns a service or a node.
+func (c *Chapter) About(name string) bool {
+	lines := slices.Concat(c.Happened, c.Decided)
+	for _, ch := range c.Changed {
+		lines = append(lines, ch.Words...)
+	}
+	return slices.Contains(c.Names, name) || slices.Contains(strings.FieldsFunc(strings.Join(lines, " "), func(r rune) bool { return r == ' ' || r == ':' }), name)
+}
+
+// A Span is a time in which a service was placed on a node. X and Width are in percent.
+type Span struct {
+	X, Width float64
+	Promoted bool
+}
+
+// Strip returns when a service was placed on a node between two times.
+func Strip(moments []*Moment, service, node string, from, to time.Time) []Span {
+	percent := func(t time.Time) float64 {
+		return math.Round(1000*min(1, max(0, t.Sub(from).Seconds()/max(1, to.Sub(from).Seconds())))) / 10
+	}
+	var spans []Span
+	for i, m := range moments {
+		end := to
+		if i+1 < len(moments) {
+			end = moments[i+1].At
+		}
+		for _, p := range m.After[service] {
+			if p.Node == node && percent(end) > percent(m.At) {
+				spans = append(spans, Span{percent(m.At), percent(end) - percent(m.At), p.Promoted})
+			}
+		}
+	}
+	return spans
+}

@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A Notice is a trouble of the cluster as a whole. Every page shows it.
+type Notice struct {
+	Mark
+	Detail, Command string
+	Actions         []Action
+	Link, LinkLabel string
+	Elsewhere       bool // the other nodes' consoles may know more
+}
+
+var daemonWords = map[string]string{"crmd": "The controller", "cibd": "The CIB daemon", "messagingd": "The messaging daemon"}
+
+// Notices lists them, worst first.
+func (s *Scene) Notices() []Notice {
+	var list []Notice
+	for _, d := range s.Silent {
+		list = append(list, Notice{
+			Mark:   Mark{Bad, daemonWords[d] + " on " + s.Self + " does not run.", s.Seen[d]},
+			Detail: "The page shows the last state that this node knows.", Command: "systemctl status quorate-" + d, Elsewhere: true,
+		})
+	}
+	if s.Denied || len(list) > 0 {
+		return list
+	}
+	list = s.partition()
+	for _, n := range s.Nodes {
+		list = append(list, s.fencingOf(n)...)
+	}
+	if s.Controller.DC == "" {
+		list = append(list, Notice{Mark: Mark{Busy, "The nodes are choosing a coordinator.", s.Seen[NoDC]}, Detail: "Actions wait."})
+	}
+	if s.Options.Maintenance {
+		n := Notice{Mark: Mark{Tone: Warn, Word: "Maintenance: failures are not repaired."}}
+		if by := s.Author("", "maintenance-mode"); by != nil {
+			n.Since, n.Detail = by.At, "Begun by "+by.User+"."
+		}
+		n.Actions = []Action{s.Act("End maintenance", "crm_config", "do", "ready")}
+		list = append(list, n)
+	}
+	add := Notice{Link: "/add#fence", LinkLabel: "Add a fence device"}
+	switch {
+	case s.Access.Blind:
+		return list
+	case !s.Options.FencingEnabled:
+		add = Notice{Mark: Mark{Tone: Warn, Word: "Fencing is off. A node failure can damage data."}, Link: "/fencing", LinkLabel: "Set up fencing"}
+	case !s.CanFence:
+		add.Mark = Mark{Tone: Bad, Word: "There is no fence device. No service starts until there is one."}
+	case len(s.unfenced) > 0:
+		add.Mark = Mark{Tone: Warn, Word: "No device can fence " + List(s.unfenced) + ". After a failure there, services would wait."}
+	default:
+		return list
+	}
+	return append(list, add)
+}
+
+// partition tells of nodes that are out of sight and not known to be off.
+func (s *Scene) partition() []Notice {
+	var here, away []string
+	for _, m := range s.Ring.View.Nodes {
+		name := cmp.Or(m.Name, m.Addr)
+		if n := s.Node(name); m.Member {
+			here = append(here, name)
+		} else if !s.HasQuorum() || !s.Options.FencingEnabled || n != nil && n.Unclean {
+			away = append(away, name)
+		}
+	}
+	if len(away) == 0 {
+		return nil
+	}
+	n := Notice{Mark: Mark{Warn, fmt.Sprintf("%s sees %s only. %s may see another picture.", s.Self, List(here), List(away)), s.Seen[away[0]]}, Elsewhere: true}
+	if !s.HasQuorum() {
+		n.Detail = "The services may be running over there, so start nothing by hand here. Repair the network or start the missing nodes."
+		n.Command = "corosync-cfgtool -s"
+	}
+	return []Notice{n}
+}
+
+func (s *Scene) fencingOf(n *Node) []Notice {
+	var pending, failed []crmd.FenceEvent
+	for _, e := range s.Fences {
+		if e.Target != n.Name || e.Action == "on" {
+			continue
+		}
+		if e.State == fencing.StateSuccess {
+			break
+		}
+		if e.State == fencing.StateFailed {
+			failed = append(failed, e)
+		} else {
+			pending = append(pending, e)
+		}
+	}
+	out := Notice{Detail: s.waiting(n)}
+	switch {
+	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
+		return nil
+	case n.Unclean && len(failed) > 0:
+		out.Mark = Mark{Bad, fmt.Sprintf("Fencing %s failed %s: %s", n.Name, Count(len(failed), "time"), failed[0].Reason), failed[len(failed)-1].Completed}
+	case len(pending) > 0:
+		out.Mark = Mark{Busy, strings.TrimSuffix(n.Name+" is being fenced by "+pending[0].Device, " by ") + ".", s.Seen[pending[0].ID]}
+		return []Notice{out}
+	case n.Unclean:
+		out.Mark = Mark{Bad, n.Name + " has to be fenced.", s.Seen[n.Name]}
+	default:
+		return nil
+	}
+	out.Actions = []Action{s.FenceAct("Try again", "fence", n.Name), s.FenceAct("I have seen that "+n.Name+" is off", "confirm", n.Name)}
+	return []Notice{out}
+}
+
+// waiting names the services that cannot be recovered before a node is fenced.
+func (s *Scene) waiting(n *Node) string {
+	column := slices.Index(s.Nodes, n)
+	ids := IDs(slices.DeleteFunc(s.Down(), func(v *Service) bool { return v.Cells[column].Tone != Bad }))
+	if len(ids) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s %s for it: until %s is known to be off, %s could run twice.", List(ids), agree(len(ids), "waits", "wait"), n.Name, agree(len(ids), ids[0], "they"))
+}
+
+// FenceAct returns the button for a plan that takes the right to fence a node.
+func (s *Scene) FenceAct(label, do, node string) Action {
+	a := s.Act(label, "status", "do", do, "node", node)
+	if a.Off == "" && slices.Contains(s.Access.Protected, node) {
+		a.Off = "Your role may not fence " + node + "."
+	}
+	return a
+}

@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// Facts are what the answering node knows beside the CIB.
+type Facts struct {
+	Self       string
+	Ring       messaging.Status
+	Controller crmd.Status
+	Silent     []string // daemons that do not answer
+	Denied     bool     // the user may read nothing
+	Fences     []crmd.FenceEvent
+	Changes    []records.Change
+	Access     records.Access
+	// Seen has when the console first saw something that the cluster gives no time for: a
+	// silent daemon, a fencing operation and a missing node by their names, and [NoDC].
+	Seen map[string]time.Time
+}
+
+// Keys of [Facts.Seen].
+const (
+	NoDC   = "#no-dc"   // there is no coordinator
+	Joined = "#joined " // before the name of a member
+)
+
+// A Scene is a picture as one user sees it on one node.
+type Scene struct {
+	*Picture
+	Facts
+	Paper bool // of the past or of a what-if: nothing can be done in it
+}
+
+// An Action is a button that opens a plan.
+type Action struct {
+	Label, Query string
+	Off          string // why it cannot be used
+}
+
+// Act returns the button for a plan that writes to a section of the CIB.
+func (s *Scene) Act(label, section string, query ...string) Action {
+	return Action{label, Query(query...), s.Refusal(section)}
+}
+
+var sectionWords = map[string]string{"crm_config": "options", "acls": "roles", "status": "the cluster's state"}
+
+// Refusal says why a section cannot be changed now; "" where it may be.
+func (s *Scene) Refusal(section string) string {
+	role := strings.TrimSpace("Your role " + List(s.Access.Roles))
+	switch {
+	case s.Paper:
+		return "This is not the present state."
+	case s.Denied || !s.Access.Writes(section):
+		return role + " may not change " + cmp.Or(sectionWords[section], section) + "."
+	case s.Access.Blind:
+		return role + " hides parts of the configuration, so the consequences cannot be worked out. Use the command line."
+	case len(s.Silent) > 0:
+		return "Actions are off while " + s.Silent[0] + " does not answer."
+	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
+		return "Actions are off without quorum."
+	case s.Controller.DC == "":
+		return "Actions wait for a coordinator."
+	}
+	return ""
+}
+
+// HasQuorum goes by the ring, which knows before the CIB does.
+func (s *Scene) HasQuorum() bool {
+	if s.Paper {
+		return s.Quorate
+	}
+	return s.Ring.View.Quorate
+}
+
+// Verdict answers "are my services up?" in one sentence.
+func (s *Scene) Verdict() Mark {
+	down := s.Down()
+	switch {
+	case s.Denied:
+		return Mark{Tone: Warn, Word: "You have no role in this cluster, so there is nothing to show."}
+	case len(s.Silent) > 0:
+		return Mark{Tone: Bad, Word: "No fresh data: " + List(s.Silent) + " on " + s.Self + agree(len(s.Silent), " does", " do") + " not answer."}
+	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
+		return Mark{Tone: Bad, Word: s.noQuorum()}
+	case len(s.Services) == 0:
+		return Mark{Tone: Off, Word: "No services yet."}
+	case len(down) > 0:
+		return Mark{Tone: Bad, Word: fmt.Sprintf("%d of %s %s down: %s", len(down), Count(len(s.Services), "service"), agree(len(down), "is", "are"), List(IDs(down)))}
+	}
+	up := len(slices.DeleteFunc(slices.Clone(s.Services), func(v *Service) bool { return !v.Up }))
+	text := agree(up, "The service is up", fmt.Sprintf("All %d services are up", up))
+	if stopped := len(s.Services) - up; stopped > 0 {
+		text = fmt.Sprintf("%s %s up and %d %s stopped", Count(up, "service"), agree(up, "is", "are"), stopped, agree(stopped, "is", "are"))
+	}
+	if doubts := s.doubts(); len(doubts) > 0 {
+		return Mark{Tone: Warn, Word: text + ", but " + List(doubts[:min(2, len(doubts))]) + "."}
+	}
+	return Mark{Tone: Good, Word: text + "."}
+}
+
+func (s *Scene) noQuorum() string {
+	votes := ""
+	if v := s.Ring.View; v.ExpectedVotes > 0 {
+		votes = fmt.Sprintf(": %d of %d votes", v.TotalVotes, v.ExpectedVotes)
+	}
+	return "No quorum" + votes + ". " + map[status.NoQuorumPolicy]string{
+		status.NoQuorumStop:   "Services here are stopped",
+		status.NoQuorumFreeze: "Services here keep running, and none is taken over",
+		status.NoQuorumDemote: "Services here are demoted or stopped",
+		status.NoQuorumFence:  "The nodes here fence themselves",
+	}[s.Options.NoQuorum] + " (no-quorum-policy)."
+}
+
+// doubts lists what is wrong although all services are up, worst first.
+func (s *Scene) doubts() []string {
+	var list, away, failed, unmanaged []string
+	add := func(holds bool, text string) {
+		if holds {
+			list = append(list, text)
+		}
+	}
+	for _, n := range s.Nodes {
+		add(n.Unclean, n.Name+" is "+n.Word)
+		if !n.Online && !n.Unclean {
+			away = append(away, n.Name)
+		}
+	}
+	for _, f := range s.Failures {
+		if !slices.Contains(failed, f.Service) {
+			failed = append(failed, f.Service)
+		}
+	}
+	for _, v := range s.Services {
+		if v.Unmanaged && !s.Options.Maintenance {
+			unmanaged = append(unmanaged, v.ID)
+		}
+	}
+	add(!s.HasQuorum(), "there is no quorum")
+	add(len(away) > 0, List(away)+agree(len(away), " is", " are")+" offline")
+	add(len(failed) > 0, List(failed)+" failed earlier")
+	add(s.Options.Maintenance, "the cluster is in maintenance")
+	add(len(unmanaged) > 0, List(unmanaged)+agree(len(unmanaged), " is", " are")+" unmanaged")
+	add(!s.Options.FencingEnabled, "fencing is off")
+	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.unproven(), "fencing is unproven")
+	return list
+}
+
+// Trial returns the change that waits to be kept, or nil.
+func (s *Scene) Trial() *trial.Trial {
+	if t, ok := trial.Pending(s.Root); ok {
+		return &t
+	}
+	return nil
+}
+
+// Author returns the latest change that set a name of an object, "" being the cluster; or nil.
+func (s *Scene) Author(id, name string) *records.Change {
+	prefix := strings.TrimPrefix(id+": "+name+"=", ": ")
+	for i, c := range s.Changes {
+		if c.Epoch <= s.Epoch() && slices.ContainsFunc(c.Words, func(w string) bool { return strings.HasPrefix(w, prefix) }) {
+			return &s.Changes[i]
+		}
+	}
+	return nil
+}
+
+// Since returns when a node got into its state; zero where that is not known.
+func (s *Scene) Since(n *Node) time.Time {
+	if by := s.Author(n.ID, n.Word); by != nil { // standby, maintenance
+		return by.At
+	}
+	return cmp.Or(s.Seen[n.Name], s.Seen[Joined+n.Name])
+}
+
+// Recent returns at most n of the latest changes by people.
+func (s *Scene) Recent(n int) []records.Change {
+	var list []records.Change
+	for _, c := range s.Changes {
+		if len(c.Words) > 0 && c.Client != "crmd" && len(list) < n {
+			list = append(list, s.named(c))
+		}
+	}
+	return list
+}
+
+// named puts the names of nodes in the place of their ids.
+func (p *Picture) named(c records.Change) records.Change {
+	c.Words = slices.Clone(c.Words)
+	for i, w := range c.Words {
+		for _, n := range p.Nodes {
+			if rest, ok := strings.CutPrefix(w, n.ID+": "); ok {
+				c.Words[i] = n.Name + ": " + rest
+			}
+		}
+	}
+	if c.Client == trial.Client {
+		c.User, c.Client = "the cluster", "undone, as nobody kept it"
+	}
+	return c
+}

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A Why is an answer of pengine/explain, arranged for a page.
+type Why struct {
+	Outcome            string
+	Causes, MoreCauses []Cause
+	Remedies           []Remedy
+	Trials             int
+	Waits              string // the resource whose action it waits for
+}
+
+// A Cause is one reason, with who brought it about if the log of changes knows.
+type Cause struct {
+	Text string
+	By   *records.Change
+}
+
+// A Remedy is a change that was tried on a copy. Without a query it cannot be made from here.
+type Remedy struct {
+	Action
+	Effect string
+}
+
+// leadingCauses is how many causes show without a click.
+const leadingCauses = 2
+
+// Why arranges an answer. For a service that is down it keeps the changes that bring it up.
+func (s *Scene) Why(a *explain.Answer) *Why {
+	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
+	for _, c := range a.Causes {
+		cause := Cause{Text: c.Text}
+		switch n := s.Node(c.Node); {
+		case c.Kind == string(sched.CauseTargetRole):
+			cause.By = s.Author(c.ID, "target-role")
+		case c.Kind == explain.KindStandby && n != nil:
+			cause.By = s.Author(n.ID, "standby")
+		case c.Kind == explain.KindAction:
+			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
+		}
+		if len(w.Causes) < leadingCauses || c.Kind == string(sched.CauseTargetRole) {
+			w.Causes = append(w.Causes, cause)
+		} else {
+			w.MoreCauses = append(w.MoreCauses, cause)
+		}
+	}
+	for _, c := range a.Changes {
+		away := c.Effect.Kind == explain.EffectLeaves || c.Effect.Kind == explain.EffectNotPromoted
+		if !slices.ContainsFunc(c.Edits, Unsafe) && (a.Question.Node != "" || !away) {
+			w.Remedies = append(w.Remedies, s.remedy(c))
+		}
+	}
+	return w
+}
+
+// Unsafe reports whether an edit helps by giving up what keeps a service from running twice.
+func Unsafe(e explain.Edit) bool {
+	return e.Kind == explain.SetMeta && e.Name == "requires" ||
+		e.Kind == explain.SetOption && slices.Contains([]string{"no-quorum-policy", "stonith-enabled", "fencing-enabled", "startup-fencing"}, e.Name)
+}
+
+// SectionOf returns the section of the CIB that an edit writes to; "" where it is not a write.
+func SectionOf(e explain.Edit) string {
+	switch e.Kind {
+	case explain.SetMeta:
+		return "resources"
+	case explain.SetOption:
+		return "crm_config"
+	case explain.SetNodeAttr, explain.SetCapacity:
+		if e.Lifetime == "" {
+			return "nodes"
+		}
+		return "status"
+	case explain.CleanUp, explain.Forget, explain.GrantTicket:
+		return "status"
+	case explain.RemoveConstraint, explain.SetScore, explain.Prefer, explain.Ban, explain.Allow:
+		return "constraints"
+	}
+	return ""
+}
+
+func (s *Scene) remedy(c explain.Change) Remedy {
+	r := Remedy{Action{Label: Labels(c.Edits)}, c.Effect.String()}
+	if !s.Paper && !slices.ContainsFunc(c.Edits, func(e explain.Edit) bool { return SectionOf(e) == "" }) {
+		edits, _ := json.Marshal(c.Edits) // strings only
+		r.Action = s.Act(r.Label, SectionOf(c.Edits[0]), "do", "remedy", "edits", string(edits))
+	}
+	return r
+}
