@@ -16,7 +16,7 @@ sbin=$PREFIX/sbin
 libexec=$PREFIX/libexec/quorate
 share=$PREFIX/share
 units=/usr/lib/systemd/system
-daemons="messagingd cibd lrmd pengined transitiond crmd remoted qnetd"
+daemons="messagingd cibd lrmd pengined transitiond crmd remoted qnetd consoled console-login"
 
 put() { # put MODE FILE TARGET
 	case $mode in

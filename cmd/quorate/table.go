@@ -30,6 +30,7 @@ import (
 func tools() []cli.Tool {
 	return slices.Concat(
 		run.Tools(),
+		run.ConsoleTools(),
 		agenttool.Tools(),
 		quick.Tools(),
 		corosync.Tools(),

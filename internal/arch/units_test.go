@@ -147,7 +147,7 @@ func TestMessagingHasTheRightsThatItsConfigurationNeeds(t *testing.T) {
 // its log wherever corosync.conf says and sees which programs its clients are.
 var exposures = map[string]int{
 	"corosync-qnetd.service": 20, "quorate-cibd.service": 20, "quorate-crmd.service": 20, "quorate-pengined.service": 20,
-	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25,
+	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25, "quorate-console.service": 20,
 }
 
 // One daemon runs programs, as root and with no limits: the executor.

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package run
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+// ConsoleTools lists "quorate console". It hands over to consoled, so that no other tool
+// pays for the console's packages when it starts.
+func ConsoleTools() []cli.Tool {
+	return []cli.Tool{{Name: "console", Short: consoleShort, Dir: cli.NoLink, Run: consoleTool}}
+}
+
+const consoleShort = "show the web console's certificate, and read its records"
+
+func consoleTool(ctx context.Context, tool *cli.IO, args []string) int {
+	return cli.Execute(ctx, tool, &cobra.Command{
+		Use:   "console {fingerprint | share [URL] | summary | inputs | input NODE/NAME | check-device ID}",
+		Short: consoleShort, Args: cobra.RangeArgs(1, 2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			libexec, err := findDaemons("")
+			if err == nil {
+				cmd := exec.CommandContext(ctx, filepath.Join(libexec, "consoled"), args...)
+				cmd.Stdout, cmd.Stderr = tool.Stdout, tool.Stderr
+				err = cmd.Run()
+			}
+			if _, ran := errors.AsType[*exec.ExitError](err); ran {
+				return exit.Silent(exit.Error)
+			} else if err != nil {
+				return exit.Errorf(exit.NotInstalled, "quorate console: %w", err)
+			}
+			return nil
+		},
+	}, args)
+}

@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package feed
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/ipc"
+)
+
+const (
+	pollPeriod = 500 * time.Millisecond
+	slowPolls  = 10 // of which one asks for everything
+	askTimeout = 3 * time.Second
+	// maxBacklog bounds the patchsets that wait for a reader. They are applied when somebody
+	// looks, since each new version costs a copy of the document.
+	maxBacklog = 500
+)
+
+// A Feed is the cluster as one user sees it. It is safe for concurrent use.
+type Feed struct {
+	Backend
+	kick  chan struct{}
+	ready chan struct{}
+	why   chan inquiry
+	past  past
+
+	mu       sync.Mutex // guards what follows
+	changed  chan struct{}
+	root     *etree.Element
+	backlog  [][]byte
+	version  cib.Version
+	watchErr error
+	rewatch  func()
+	facts    view.Facts
+	picture  *view.Picture // of root; nil until it is asked for
+	answers  map[question]*answer
+}
+
+// New returns a feed for a node of this name, which follows while [Feed.Run] runs.
+func New(b Backend, node string) *Feed {
+	return &Feed{
+		Backend: b, kick: make(chan struct{}, 1), ready: make(chan struct{}), changed: make(chan struct{}),
+		why: make(chan inquiry, maxAnswers), answers: map[question]*answer{},
+		past: past{wanted: make(chan []records.Input, 1), moments: map[records.Input]*view.Moment{}},
+		root: document.Empty(document.DefaultSchema), facts: view.Facts{Self: node}, watchErr: ipc.ErrUnavailable,
+	}
+}
+
+// Run follows the cluster until ctx is done.
+func (f *Feed) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { f.explain(ctx) })
+	wg.Go(func() { f.recall(ctx) })
+	wg.Go(func() {
+		for ctx.Err() == nil {
+			err := f.watch(ctx)
+			f.update(func() bool { f.watchErr = err; return false })
+			f.Refresh()
+			Pause(ctx, pollPeriod, nil)
+		}
+	})
+	Pause(ctx, askTimeout, f.kick) // for the first document
+	p := poller{Feed: f, Facts: view.Facts{Self: f.facts.Self}}
+	p.poll(ctx)
+	close(f.ready)
+	for Pause(ctx, pollPeriod/10, nil) && Pause(ctx, pollPeriod, f.kick) {
+		p.poll(ctx)
+	}
+}
+
+// Pause waits for a time or a signal, which may be nil, and reports whether ctx is still alive.
+func Pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
+	select {
+	case <-ctx.Done():
+	case <-signal:
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// Scene returns the present state. It waits for the first look at the daemons.
+func (f *Feed) Scene(ctx context.Context) (*view.Scene, error) {
+	select {
+	case <-f.ready:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.catchUpLocked(); f.picture == nil {
+		var err error
+		if f.picture, err = view.Draw(f.root, time.Now()); err != nil {
+			return nil, err
+		}
+	}
+	return &view.Scene{Picture: f.picture, Facts: f.facts}, nil
+}
+
+// Changed returns a channel that is closed when there is something new to show.
+func (f *Feed) Changed() <-chan struct{} {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.changed
+}
+
+// Notify wakes those who wait on [Feed.Changed].
+func (f *Feed) Notify() { f.update(func() bool { return true }) }
+
+// Refresh has the daemons asked now.
+func (f *Feed) Refresh() {
+	select {
+	case f.kick <- struct{}{}:
+	default:
+	}
+}
+
+// update runs change under the lock, and wakes the readers if it returns true.
+func (f *Feed) update(change func() bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if change() {
+		close(f.changed)
+		f.changed = make(chan struct{})
+	}
+}
+
+func (f *Feed) watch(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w, err := f.Store.Watch(ctx)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	for {
+		ch, err := w.Next(ctx)
+		var root *etree.Element
+		if err == nil && len(ch.Snapshot) > 0 {
+			root, err = document.Parse(ch.Snapshot)
+		}
+		if err != nil {
+			return err
+		}
+		f.update(func() bool {
+			f.version, f.watchErr, f.rewatch = ch.Version, nil, cancel
+			if root != nil {
+				f.root, f.backlog, f.picture = root, nil, nil
+			} else if f.backlog = append(f.backlog, ch.Patchset); len(f.backlog) >= maxBacklog {
+				f.catchUpLocked()
+			}
+			return true
+		})
+		f.Refresh()
+	}
+}
+
+func (f *Feed) catchUpLocked() {
+	if len(f.backlog) == 0 {
+		return
+	}
+	next, backlog := document.Clone(f.root), f.backlog
+	f.backlog = nil
+	for _, text := range backlog {
+		diff, err := document.Parse(text)
+		if err == nil {
+			next, err = patch.Apply(next, diff)
+		}
+		if err != nil {
+			f.rewatch() // which begins with a snapshot
+			return
+		}
+	}
+	f.root, f.picture = next, nil
+}

@@ -1,0 +1,126 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package feed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/console/view"
+)
+
+// A poller asks for the facts. Where a daemon does not answer it keeps the last ones.
+type poller struct {
+	*Feed
+	view.Facts
+	round    int
+	epoch    uint64 // for which Access was read
+	known    bool   // Access has been read
+	retries  int    // left to find that epoch in the log, which is written a moment later
+	fencesAt time.Time
+}
+
+func (p *poller) poll(ctx context.Context) {
+	p.mu.Lock()
+	epoch, errCIB := p.version.Epoch, p.watchErr
+	p.mu.Unlock()
+	var errRing, errController error
+	var wg sync.WaitGroup
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	wg.Go(func() { errRing = keep(&p.Ring)(p.Bus.Status(ctx)) })
+	wg.Go(func() { errController = p.askController(ctx, epoch) })
+	if errCIB == nil && p.round%slowPolls == 0 { // a daemon that hangs keeps its watches open
+		_, errCIB = p.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
+	}
+	if wg.Wait(); errCIB == nil {
+		p.round++
+	}
+	p.Ring.Rotation = 0 // never the same twice
+	p.Self = cmp.Or(p.Ring.Name, p.Self)
+	p.Denied, p.Silent = errors.Is(errCIB, cib.ErrDenied), nil
+	for i, err := range []error{errRing, errCIB, errController} {
+		if err != nil && !errors.Is(err, cib.ErrDenied) {
+			p.Silent = append(p.Silent, []string{"messagingd", "cibd", "crmd"}[i])
+		}
+	}
+	p.remember(time.Now())
+	p.update(func() bool {
+		same := reflect.DeepEqual(p.facts, p.Facts)
+		if p.facts = p.Facts; p.Denied && !same {
+			p.root, p.backlog, p.picture = document.Empty(document.DefaultSchema), nil, nil
+		}
+		return !same
+	})
+}
+
+// keep returns the function that stores an answer unless it comes with an error.
+func keep[T any](to *T) func(T, error) error {
+	return func(v T, err error) error {
+		if err == nil {
+			*to = v
+		}
+		return err
+	}
+}
+
+func (p *poller) askController(ctx context.Context, epoch uint64) error {
+	controller, before := p.Backend.Controller, p.Facts.Controller
+	if err := keep(&p.Facts.Controller)(controller.Status(ctx)); err != nil {
+		return err
+	}
+	// The history costs the controller more than its status does.
+	if age := time.Since(p.fencesAt); age >= 4*pollPeriod || age >= pollPeriod && (!before.Idle || before != p.Facts.Controller) {
+		_ = keep(&p.Fences)(controller.FenceHistory(ctx, "")) // asked again soon
+		p.fencesAt = time.Now()
+	}
+	if (!p.known || epoch != p.epoch) && keep(&p.Access)(p.Records.Access(ctx)) == nil {
+		p.known, p.epoch, p.retries = true, epoch, slowPolls
+	}
+	if p.Access.Blind {
+		p.Changes = nil
+	} else if p.retries > 0 {
+		p.retries--
+		if keep(&p.Changes)(p.Records.Changes(ctx)) == nil && len(p.Changes) > 0 && p.Changes[0].Epoch >= epoch {
+			p.retries = 0
+		}
+	}
+	return nil
+}
+
+// remember notes when each state began. Of one that was there at the first look, nobody knows.
+func (p *poller) remember(now time.Time) {
+	keys := slices.Clone(p.Silent)
+	for _, e := range p.Fences {
+		if e.Completed.IsZero() {
+			keys = append(keys, e.ID)
+		}
+	}
+	for _, n := range p.Ring.View.Nodes {
+		if n.Member {
+			keys = append(keys, view.Joined+n.Name)
+		} else {
+			keys = append(keys, n.Name)
+		}
+	}
+	if p.Facts.Controller.DC == "" {
+		keys = append(keys, view.NoDC)
+	}
+	seen := map[string]time.Time{}
+	for _, key := range keys {
+		since, old := p.Seen[key]
+		if !old && p.Seen != nil {
+			since = now
+		}
+		seen[key] = since
+	}
+	p.Seen = seen
+}

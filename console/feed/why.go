@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package feed
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
+)
+
+const (
+	maxAnswers = 64
+	whyTimeout = 10 * time.Second
+)
+
+type question struct {
+	explain.Question
+	past time.Time // of a saved input
+}
+
+type answer struct {
+	*explain.Answer
+	err     error
+	version cib.Version   // that it is for
+	pending chan struct{} // open while another one is being worked out
+}
+
+type inquiry struct {
+	question
+	scene *view.Scene
+	into  *answer
+}
+
+// Why returns the answer to a question about a scene, or nil while it is not ready by the
+// deadline. Meanwhile an answer for an earlier state of the same configuration stands in.
+func (f *Feed) Why(ctx context.Context, s *view.Scene, asked explain.Question, deadline time.Time) (*view.Why, error) {
+	if s.Access.Blind {
+		return nil, errors.New("Your role hides parts of the configuration, so the cause cannot be worked out.")
+	}
+	q, version := question{Question: asked}, operation.VersionOf(s.Root)
+	if s.Paper {
+		q.past = s.At
+	}
+	f.mu.Lock()
+	if f.answers[q] == nil {
+		if len(f.answers) >= maxAnswers {
+			clear(f.answers)
+		}
+		f.answers[q] = &answer{}
+	}
+	a := f.answers[q]
+	if a.version != version && a.pending == nil {
+		select {
+		case f.why <- inquiry{q, s, a}:
+			a.pending = make(chan struct{})
+		default: // asked again when the next answer is ready
+		}
+	}
+	pending := a.pending
+	f.mu.Unlock()
+	if pending != nil {
+		Pause(ctx, time.Until(deadline), pending)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if a.Answer == nil || a.version.Epoch != version.Epoch {
+		return nil, a.err
+	}
+	return s.Why(a.Answer), nil
+}
+
+func (f *Feed) explain(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case in := <-f.why:
+			limited, cancel := context.WithTimeout(ctx, whyTimeout)
+			found, err := explain.Explain(sched.Input{CIB: in.scene.Decidable(), Now: in.scene.At, Canceled: limited.Err}, in.Question)
+			if limited.Err() != nil && (found == nil || len(found.Changes) == 0) {
+				found, err = nil, fmt.Errorf("The search took too long. Try crm_resource --explain --resource %s", in.Resource)
+			}
+			cancel()
+			if found != nil {
+				found.Fates = nil // they hold the whole decision
+			}
+			f.update(func() bool {
+				close(in.into.pending)
+				*in.into = answer{Answer: found, err: err, version: operation.VersionOf(in.scene.Root)}
+				return true
+			})
+		}
+	}
+}

@@ -1,0 +1,246 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package job
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/plan"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+const (
+	tick = 200 * time.Millisecond
+	// patience is how long one step is followed. After it the cluster itself takes back
+	// what a move or restart borrowed, in case this node has died.
+	patience = 30 * time.Minute
+	// grace is how long the cluster must rest before a move counts as not happening.
+	grace = 5 * time.Second
+)
+
+// Progress is how far a job has come.
+type Progress struct {
+	view.Mark
+	Ended bool
+	Rows  []view.Mark // one for each row of the plan
+}
+
+// A Job is a plan that is being carried out.
+type Job struct {
+	ID    string
+	Plan  *plan.Plan
+	Trial string // the id of its trial, if it began one
+
+	feed    *feed.Feed
+	before  *view.Scene // at the start of the present step
+	epoch   uint64      // that the next write expects
+	fenced  bool        // the node's return may have changed the configuration
+	written bool        // Begin made the first step
+	moves   map[*plan.Move]view.Mark
+
+	mu       sync.Mutex
+	progress Progress // guarded by mu
+}
+
+// Begin makes the plan's first write, if it starts with one. With a timer the cluster
+// undoes that unless it is kept. [Job.Run] does the rest.
+func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
+	p.After = nil // a whole CIB
+	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}
+	j.publish(view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, false)
+	first := p.Steps[0]
+	if j.written = first.Kind <= plan.TakeBack; !j.written {
+		return j, nil
+	}
+	if first.Kind == plan.Borrow && plan.MayTry(s.Access) && s.Trial() == nil {
+		timer = patience
+	}
+	return j, j.write(ctx, first, timer)
+}
+
+// Progress returns the present state. It is safe to call while the job runs.
+func (j *Job) Progress() Progress {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.progress
+}
+
+// Run returns when the job has ended. After a failure it only gives back what it borrowed.
+func (j *Job) Run(ctx context.Context) {
+	var err error
+	skipped := ""
+	for i, step := range j.Plan.Steps {
+		switch {
+		case step.Kind == plan.Return:
+			err = errors.Join(err, j.giveBack(ctx, step))
+			if err == nil {
+				err = j.follow(ctx, i)
+			}
+		case err != nil:
+			skipped = " The remaining steps were not made, and the earlier ones stay."
+		default:
+			err = j.run(ctx, i, step)
+		}
+	}
+	end := view.Mark{Tone: view.Good, Word: "Done."}
+	switch {
+	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled):
+		end = view.Mark{Tone: view.Warn, Word: "Still running; the console has stopped waiting." + skipped}
+	case errors.Is(err, ErrOvertaken):
+		end = view.Mark{Tone: view.Bad, Word: "Stopped halfway: somebody else changed the configuration. The earlier steps stay."}
+	case err != nil:
+		end = view.Mark{Tone: view.Bad, Word: "Failed: " + err.Error() + "." + skipped}
+	}
+	j.before = nil
+	j.publish(end, true)
+}
+
+func (j *Job) run(ctx context.Context, i int, step plan.Step) error {
+	if i > 0 || !j.written {
+		limited, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		if err := j.perform(limited, step, j.before); err != nil {
+			return err
+		}
+	}
+	return j.follow(ctx, i)
+}
+
+// giveBack is done even while the console shuts down.
+func (j *Job) giveBack(ctx context.Context, step plan.Step) (err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	defer cancel()
+	for range writeTries {
+		if err = j.write(ctx, step, 0); !errors.Is(err, ErrOvertaken) {
+			break
+		}
+	}
+	return err
+}
+
+// follow waits until the moves of a step have happened and the cluster is at rest.
+func (j *Job) follow(ctx context.Context, step int) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	began := time.Now()
+	for busy := began; feed.Pause(ctx, tick, nil); j.feed.Refresh() {
+		s, err := j.feed.Scene(ctx)
+		if err != nil {
+			return err
+		}
+		open, failure := j.observe(s, step)
+		awaited := j.Plan.Steps[step].Kind == plan.AwaitNode && slices.Contains(open, j.Plan.Steps[step].Name)
+		if !s.Controller.Idle || len(s.Silent) > 0 || s.Epoch() < j.epoch || awaited {
+			busy = time.Now()
+		}
+		waitsFor := cmp.Or(view.List(s.Silent), view.List(open), "the cluster to come to rest")
+		j.publish(view.Mark{Tone: view.Busy, Word: "Running: waiting for " + waitsFor + ".", Since: began}, false)
+		switch rest := time.Since(busy); {
+		case rest < 2*tick:
+		case failure != nil || len(open) == 0:
+			j.before = s
+			return failure
+		case rest > grace:
+			return fmt.Errorf("the cluster did not do as planned with %s; see its page for why", view.List(open))
+		}
+	}
+	return ctx.Err()
+}
+
+// observe updates the moves of a step, and returns the rows that are not done.
+func (j *Job) observe(s *view.Scene, step int) (open []string, failure error) {
+	for _, row := range j.Plan.Rows {
+		for i := range row.Moves {
+			m := &row.Moves[i]
+			if m.Step != step {
+				continue
+			}
+			if tone := j.moves[m].Tone; tone != view.Good && tone != view.Bad {
+				j.moves[m] = stateOf(m, j.before, s)
+			}
+			switch state := j.moves[m]; state.Tone {
+			case view.Good:
+			case view.Bad:
+				failure = cmp.Or(failure, errors.New(row.Name+": "+state.Word))
+			default:
+				open = append(open, row.Name)
+			}
+		}
+	}
+	return slices.Compact(open), failure
+}
+
+func (j *Job) publish(m view.Mark, ended bool) {
+	p := Progress{Mark: m, Ended: ended}
+	order := []view.Tone{view.Good, "", view.Busy, view.Bad}
+	for _, row := range j.Plan.Rows {
+		worst := done
+		for i := range row.Moves {
+			if state := j.moves[&row.Moves[i]]; slices.Index(order, state.Tone) > slices.Index(order, worst.Tone) {
+				worst = state
+			}
+		}
+		if worst.Tone == "" {
+			worst = view.Mark{Tone: view.Off, Word: map[bool]string{false: "waiting", true: "not done"}[ended]}
+		}
+		p.Rows = append(p.Rows, worst)
+	}
+	j.mu.Lock()
+	same := reflect.DeepEqual(p, j.progress)
+	j.progress = p
+	j.mu.Unlock()
+	if !same {
+		j.feed.Notify()
+	}
+}
+
+var done = view.Mark{Tone: view.Good, Word: "done"}
+
+// stateOf tells from two scenes how far a move is; the zero value is that it has not begun.
+func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
+	is, was, node := now.Service(m.Resource), before.Service(m.Resource), cmp.Or(m.To, m.From)
+	reached := m.Blocked || is == nil && m.Verb == "Stop"
+	if n := now.Node(m.Node); n != nil {
+		reached = !n.Unclean && n.Online == (m.Verb == "Join")
+	}
+	if is != nil && !m.Blocked {
+		for _, f := range now.Failures {
+			old := slices.ContainsFunc(before.Failures, func(o view.Failure) bool { o.Count = f.Count; return o == f })
+			if f.Resource == is.ID && !old && (f.Node == node || f.Node == m.From) {
+				return view.Mark{Tone: view.Bad, Word: fmt.Sprintf("%s failed on %s: %s", f.Task, f.Node, cmp.Or(f.Reason, f.Result))}
+			}
+		}
+		for _, op := range []view.Op{is.Last(m.From), is.Last(node)} {
+			if op.Pending {
+				return view.Mark{Tone: view.Busy, Word: "running", Since: op.At}
+			}
+		}
+		switch active, promoted := slices.Contains(is.On, node), slices.Contains(is.Promoted, node); m.Verb {
+		case "Stop":
+			reached = !slices.Contains(is.On, m.From)
+		case "Demote":
+			reached = !slices.Contains(is.Promoted, m.From)
+		case "Promote":
+			reached = promoted
+		case "Start", "Move", "Migrate":
+			reached = active
+		default: // it ends as it began, but for a new operation
+			reached = active && (was == nil || was.Last(node) != is.Last(node)) && (promoted || m.Next != status.RolePromoted)
+		}
+	}
+	if reached {
+		return done
+	}
+	return view.Mark{}
+}

@@ -1,0 +1,176 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package job
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/plan"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/pengine/explain"
+)
+
+// Client is the update-client of the console's writes.
+const Client = "console"
+
+const writeTries = 50
+
+// ErrOvertaken is returned where the configuration is not that of the plan any more.
+var ErrOvertaken = errors.New("job: the configuration has changed")
+
+// Permitted asks the CIB daemon whether it would take the first write of a plan.
+func Permitted(ctx context.Context, store cib.Store, s *view.Scene, p *plan.Plan) error {
+	if len(s.Access.Roles) == 0 || len(p.Steps) == 0 || p.Steps[0].Kind > plan.Borrow {
+		return nil
+	}
+	next, _ := p.Steps[0].Change.Apply(s.Root)
+	diff := patch.Make(s.Root, next)
+	if diff == nil {
+		return nil
+	}
+	patch.WithoutVersions(diff)
+	_, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), DryRun: true})
+	return err
+}
+
+// Keep ends the trial with an id and keeps its change.
+func Keep(ctx context.Context, store cib.Store, id string) error {
+	root, err := read(ctx, store, false)
+	if err != nil {
+		return err
+	}
+	if t, ok := trial.Pending(root); !ok || t.ID != id {
+		return errors.New("This change has been kept or undone already; see the history.")
+	}
+	diff, err := trial.Confirm(root)
+	if err == nil {
+		_, err = do(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+	}
+	return err
+}
+
+func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, error) {
+	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: headOnly})
+	if err != nil {
+		return nil, err
+	}
+	return document.Parse(res.Output)
+}
+
+// do repeats a write while its outcome is open. Its id keeps it from counting twice.
+func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
+	req.ID, req.Client = rand.Text(), Client
+	for range writeTries {
+		res, err = store.Do(ctx, req)
+		if cib.OutcomeOf(err) != cib.OutcomeOpen {
+			return res, err
+		}
+		if !feed.Pause(ctx, tick, nil) {
+			break
+		}
+	}
+	return res, fmt.Errorf("it is not known whether the change was made; see the history: %w", err)
+}
+
+// swap turns the configuration of root into that of next, unless somebody has changed it.
+// A patchset fits one version, which the status moves on too; so it is renumbered and sent again.
+func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
+	was := operation.VersionOf(root)
+	diff := patch.Make(root, next)
+	if diff == nil {
+		return was.Epoch, nil
+	}
+	version := document.Child(diff, "version")
+	version.RemoveChild(document.Child(version, "target")) // the cluster counts
+	for range writeTries {
+		res, err := do(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+		if refusal, ok := errors.AsType[*cib.Error](err); !ok || refusal.Code != cib.CodeOld {
+			return res.Version.Epoch, err
+		}
+		head, err := read(ctx, store, true)
+		if err != nil {
+			return 0, err
+		}
+		now := operation.VersionOf(head)
+		if now.AdminEpoch != was.AdminEpoch || now.Epoch != was.Epoch {
+			return 0, ErrOvertaken
+		}
+		document.SetVersions(document.Child(version, "source"), now.AdminEpoch, now.Epoch, now.NumUpdates)
+	}
+	return 0, errors.New("the cluster is too busy; nothing was written, try again")
+}
+
+// write makes a step's change. Only giving back what was borrowed goes on after somebody else's change.
+func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
+	root, err := read(ctx, j.feed.Store, false)
+	if err != nil {
+		return err
+	}
+	if operation.VersionOf(root).Epoch != j.epoch && step.Kind != plan.Return && !j.fenced {
+		return ErrOvertaken
+	}
+	base := root
+	if t, ok := trial.Pending(root); ok && (step.Kind == plan.TakeBack || step.Kind == plan.Return && t.ID == j.Trial) {
+		base = trial.Without(root)
+	}
+	next, conflicts := step.Change.Apply(base)
+	if len(conflicts) > 0 {
+		return fmt.Errorf("somebody has changed %s meanwhile", conflicts[0])
+	}
+	if span > 0 {
+		if next, err = trial.Begin(root, next, time.Now(), span); err != nil {
+			return err
+		}
+		t, _ := trial.Pending(next)
+		j.Trial = t.ID
+	}
+	j.epoch, err = swap(ctx, j.feed.Store, root, next)
+	return err
+}
+
+func (j *Job) perform(ctx context.Context, step plan.Step, s *view.Scene) error {
+	controller, e := j.feed.Controller, step.Edit
+	switch step.Kind {
+	case plan.Fence:
+		j.fenced = true
+		return controller.Fence(ctx, step.Name, s.Options.FencingAction, time.Duration(s.Options.FencingTimeoutMS)*time.Millisecond, 0)
+	case plan.ConfirmOff:
+		return controller.ConfirmFenced(ctx, step.Name)
+	case plan.AwaitNode:
+		return nil
+	case plan.Revoke:
+		return j.ticket(ctx, "id", step.Name, "granted", "false")
+	case plan.Status:
+	default:
+		return j.write(ctx, step, 0)
+	}
+	switch e.Kind {
+	case explain.GrantTicket:
+		return j.ticket(ctx, "id", e.ID, "granted", "true", "standby", "false", "last-granted", strconv.FormatInt(time.Now().Unix(), 10))
+	case explain.CleanUp, explain.Forget:
+		return controller.Cleanup(ctx, crmd.CleanupRequest{Resource: e.Resource, Node: e.Node, FailuresOnly: e.Kind == explain.CleanUp})
+	}
+	return j.feed.Store.SetAttr(ctx, cib.AttrUpdate{Node: e.Node, Name: e.Name, Value: e.Value, Delete: e.Value == "", Utilization: e.Kind == explain.SetCapacity})
+}
+
+func (j *Job) ticket(ctx context.Context, attrs ...string) error {
+	tickets := document.New("tickets")
+	document.Add(tickets, "ticket_state", attrs...)
+	_, err := do(ctx, j.feed.Store, cib.Request{Op: cib.OpModify, Section: "status", Data: document.Compact(tickets), CanCreate: true})
+	return err
+}

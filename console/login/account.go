@@ -1,0 +1,113 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package login
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os/exec"
+	"os/user"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// The names of package ipc, which would bring gRPC into the helper.
+const (
+	daemonUser    = "hacluster"
+	operatorGroup = "haclient"
+)
+
+// maxPassword is the longest that both unix_chkpwd and saslauthd read whole.
+const maxPassword = 255
+
+// plainName reports whether a name may be an account's, local or of a directory.
+func plainName(name string) bool {
+	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.@"
+	return name != "" && len(name) <= 64 && !strings.ContainsAny(name[:1], "-.@0123456789") && strings.Trim(name, allowed) == ""
+}
+
+// Shadow checks the password of a local account with the helper program of pam_unix.
+func Shadow(ctx context.Context, name string, password []byte) error {
+	check := exec.CommandContext(ctx, "/sbin/unix_chkpwd", name, "nonull")
+	check.Stdin = io.MultiReader(bytes.NewReader(password), strings.NewReader("\x00"))
+	if err := check.Run(); err != nil {
+		return fmt.Errorf("wrong password, or the account is locked or unknown (unix_chkpwd: %w)", err)
+	}
+	// The first call accepts an account that has expired.
+	if err := exec.CommandContext(ctx, "/sbin/unix_chkpwd", name, "chkexpiry").Run(); err != nil {
+		return fmt.Errorf("the account or its password has expired (unix_chkpwd: %w)", err)
+	}
+	return nil
+}
+
+// Saslauthd returns a check by the saslauthd at a socket, for the PAM service quorate-console.
+func Saslauthd(socket string) func(context.Context, string, []byte) error {
+	return func(ctx context.Context, name string, password []byte) error {
+		conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+		if err != nil {
+			return fmt.Errorf("saslauthd: %w", err)
+		}
+		defer conn.Close()
+		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+		// The last two are the realm and the client's address, which older releases leave unread.
+		var packet []byte
+		for _, field := range [][]byte{[]byte(name), password, []byte("quorate-console"), nil, nil} {
+			packet = append(binary.BigEndian.AppendUint16(packet, uint16(len(field))), field...)
+		}
+		defer clear(packet)
+		var head [4]byte
+		if _, err = conn.Write(packet); err == nil {
+			_, err = io.ReadFull(conn, head[:])
+		}
+		if err != nil {
+			return fmt.Errorf("saslauthd: %w", err)
+		}
+		if string(head[2:]) != "OK" {
+			return errors.New("saslauthd does not accept the password")
+		}
+		return nil
+	}
+}
+
+// Become gives up root for a member of haclient.
+func Become(ctx context.Context, name string) (string, error) {
+	uid, errUser := ids(ctx, "-u", name)
+	gid, errGroup := ids(ctx, "-g", name)
+	groups, errGroups := ids(ctx, "-G", name)
+	operators, errOperators := user.LookupGroup(operatorGroup)
+	switch err := cmp.Or(errUser, errGroup, errGroups, errOperators); {
+	case err != nil:
+		return "", err
+	case uid[0] == 0:
+		return "", errors.New("root may not log in")
+	case !slices.ContainsFunc(groups, func(g int) bool { return strconv.Itoa(g) == operators.Gid }):
+		return "", errors.New("not a member of group " + operatorGroup)
+	}
+	if err := errors.Join(syscall.Setgroups(groups), syscall.Setgid(gid[0]), syscall.Setuid(uid[0])); err != nil {
+		return "", fmt.Errorf("give up root: %w", err)
+	}
+	return fmt.Sprint(name, uid, groups), nil
+}
+
+// ids asks id(1), which knows directory services. Without cgo, Go reads local files only.
+func ids(ctx context.Context, which, name string) ([]int, error) {
+	out, err := exec.CommandContext(ctx, "/usr/bin/id", which, "--", name).Output()
+	var list []int
+	for word := range strings.SplitSeq(strings.TrimSpace(string(out)), " ") {
+		n, errNumber := strconv.Atoi(word)
+		if err := cmp.Or(err, errNumber); err != nil {
+			return nil, fmt.Errorf("id %s %s: %w", which, name, err)
+		}
+		list = append(list, n)
+	}
+	return list, nil
+}

@@ -1,0 +1,114 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package login
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"sync"
+	"time"
+)
+
+// A Session is a helper that has become a user. It is safe for concurrent use.
+type Session struct {
+	// Identity is the same for sessions with the same user and groups.
+	Identity string
+
+	mu   sync.Mutex // one request at a time
+	conn *net.UnixConn
+}
+
+// Open logs in. The error is [ErrRefused] unless the helper itself is at fault.
+func Open(socket, name, password string) (*Session, error) {
+	if len(name)+len(password) > maxPacket/16 {
+		return nil, ErrRefused
+	}
+	s, err := dial(socket)
+	if err != nil {
+		return nil, err
+	}
+	r, _, err := s.call(request{Op: opLogin, User: name, Password: []byte(password)})
+	if err != nil {
+		_ = s.Close()
+		return nil, err
+	}
+	s.Identity = r.Identity
+	return s, nil
+}
+
+// Summary returns what "consoled summary" prints. It needs no login.
+func Summary(socket string) ([]byte, error) {
+	s, err := dial(socket)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	_, out, err := s.call(request{Op: opSummary})
+	if err != nil {
+		return nil, err
+	}
+	defer out.Close()
+	_ = out.SetDeadline(time.Now().Add(patience)) // a pipe has deadlines
+	return io.ReadAll(io.LimitReader(out, maxPacket))
+}
+
+// Connect returns a socket that the user connected to a daemon, named as in "cibd".
+func (s *Session) Connect(_ context.Context, daemon string) (net.Conn, error) {
+	_, file, err := s.call(request{Op: opConnect, Daemon: daemon})
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return net.FileConn(file)
+}
+
+// Report returns the tar archive that crm_report collects on this node, as the user.
+func (s *Session) Report(from time.Time) (io.ReadCloser, error) {
+	_, file, err := s.call(request{Op: opReport, From: from.Unix()})
+	if err != nil {
+		return nil, err
+	}
+	return file, nil
+}
+
+// Alive reports whether the helper still answers.
+func (s *Session) Alive() bool {
+	r, _, _ := s.call(request{})
+	return r.Error != ""
+}
+
+// Close ends the helper.
+func (s *Session) Close() error { return s.conn.Close() }
+
+func dial(socket string) (*Session, error) {
+	conn, err := net.DialUnix("unixpacket", nil, &net.UnixAddr{Name: socket})
+	if err != nil {
+		return nil, fmt.Errorf("login: %w; see systemctl status quorate-console-login.socket", err)
+	}
+	return &Session{conn: conn}, nil
+}
+
+func (s *Session) call(q request) (r reply, file *os.File, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err = errors.Join(s.conn.SetDeadline(time.Now().Add(patience)), send(s.conn, q, nil)); err == nil {
+		r, file, err = readReply(s.conn)
+	}
+	switch {
+	case err != nil:
+		_ = s.Close() // a late answer would be taken for that of the next request
+		err = fmt.Errorf("login: the helper does not answer: %w", err)
+	case r.Refused:
+		err = ErrRefused
+	case r.Error != "":
+		err = errors.New("login: " + r.Error)
+	case file == nil && q.Op != opLogin:
+		err = errors.New("login: the helper passed no descriptor")
+	}
+	return r, file, err
+}

@@ -1,0 +1,125 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package login
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/internal/paths"
+)
+
+// A Helper serves one connection of consoled.
+type Helper struct {
+	Paths   paths.Tree
+	Libexec string // the folder of consoled
+	Log     io.Writer
+	// Verify checks a password; see [Shadow] and [Saslauthd].
+	Verify func(ctx context.Context, name string, password []byte) error
+	// Become turns this process into a user and returns the identity; see [Become].
+	Become func(ctx context.Context, name string) (string, error)
+}
+
+// Serve returns when the other side closes the connection, or after a refusal.
+func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
+	_ = c.SetReadDeadline(time.Now().Add(patience)) // fails only where the read does
+	q, err := readRequest(c)
+	if err != nil {
+		return err
+	}
+	identity, err := h.admit(ctx, q)
+	if err != nil {
+		fmt.Fprintf(h.Log, "login of %.64q refused: %v\n", q.User, err)
+		return send(c, reply{Refused: true}, nil)
+	}
+	if q.Op == opSummary {
+		if err := answer(c)(h.run(ctx, "consoled", "summary")); err != nil {
+			return err
+		}
+		_, _ = readRequest(c) // stay until the output has been read, and serve nothing else
+		return nil
+	}
+	err = errors.Join(c.SetReadDeadline(time.Time{}), send(c, reply{Identity: identity}, nil))
+	for err == nil {
+		if q, err = readRequest(c); err == nil {
+			err = answer(c)(h.open(ctx, q))
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+func (h Helper) admit(ctx context.Context, q request) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	defer clear(q.Password)
+	switch {
+	case q.Op == opSummary:
+		return h.Become(ctx, daemonUser)
+	case q.Op != opLogin:
+		return "", errors.New("the first request is no login")
+	case !plainName(q.User):
+		return "", errors.New("no account has such a name")
+	case len(q.Password) == 0 || len(q.Password) > maxPassword || bytes.IndexByte(q.Password, 0) >= 0:
+		return "", errors.New("the password is empty, too long or has a NUL")
+	}
+	if err := h.Verify(ctx, q.User, q.Password); err != nil {
+		return "", err
+	}
+	return h.Become(ctx, q.User)
+}
+
+// answer returns the function that sends a descriptor, or why there is none.
+func answer(c *net.UnixConn) func(*os.File, error) error {
+	return func(file *os.File, err error) error {
+		if err != nil {
+			return send(c, reply{Error: err.Error()}, nil)
+		}
+		defer file.Close()
+		return send(c, reply{}, file)
+	}
+}
+
+func (h Helper) open(ctx context.Context, q request) (*os.File, error) {
+	switch {
+	case q.Op == opReport:
+		return h.run(ctx, "../../sbin/quorate", "crm_report", "--collect", "--from=@"+strconv.FormatInt(q.From, 10))
+	case q.Op != opConnect || !slices.Contains([]string{"cibd", "crmd", "lrmd", "messagingd"}, q.Daemon):
+		return nil, errors.New("unknown request")
+	}
+	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: h.Paths.Socket(q.Daemon)})
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.File()
+}
+
+// run starts one of our programs and returns its output. It ends with ctx at the latest.
+func (h Helper) run(ctx context.Context, name string, args ...string) (*os.File, error) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer w.Close()
+	cmd := exec.CommandContext(ctx, filepath.Join(h.Libexec, name), args...)
+	cmd.Stdout, cmd.Stderr = w, h.Log
+	if err := cmd.Start(); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	go func() { _ = cmd.Wait() }() // the reader notices output that ends early
+	return r, nil
+}

@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package login
+
+import (
+	"encoding/json"
+	"errors"
+	"net"
+	"os"
+	"syscall"
+	"time"
+)
+
+// Socket is where systemd listens for the helper.
+const Socket = "/run/quorate-console-login.sock"
+
+// ErrRefused is the one answer to a wrong name, a wrong password and an account that may not log in.
+var ErrRefused = errors.New("login: refused")
+
+const (
+	maxPacket = 64 << 10
+	patience  = 20 * time.Second // for one answer, which a directory server may delay
+)
+
+// A connection begins with opLogin or opSummary. The others follow a login.
+const (
+	opLogin   = "login"
+	opSummary = "summary"
+	opConnect = "connect"
+	opReport  = "report"
+)
+
+type request struct {
+	Op, User, Daemon string
+	Password         []byte
+	From             int64 // of a report, in Unix time
+}
+
+type reply struct {
+	Refused  bool
+	Error    string
+	Identity string
+}
+
+// send writes one packet, with a descriptor if file is not nil.
+func send(c *net.UnixConn, v any, file *os.File) error {
+	data, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	var rights []byte
+	if file != nil {
+		rights = syscall.UnixRights(int(file.Fd()))
+	}
+	_, _, err = c.WriteMsgUnix(data, rights, nil)
+	return err
+}
+
+func readRequest(c *net.UnixConn) (r request, err error) {
+	data := make([]byte, maxPacket)
+	defer clear(data)
+	n, err := c.Read(data)
+	if err == nil {
+		err = json.Unmarshal(data[:n], &r)
+	}
+	return r, err
+}
+
+func readReply(c *net.UnixConn) (r reply, file *os.File, err error) {
+	data, control := make([]byte, maxPacket), make([]byte, syscall.CmsgSpace(4))
+	n, nc, _, _, err := c.ReadMsgUnix(data, control)
+	if err != nil {
+		return r, nil, err
+	}
+	if err := json.Unmarshal(data[:n], &r); err != nil {
+		return r, nil, err
+	}
+	if list, _ := syscall.ParseSocketControlMessage(control[:nc]); len(list) == 1 {
+		if fds, _ := syscall.ParseUnixRights(&list[0]); len(fds) == 1 {
+			_ = syscall.SetNonblock(fds[0], true) // so that Close ends a Read
+			file = os.NewFile(uintptr(fds[0]), "login helper")
+		}
+	}
+	return r, file, nil
+}

@@ -1,0 +1,155 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package peers
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/console/cert"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/internal/atomicfile"
+)
+
+const (
+	timeout    = 4 * time.Second
+	maxSummary = 16 << 10
+	maxPeers   = 100
+)
+
+// A Summary is a cluster's verdict, without its configuration.
+type Summary struct {
+	Cluster  string    `json:"cluster"`
+	Tone     view.Tone `json:"tone"`
+	Verdict  string    `json:"verdict"`
+	Services int       `json:"services"`
+	Down     int       `json:"down"`
+	Nodes    int       `json:"nodes"`
+	Online   int       `json:"online"`
+	At       time.Time `json:"at"`
+}
+
+// Summarize returns the summary of a scene.
+func Summarize(s *view.Scene, now time.Time) Summary {
+	v := s.Verdict()
+	sum := Summary{Cluster: s.Ring.ClusterName, Tone: v.Tone, Verdict: v.Word, Services: len(s.Services), Down: len(s.Down()), Nodes: len(s.Nodes), At: now}
+	for _, n := range s.Nodes {
+		if n.Online {
+			sum.Online++
+		}
+	}
+	return sum
+}
+
+// A Peer is another cluster's console with what it said, or why it said nothing.
+type Peer struct {
+	Summary
+	URL string
+}
+
+// Fetch asks the consoles that a file lists as lines "NAME URL PIN TOKEN". Of several
+// lines with one name, which are the nodes of one cluster, the first that answers counts.
+func Fetch(ctx context.Context, file string) ([]Peer, error) {
+	text, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var lines [][]string
+	for i, line := range strings.Split(string(text), "\n") {
+		switch f := strings.Fields(line); {
+		case len(f) == 0 || strings.HasPrefix(f[0], "#"):
+		case len(f) != 4 || !strings.HasPrefix(f[1], "https://") || len(lines) == maxPeers:
+			return nil, fmt.Errorf("%s:%d: expected NAME https://HOST:PORT PIN TOKEN as quorate console share prints it, at most %d times", file, i+1, maxPeers)
+		default:
+			lines = append(lines, f)
+		}
+	}
+	all := make([]Peer, len(lines))
+	var wg sync.WaitGroup
+	for i, f := range lines {
+		wg.Go(func() {
+			s, err := ask(ctx, f[1], f[2], f[3])
+			if err != nil {
+				s = Summary{Tone: view.Bad, Verdict: "No answer: " + err.Error()}
+			}
+			s.Cluster = f[0]
+			all[i] = Peer{s, f[1]}
+		})
+	}
+	wg.Wait()
+	var list []Peer
+	for _, p := range all {
+		if i := slices.IndexFunc(list, func(o Peer) bool { return o.Cluster == p.Cluster }); i < 0 {
+			list = append(list, p)
+		} else if list[i].At.IsZero() {
+			list[i] = p
+		}
+	}
+	return list, nil
+}
+
+func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+"/summary", nil)
+	if err != nil {
+		return s, err
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	// A bare transport follows no redirect and uses no proxy.
+	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
+		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pin takes the place of a chain
+		VerifyConnection: func(c tls.ConnectionState) error {
+			if cert.Pin(c.PeerCertificates[0]) != pin {
+				return errors.New("its key is not the pinned one; if it was replaced, run quorate console share there again")
+			}
+			return nil
+		},
+	}}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return s, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return s, errors.New(resp.Status)
+	}
+	err = json.NewDecoder(io.LimitReader(resp.Body, maxSummary)).Decode(&s)
+	return s, err
+}
+
+// Share makes a token and adds its digest to a file.
+func Share(file string) (string, error) {
+	old, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = os.MkdirAll(filepath.Dir(file), 0o755)
+	}
+	if err != nil {
+		return "", err
+	}
+	token := rand.Text()
+	return token, atomicfile.WriteFile(file, fmt.Appendf(old, "%s %s\n", digest(token), time.Now().Format(time.DateOnly)), 0o644)
+}
+
+// Accepts reports whether [Share] made the token for this file.
+func Accepts(file, token string) bool {
+	text, _ := os.ReadFile(file) // no file, no token
+	return strings.Contains("\n"+string(text), "\n"+digest(token))
+}
+
+func digest(token string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(token))) }

@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package program
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"os/user"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/net/netutil"
+
+	"github.com/quorate/quorate/console/cert"
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/login"
+	"github.com/quorate/quorate/console/web"
+	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/paths"
+)
+
+const (
+	defaultPort    = "7630"
+	settingsDir    = "/etc/quorate/console"
+	stateDir       = "/var/lib/quorate-console"
+	maxConnections = 1024
+	// gcPercent trades processor time for memory: the heap is mostly copies of the CIB.
+	gcPercent = 50
+)
+
+// Setup defines the daemon's own flags and returns its body.
+func Setup(flags *flag.FlagSet) func(context.Context, *daemon.Env) error {
+	listen := flags.String("listen", ":"+defaultPort, "`address` that serves the console")
+	names := flags.String("names", "", "more host `names` and addresses for the self-signed certificate, with commas between them")
+	return func(ctx context.Context, env *daemon.Env) error {
+		debug.SetGCPercent(gcPercent)
+		host, err := os.Hostname()
+		if err != nil {
+			return err
+		}
+		k := certificates(env.Paths)
+		k.Log, k.Addresses = env.Log, addresses()
+		k.Names = strings.FieldsFunc(host+",localhost,"+*names, func(r rune) bool { return r == ',' || r == ' ' })
+		if err := os.MkdirAll(k.State, 0o700); err != nil {
+			return err
+		}
+		if _, err := k.Get(nil); err != nil {
+			return daemon.Final(err)
+		}
+		lis, err := net.Listen("tcp", cmp.Or(*listen, ":"+defaultPort))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			return daemon.Final(fmt.Errorf("%w: %s; end it, or set CONSOLE_LISTEN in /etc/default/quorate", err, holder(*listen)))
+		} else if err != nil {
+			return err
+		}
+		return serve(ctx, env, host, lis, k)
+	}
+}
+
+func certificates(tree paths.Tree) *cert.Keeper {
+	return &cert.Keeper{Given: tree.Abs(settingsDir), State: tree.Abs(stateDir), Now: time.Now}
+}
+
+func serve(ctx context.Context, env *daemon.Env, host string, lis net.Listener, k *cert.Keeper) error {
+	console := web.New(web.Config{
+		Node: host, Settings: env.Paths.Abs(settingsDir), Log: env.Log, LoginTime: time.Second,
+		Login:   func(name, password string) (feed.Backend, error) { return feed.Login(env.Paths, name, password) },
+		Summary: func() ([]byte, error) { return login.Summary(env.Paths.Abs(login.Socket)) },
+	})
+	defer console.Close()
+	server := &http.Server{
+		Handler: console, TLSConfig: &tls.Config{MinVersion: tls.VersionTLS13, GetCertificate: k.Get},
+		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, WriteTimeout: 2 * time.Minute, IdleTimeout: time.Minute,
+		MaxHeaderBytes: 64 << 10, ErrorLog: slog.NewLogLogger(quietHandshakes{env.Log.Handler()}, slog.LevelWarn),
+	}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	env.Log.Info("serving the console", "address", lis.Addr().String())
+	env.Ready()
+	if err := server.ServeTLS(netutil.LimitListener(lis, maxConnections), "", ""); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// quietHandshakes drops the line that every browser causes before it accepts a self-signed certificate.
+type quietHandshakes struct{ slog.Handler }
+
+func (h quietHandshakes) Handle(ctx context.Context, r slog.Record) error {
+	if strings.Contains(r.Message, "TLS handshake error") {
+		return nil
+	}
+	return h.Handler.Handle(ctx, r)
+}
+
+func addresses() []string {
+	all, _ := net.InterfaceAddrs() // the names remain
+	var list []string
+	for _, a := range all {
+		if n, ok := a.(*net.IPNet); ok && !n.IP.IsLinkLocalUnicast() {
+			list = append(list, n.IP.String())
+		}
+	}
+	return list
+}
+
+// holder says who listens on a port. Without root only the user can be told.
+func holder(address string) string {
+	_, port, _ := net.SplitHostPort(address)
+	port = cmp.Or(port, defaultPort)
+	number, _ := strconv.Atoi(port)
+	who := "another program"
+	for _, table := range []string{"/proc/self/net/tcp", "/proc/self/net/tcp6"} {
+		text, _ := os.ReadFile(table)
+		for line := range strings.Lines(string(text)) {
+			const local, state, uid, listening = 1, 3, 7, "0A"
+			if f := strings.Fields(line); len(f) > uid && f[state] == listening && strings.HasSuffix(f[local], fmt.Sprintf(":%04X", number)) {
+				if u, err := user.LookupId(f[uid]); err == nil {
+					who = "a program of user " + u.Username
+				}
+			}
+		}
+	}
+	return fmt.Sprintf("%s holds the port (ss -ltnp sport = :%s names it)", who, port)
+}

@@ -1,0 +1,216 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/console/job"
+	"github.com/quorate/quorate/console/plan"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd/records"
+)
+
+// foresight is how long a plan may look for what the next failure would do.
+const foresight = time.Second
+
+type timer struct {
+	Span time.Duration
+	Text string
+}
+
+var timers = []timer{{0, "never"}, {2 * time.Minute, "after 2 min unless kept"}, {5 * time.Minute, "after 5 min unless kept"}, {15 * time.Minute, "after 15 min unless kept"}}
+
+type planView struct {
+	*plan.Plan
+	Timers []timer
+}
+
+func (c *call) describe(agent string) (metadata.Agent, error) {
+	return c.feed.Describe(c.r.Context(), agent)
+}
+
+func (c *call) makePlan(s *view.Scene, q url.Values, ahead time.Duration) (*plan.Plan, error) {
+	hurry, cancel := context.WithTimeout(c.r.Context(), ahead)
+	defer cancel()
+	in := plan.Input{Scene: s, Now: time.Now(), Describe: c.describe, Undo: c.reverse, Canceled: c.r.Context().Err, Hurried: hurry.Err}
+	if s.Paper {
+		in.Now = s.At
+	}
+	return plan.Make(in, q)
+}
+
+// reverse returns what undoes a job, or a change in the history.
+func (c *call) reverse(q url.Values) (title string, change merge.Change, err error) {
+	if q.Has("job") {
+		j, err := c.findJob(q.Get("job"))
+		if err != nil {
+			return "", change, err
+		}
+		return j.Plan.Title, j.Plan.Reverse, nil
+	}
+	epoch, _ := strconv.ParseUint(q.Get("epoch"), 10, 64) // no change led to 0
+	change, err = c.feed.Records.Reverse(c.r.Context(), epoch)
+	return fmt.Sprint("change ", epoch), change, err
+}
+
+func (c *call) showPlan() error {
+	p, err := c.makePlan(c.scene, c.r.Form, foresight)
+	if err != nil {
+		return err
+	}
+	if p.Off == "" && errors.Is(job.Permitted(c.r.Context(), c.feed.Store, c.scene, p), cib.ErrDenied) {
+		p.Off = "Your role " + view.List(c.scene.Access.Roles) + " may not make this change."
+	}
+	return c.render(http.StatusOK, "plan", planView{p, timers})
+}
+
+var errChanged = refusal{http.StatusConflict, "Nothing was done: the cluster changed meanwhile. This is the new plan."}
+
+// apply makes the plan again, and carries it out if it is still the one that was shown.
+func (c *call) apply() error {
+	p, err := c.makePlan(c.scene, c.r.Form, 0)
+	if err != nil {
+		return err
+	}
+	span, err := time.ParseDuration(cmp.Or(c.get("timer"), "0"))
+	switch {
+	case p.Digest != c.get("digest"):
+		return errChanged
+	case p.Off != "":
+		return refuse(http.StatusForbidden, p.Off)
+	case p.Confirm != strings.TrimSpace(c.get("confirm")):
+		return refuse(http.StatusUnprocessableEntity, "Type "+p.Confirm+" to confirm.")
+	case err != nil || span < 0 || span > 0 && !p.Timed:
+		return refuse(http.StatusUnprocessableEntity, "This plan cannot have that timer.")
+	}
+	var j *job.Job
+	log := c.cfg.Log.With("user", c.user, "from", c.r.RemoteAddr, "action", p.Title)
+	err = c.spawn(func() (func(context.Context), error) {
+		// A browser that leaves now must not cut a write off from the steps that follow it.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.r.Context()), requestTimeout)
+		defer cancel()
+		j, err = job.Begin(ctx, c.feed, c.scene, p, span)
+		return func(ctx context.Context) {
+			log.Info("action begun", "undo_after", span)
+			j.Run(ctx)
+			log.Info("action ended", "result", j.Progress().Word)
+		}, err
+	})
+	if errors.Is(err, job.ErrOvertaken) {
+		return errChanged
+	} else if err != nil {
+		return err
+	}
+	c.locked(func() {
+		c.jobs = append(slices.DeleteFunc(c.jobs, func(old *job.Job) bool { return old.Progress().Ended }), j)
+	})
+	return c.render(http.StatusOK, "job", c.viewJob(j))
+}
+
+type jobView struct {
+	*job.Job
+	State   job.Progress
+	OnTrial *trial.Trial
+	Undo    *view.Action
+}
+
+func (c *call) recentJobs() []*job.Job {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.jobs)
+}
+
+func (c *call) findJob(id string) (*job.Job, error) {
+	for _, j := range c.recentJobs() {
+		if j.ID == id {
+			return j, nil
+		}
+	}
+	return nil, refuse(http.StatusNotFound, "This action is not known any more; see the history.")
+}
+
+func (c *call) viewJob(j *job.Job) jobView {
+	v, p := jobView{Job: j, State: j.Progress()}, j.Plan
+	switch t := c.scene.Trial(); {
+	case t != nil && t.ID == j.Trial && (p.Timed || v.State.Ended):
+		v.OnTrial = t
+	case !v.State.Ended || p.Final:
+	case j.Trial != "" && p.Timed && c.undone(p):
+		v.State.Mark = view.Mark{Tone: view.Off, Word: "Undone, as it was not kept."}
+	case p.Back != "":
+		v.Undo = &view.Action{Label: "Undo", Query: p.Back}
+	case !p.Reverse.Empty():
+		v.Undo = &view.Action{Label: "Undo", Query: view.Query("do", "undo", "job", j.ID)}
+	}
+	return v
+}
+
+func (c *call) undone(p *plan.Plan) bool {
+	now := view.Configuration(c.scene.Root)
+	next, _ := p.Reverse.Apply(now)
+	return merge.Diff(now, next).Empty()
+}
+
+func (c *call) showJob() error {
+	j, err := c.findJob(c.get("id"))
+	if err != nil {
+		return err
+	}
+	return c.render(http.StatusOK, "job", c.viewJob(j))
+}
+
+// keep ends a trial, if one is named, and puts a job out of sight.
+func (c *call) keep() error {
+	id := c.get("trial")
+	if id != "" {
+		if why := c.scene.Refusal("acls"); why != "" {
+			return refuse(http.StatusForbidden, why)
+		}
+		if err := job.Keep(c.r.Context(), c.feed.Store, id); err != nil {
+			return err
+		}
+		c.cfg.Log.Info("change kept", "user", c.user)
+	}
+	c.locked(func() {
+		c.jobs = slices.DeleteFunc(c.jobs, func(j *job.Job) bool {
+			return (j.ID == c.get("job") || id != "" && j.Trial == id) && j.Progress().Ended
+		})
+	})
+	c.feed.Notify()
+	return nil
+}
+
+type deviceCheck struct {
+	At      time.Time
+	Results []records.Check
+}
+
+func (c *call) checkDevice() error {
+	results, err := c.feed.Records.CheckDevice(c.r.Context(), c.get("id"))
+	if err == nil {
+		c.locked(func() { c.checks[c.get("id")] = deviceCheck{time.Now(), results} })
+	}
+	return err
+}
+
+func (c *call) fencingPage() error {
+	var checks map[string]deviceCheck
+	c.locked(func() { checks = maps.Clone(c.checks) })
+	return c.show("fencing", "Fencing", checks)
+}

@@ -1,0 +1,151 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"html"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/console/consoletest"
+	"github.com/quorate/quorate/console/view"
+)
+
+func TestAPlanIsForOneConfiguration(t *testing.T) {
+	shop(t, func(c client) {
+		c = c.as("writer")
+		const stop = "do=stop&id=import"
+		old := c.planned(stop)
+		c.configure("property batch-limit=7")
+		synctest.Wait()
+		c.expect("POST /apply", old, http.StatusConflict)
+		c.BeforeWrite = func() { c.configure("property batch-limit=8") }
+		if c.expect("POST /apply", c.planned(stop), http.StatusConflict); strings.Contains(c.configuration(), "Stopped") {
+			t.Error("it was applied")
+		}
+		synctest.Wait()
+		c.BeforeWrite = func() { c.Set(document.Clone(c.Root())) } // only the status moves
+		c.apply(stop, "Done.")
+	})
+}
+
+func TestAMoveLeavesNoConstraintHoweverItEnds(t *testing.T) {
+	const move = "do=move&id=shop&node=node2"
+	for name, run := range map[string]func(client){
+		"done": func(c client) { c.apply(move, "Done.") },
+		"failed": func(c client) {
+			c.Failures = []string{"shop-web_start_0@node2=1"}
+			c.apply(move, "Failed: shop: start failed on node2")
+		},
+		"ignored": func(c client) { c.Frozen = true; c.apply(move, "did not do as planned") },
+		"logged out": func(c client) {
+			c.expect("POST /apply", c.planned(move), http.StatusOK)
+			if _, pending := trial.Pending(c.Root()); !pending {
+				t.Error("the constraint would outlast this node")
+			}
+			c.do("POST /logout", "")
+			pass(time.Minute)
+		},
+	} {
+		shop(t, func(c client) {
+			before := c.configuration()
+			if run(c.as("hacluster")); c.configuration() != before {
+				t.Errorf("%s:\n%s", name, c.configuration())
+			}
+		})
+	}
+}
+
+func TestUndoLeavesLaterChangesAlone(t *testing.T) {
+	shop(t, func(c client) {
+		c = c.as("hacluster")
+		id := c.apply("do=prefer&id=db&node=node2", "Done.")
+		c.configure("property batch-limit=7")
+		synctest.Wait()
+		id = c.apply("do=undo&job="+id, "Done.")
+		c.expect("GET /edit?form=text", "", http.StatusOK, "1000: node1", "batch-limit=7")
+		c.configure("location db-home db role=Promoted 1000: node3")
+		synctest.Wait()
+		c.expect("POST /plan", "do=undo&job="+id, http.StatusUnprocessableEntity, "db-home")
+	})
+}
+
+func TestAnyAdministratorKeepsOrUndoesATrial(t *testing.T) {
+	shop(t, func(c client) {
+		c = c.as("hacluster")
+		other, before := c.as("writer"), c.configuration()
+		const edit = "do=form&form=resource&id=import&p:port=81&p:password=******&timer=5m"
+		c.apply(edit, "Undone in")
+		first, _ := trial.Pending(c.Root())
+		other.expect("GET /nodes", "", http.StatusOK, "waits to be kept", "port=81")
+		if other.apply("do=takeback", "Done."); c.configuration() != before {
+			t.Error(c.configuration())
+		}
+		c.expect("GET /", "", http.StatusOK, "Undone, as it was not kept")
+		c.apply(edit, "Undone in")
+		second, _ := trial.Pending(c.Root())
+		other.expect("POST /keep", "trial="+first.ID, http.StatusUnprocessableEntity)
+		c.as("reader").expect("POST /keep", "trial="+second.ID, http.StatusForbidden)
+		if other.expect("POST /keep", "trial="+second.ID, http.StatusOK); c.configuration() != strings.Replace(before, `"80"`, `"81"`, 1) {
+			t.Error(c.configuration())
+		}
+	})
+}
+
+func TestTextEditsKeepSecrets(t *testing.T) {
+	for _, kind := range []string{"text", "xml"} {
+		shop(t, func(c client) {
+			c = c.as("hacluster")
+			before := c.configuration()
+			text := html.UnescapeString(between(c.expect("GET /edit?form="+kind, "", http.StatusOK), `spellcheck="false">`, "</textarea>"))
+			q := view.Query("do", "form", "form", kind, "was:text", text, "text", strings.Replace(text, "80", "81", 1))
+			if c.apply(q, "Done."); c.configuration() != strings.Replace(before, `"80"`, `"81"`, 1) {
+				t.Error(c.configuration())
+			}
+			c.expect("POST /check", q, http.StatusOK, "Somebody changed this")
+		})
+	}
+}
+
+func TestFencingTakesTheNameAndTellsOfFailure(t *testing.T) {
+	shop(t, func(c client) {
+		c = c.as("hacluster")
+		c.expect("POST /apply", c.planned("do=fence&node=node1&confirm=node3"), http.StatusUnprocessableEntity, "Type node1")
+		c.apply("do=drill&node=node1&confirm=node1", "fencing failed. The remaining steps were not made")
+		c.as("reader").expect("POST /check-device", "id=power", http.StatusForbidden)
+		c.expect("POST /check-device", "id=power", http.StatusOK)
+		c.expect("GET /fencing", "", http.StatusOK, "answers node2")
+	})
+}
+
+func TestAReportHasNoPasswordAndIsItsMakersAlone(t *testing.T) {
+	shop(t, func(c client) {
+		c.configure("primitive copy ocf:x:y params url=db://u:" + consoletest.Secret + "@host")
+		c = c.as("hacluster")
+		c.expect("POST /report", "span=2h", http.StatusOK)
+		synctest.Wait()
+		c.as("reader").expect("GET /report.tar.gz", "", http.StatusNotFound)
+		z, err := gzip.NewReader(c.do("GET /report.tar.gz", "").Body)
+		if err != nil {
+			c.Fatal(err)
+		}
+		all, r := "", tar.NewReader(z)
+		for head, _ := r.Next(); head != nil; head, _ = r.Next() {
+			data, _ := io.ReadAll(r)
+			text, _ := document.Text(data)
+			all += string(text)
+		}
+		if !strings.Contains(all, "db://u:") || strings.Contains(all, consoletest.Secret) {
+			t.Error(all)
+		}
+	})
+}

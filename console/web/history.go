@@ -1,0 +1,171 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/console/plan"
+	"github.com/quorate/quorate/console/support"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd/records"
+)
+
+// storyInputs is how many saved inputs one page tells of. The slider reaches all.
+const storyInputs = 60
+
+type historyView struct {
+	Count, Index, Reading int
+	First                 time.Time
+	Times, Names          string // of all inputs, for the slider
+	Earlier, Later, Older string
+	Silent                []string // nodes whose inputs are missing
+	Story                 []view.Chapter
+	Ticks                 []tick
+	Chosen                *view.Chapter
+	Outcome               view.Mark
+	Board                 *board
+}
+
+type tick struct {
+	X    float64
+	Tone view.Tone
+}
+
+func (c *call) historyPage() error {
+	ctx := c.r.Context()
+	inputs, nodes, err := c.feed.Inputs(ctx)
+	if err != nil {
+		return err
+	}
+	if i, err := strconv.Atoi(c.get("i")); err == nil { // the slider without the script
+		http.Redirect(c.w, c.r, with("/history", c.r.Form, "i", "", "at", nameAt(inputs, i)), http.StatusSeeOther)
+		return nil
+	}
+	h := slider(inputs, c.get("at"))
+	for _, n := range c.scene.Nodes {
+		if !n.Remote && !slices.Contains(nodes, n.Name) {
+			h.Silent = append(h.Silent, n.Name)
+		}
+	}
+	end := min(len(inputs), h.Index+storyInputs/3)
+	moments, reading := c.feed.Moments(ctx, inputs[max(0, end-storyInputs):end])
+	h.Reading, h.Older = reading, nameAt(inputs, end-storyInputs-1)
+	for _, ch := range c.scene.Story(moments, c.get("at"), end == len(inputs)) {
+		i := slices.Index(inputs, ch.Input)
+		if i >= 0 {
+			h.Ticks = append(h.Ticks, tick{float64(1000*i/len(inputs)) / 10, ch.Tone})
+		}
+		if i == h.Index {
+			h.Chosen = &ch
+		}
+		if about, only := c.get("about"), c.get("only"); (about == "" || ch.About(about)) && (only != "failures" || ch.Tone == view.Bad) && (only != "changes" || len(ch.Changed) > 0) {
+			h.Story = append(h.Story, ch)
+		}
+	}
+	if c.get("at") != "" {
+		if err := c.lookBack(h); err != nil {
+			return err
+		}
+	}
+	return c.show("history", "History", h)
+}
+
+func nameAt(inputs []records.Input, i int) string {
+	if i < 0 || i >= len(inputs) {
+		return ""
+	}
+	return inputs[i].String()
+}
+
+// slider has a position for each input, and one more for now.
+func slider(inputs []records.Input, at string) *historyView {
+	h := &historyView{Count: len(inputs), Index: len(inputs)}
+	var times, names []string
+	for i, in := range inputs {
+		times, names = append(times, strconv.FormatInt(in.Saved.Unix(), 10)), append(names, url.PathEscape(in.String()))
+		if h.First = inputs[0].Saved; in.String() == at {
+			h.Index = i
+		}
+	}
+	h.Times, h.Names = strings.Join(times, " "), strings.Join(names, " ")
+	h.Earlier, h.Later = nameAt(inputs, h.Index-1), nameAt(inputs, h.Index+1)
+	return h
+}
+
+func (c *call) lookBack(h *historyView) error {
+	then, err := c.chosen()
+	if err != nil {
+		return err
+	}
+	if h.Board = c.board(then); h.Chosen == nil {
+		return nil
+	}
+	next := c.scene
+	if h.Later != "" {
+		if next, err = c.feed.Past(c.r.Context(), h.Later); err != nil {
+			return err
+		}
+	}
+	h.Outcome = h.Chosen.Outcome(next.Picture)
+	return nil
+}
+
+func (c *call) download() error {
+	s, err := c.chosen()
+	if err != nil {
+		return err
+	}
+	c.attachment(cmp.Or(strings.ReplaceAll(c.get("at"), "/", "-"), "cib")+".xml", "application/octet-stream")
+	_, _ = c.w.Write(support.Export(s.Root)) // the browser has gone
+	return nil
+}
+
+type whatIfView struct {
+	Events        []plan.Event // that can be added
+	Asked         []link       // with the address that removes each
+	Plan          *plan.Plan
+	Err           error
+	Before, After *board
+	Real          view.Action
+}
+
+func (c *call) whatIfPage() error {
+	s, err := c.chosen()
+	if err != nil {
+		return err
+	}
+	asked := slices.DeleteFunc(c.r.Form["e"], func(e string) bool { return e == "" })
+	c.r.Form["e"] = asked
+	d := whatIfView{Events: plan.Events(s.Picture)}
+	for i, e := range asked[:min(len(asked), maxRows)] {
+		rest := maps.Clone(c.r.Form)
+		rest["e"] = slices.Delete(slices.Clone(asked), i, i+1)
+		if at := slices.IndexFunc(d.Events, func(k plan.Event) bool { return k.Value == e }); at >= 0 {
+			e = d.Events[at].Text
+			d.Events = slices.Delete(d.Events, at, at+1)
+		}
+		d.Asked = append(d.Asked, link{e, with("/whatif", rest)})
+	}
+	q := url.Values{"do": {"whatif"}, "e": asked, "edit": {c.get("edit")}}
+	if len(asked) > 0 || c.get("edit") != "" {
+		d.Plan, d.Err = c.makePlan(s, q, foresight)
+	}
+	touched := func(s *view.Scene) *board {
+		b := c.grid(s, slices.DeleteFunc(slices.Clone(s.Services), func(v *view.Service) bool { return d.Plan == nil || slices.Contains(d.Plan.Untouched, v.ID) }))
+		b.Plain = true
+		return b
+	}
+	if d.Before = touched(s); d.Plan != nil {
+		d.After, d.Real = touched(d.Plan.After), view.Action{Label: "Do this for real", Query: q.Encode(), Off: d.Plan.Off}
+	}
+	return c.show("whatif", "What-if (the cluster is left alone)", d)
+}

@@ -1,0 +1,141 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/login"
+)
+
+const (
+	maxFailures      = 5 // in failureWindow, of one user from one address
+	failureWindow    = time.Minute
+	checksAtOnce     = 20
+	checksPerAddress = 5 // so that one address cannot take them all
+)
+
+type attempt struct {
+	user [sha256.Size]byte // names may be long
+	from netip.Addr
+}
+
+// A guard slows the guessing of passwords, and locks no user out from elsewhere. It holds
+// no more attempts than can be checked in failureWindow.
+type guard struct {
+	mu      sync.Mutex
+	tries   map[attempt][]time.Time // guarded by mu, as running is
+	running []netip.Addr
+}
+
+// enter counts an attempt as a failure until leave says otherwise.
+func (g *guard) enter(a attempt) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	old := func(t time.Time) bool { return time.Since(t) >= failureWindow }
+	maps.DeleteFunc(g.tries, func(_ attempt, at []time.Time) bool { return old(at[len(at)-1]) })
+	recent := slices.DeleteFunc(slices.Clone(g.tries[a]), old)
+	own := slices.DeleteFunc(slices.Clone(g.running), func(from netip.Addr) bool { return from != a.from })
+	switch {
+	case len(recent) >= maxFailures:
+		return refuse(http.StatusTooManyRequests, "Too many wrong passwords from your address. Wait a minute.")
+	case len(g.running) >= checksAtOnce || len(own) >= checksPerAddress:
+		return refuse(http.StatusTooManyRequests, "Too many logins at once. Try again in a moment.")
+	}
+	g.tries[a], g.running = append(recent, time.Now()), append(g.running, a.from)
+	return nil
+}
+
+func (g *guard) leave(a attempt, ok bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	i := slices.Index(g.running, a.from)
+	if g.running = slices.Delete(g.running, i, i+1); ok {
+		delete(g.tries, a)
+	}
+}
+
+func (c *call) verify(name string) (feed.Backend, error) {
+	from, _ := netip.ParseAddrPort(c.r.RemoteAddr) // all that have none count as one
+	a := attempt{sha256.Sum256([]byte(strings.ToLower(name))), from.Addr().Unmap()}
+	if err := c.guard.enter(a); err != nil {
+		return feed.Backend{}, err
+	}
+	floor := time.After(c.cfg.LoginTime)
+	b, err := c.cfg.Login(name, c.r.PostFormValue("password"))
+	<-floor
+	c.guard.leave(a, err == nil)
+	if err == nil {
+		c.cfg.Log.Info("password accepted", "user", name, "from", a.from)
+		return b, nil
+	}
+	c.cfg.Log.Warn("login failed", "user", fmt.Sprintf("%.64s", name), "from", a.from, "error", err)
+	if errors.Is(err, login.ErrRefused) {
+		return b, refuse(http.StatusForbidden, "Wrong name or password, or the account may not log in.")
+	}
+	return b, refuse(http.StatusServiceUnavailable, "Passwords cannot be checked. On "+c.cfg.Node+": systemctl status quorate-console-login.socket")
+}
+
+// login answers the script with the key. A plain form gets the cookie alone, and can read.
+func (c *call) login() error {
+	name, key := strings.TrimSpace(c.r.PostFormValue("user")), ""
+	b, err := c.verify(name)
+	if err == nil {
+		key, err = c.begin(name, b)
+	}
+	next := c.get("next")
+	if !localPath.MatchString(next) {
+		next = "/"
+	}
+	switch script := c.r.Header.Get(keyHeader) != ""; {
+	case err != nil && script:
+		return err
+	case err != nil:
+		return c.loginPage(explainError(err).code, err.Error(), next)
+	case script:
+		fmt.Fprint(c.w, key)
+	default:
+		http.Redirect(c.w, c.r, next, http.StatusSeeOther)
+	}
+	return nil
+}
+
+var localPath = regexp.MustCompile(`^/[a-z]*(\?[!-~]*)?$`)
+
+func (c *call) loginPage(code int, problem, next string) error {
+	// A link from another site comes without the cookie. One reload from here brings it.
+	reload := c.r.Header.Get("Sec-Fetch-Site") == "cross-site"
+	return c.render(code, "login", map[string]any{"Node": c.cfg.Node, "Problem": problem, "Next": next, "Reload": reload})
+}
+
+// unlock gives a session a new key for its password.
+func (c *call) unlock() error {
+	b, err := c.verify(c.user)
+	if err != nil {
+		return err
+	}
+	b.Close()
+	key, digest := newSecret()
+	c.locked(func() { c.key, c.active = digest, time.Now() })
+	fmt.Fprint(c.w, key)
+	return nil
+}
+
+func (c *call) logout() error {
+	c.locked(func() { c.endLocked(c.session) })
+	c.setCookie("", -1)
+	http.Redirect(c.w, c.r, "/", http.StatusSeeOther)
+	return nil
+}

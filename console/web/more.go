@@ -1,0 +1,206 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/acl"
+	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/form"
+	"github.com/quorate/quorate/console/peers"
+	"github.com/quorate/quorate/console/support"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/internal/ipc"
+)
+
+func (c *call) openForm(q url.Values) (*form.Form, error) {
+	return form.Open(form.Source{Picture: c.scene.Picture, Describe: c.describe}, q)
+}
+
+func (c *call) formPage() error {
+	// A link chooses a form and cannot fill it in.
+	maps.DeleteFunc(c.r.Form, func(name string, _ []string) bool {
+		return !slices.Contains([]string{"form", "id", "agent", "recipe", "kind"}, name)
+	})
+	f, err := c.openForm(c.r.Form)
+	if err != nil {
+		return err
+	}
+	return c.show("form", f.Title, f)
+}
+
+// checkForm answers with what is wrong, by the name of the field.
+func (c *call) checkForm() error {
+	f, err := c.openForm(c.r.Form)
+	if err != nil {
+		return err
+	}
+	problems := map[string]string{}
+	for _, field := range f.Fields() {
+		if field.Problem != "" {
+			problems[field.Name] = field.Problem
+		}
+	}
+	c.w.Header().Set("Content-Type", "application/json")
+	return json.NewEncoder(c.w).Encode(problems)
+}
+
+// releaseWait is how long the page of the nodes waits to learn their releases.
+const releaseWait = 300 * time.Millisecond
+
+func (c *call) nodesPage() error {
+	releases, _ := c.releases.get(func() (map[string]string, error) {
+		ctx, cancel := context.WithTimeout(c.r.Context(), releaseWait)
+		defer cancel()
+		found := map[string]string{}
+		for _, n := range c.scene.Nodes {
+			if n.Online && !n.Remote {
+				st, _ := c.feed.Controller.NodeStatus(ctx, n.Name) // the page does without
+				found[n.Name] = st.Version
+			}
+		}
+		return found, nil
+	})
+	return c.show("nodes", "Nodes", releases)
+}
+
+func (c *call) addPage() error {
+	installed, err := c.feed.Installed(c.r.Context())
+	if err != nil {
+		return err
+	}
+	has := map[string]bool{}
+	for _, a := range installed {
+		has[a] = true
+	}
+	return c.show("add", "Add a service", map[string]any{"Recipes": recipe.All(), "Agents": has})
+}
+
+func (c *call) rolesPage() error {
+	var rights []view.Right
+	if name := c.get("user"); name != "" {
+		rights = c.scene.Rights(acl.User(ipc.CallerNamed(name)))
+	}
+	return c.show("roles", "Users and roles", map[string]any{"On": acl.Enabled(c.scene.Root), "Rights": rights})
+}
+
+func (c *call) clustersPage() error {
+	if c.scene.Denied {
+		return cib.ErrDenied
+	}
+	list, err := c.clusters.get(func() ([]peers.Peer, error) {
+		return peers.Fetch(context.WithoutCancel(c.r.Context()), filepath.Join(c.cfg.Settings, "clusters"))
+	})
+	if err != nil {
+		return err
+	}
+	return c.show("clusters", "Clusters", append([]peers.Peer{{Summary: peers.Summarize(c.scene, time.Time{}), URL: "/"}}, list...))
+}
+
+func (c *call) shareSummary() error {
+	if !peers.Accepts(filepath.Join(c.cfg.Settings, "tokens"), strings.TrimPrefix(c.r.Header.Get("Authorization"), "Bearer ")) {
+		return refuse(http.StatusUnauthorized, "This takes a token from quorate console share.")
+	}
+	data, err := c.summary.get(c.cfg.Summary)
+	if err == nil {
+		c.w.Header().Set("Content-Type", "application/json")
+		_, _ = c.w.Write(data) // the asker has gone
+	}
+	return err
+}
+
+const (
+	reportTimeout = 15 * time.Minute
+	maxReportSpan = 31 * 24 * time.Hour
+)
+
+// A report is an account's latest. Its file has no name, so nothing outlasts the process.
+type report struct {
+	view.Mark
+	Gaps []string
+	file *os.File
+	size int64
+}
+
+func (r *report) discard() {
+	if r != nil && r.file != nil {
+		_ = r.file.Close()
+	}
+}
+
+func (c *call) lastReport() (r report) {
+	c.locked(func() { r = *cmp.Or(c.report, &r) })
+	return r
+}
+
+func (c *call) reportPage() error { return c.show("report", "Report", c.lastReport()) }
+
+func (c *call) reportFile() error {
+	r := c.lastReport()
+	if r.Tone != view.Good {
+		return refuse(http.StatusNotFound, "No report is ready.")
+	}
+	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTimeout)) // else the usual one holds
+	c.attachment("report-"+r.Since.Format("20060102-150405")+".tar.gz", "application/gzip")
+	http.ServeContent(c.w, c.r, "", r.Since, io.NewSectionReader(r.file, 0, r.size))
+	return nil
+}
+
+func (c *call) beginReport() error {
+	span, err := time.ParseDuration(c.get("span"))
+	if err != nil || span <= 0 || span > maxReportSpan {
+		return refuse(http.StatusBadRequest, "Choose how far back the report goes, up to 31 days.")
+	}
+	if c.scene.Denied {
+		return cib.ErrDenied
+	}
+	return c.spawn(func() (func(context.Context), error) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.report != nil && c.report.Tone == view.Busy {
+			return nil, refuse(http.StatusConflict, "A report is being made already.")
+		}
+		file, err := os.CreateTemp("", "report")
+		if err != nil {
+			return nil, err
+		}
+		_ = os.Remove(file.Name()) // else it goes with the unit's private /tmp
+		r := &report{Mark: view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, file: file}
+		c.report.discard()
+		c.report = r
+		return func(ctx context.Context) { c.makeReport(ctx, c.feed, r, time.Now().Add(-span)) }, nil
+	})
+}
+
+func (s *Server) makeReport(ctx context.Context, f *feed.Feed, r *report, from time.Time) {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	defer f.Notify()
+	gaps, err := support.Write(ctx, r.file, f, from, func(doing string) {
+		s.locked(func() { r.Word = "Running: " + doing + "." })
+		f.Notify()
+	})
+	size, errSize := r.file.Seek(0, io.SeekCurrent)
+	s.locked(func() {
+		r.Tone, r.Word, r.Gaps, r.size = view.Good, fmt.Sprintf("Done: %d kB.", size/1000+1), gaps, size
+		if err := cmp.Or(err, errSize); err != nil {
+			r.Tone, r.Word = view.Bad, "Failed: "+err.Error()
+		}
+	})
+}

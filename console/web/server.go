@@ -1,0 +1,278 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"html/template"
+	"log/slog"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/peers"
+	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/ipc"
+)
+
+const (
+	maxBody        = 1 << 20
+	maxTextBody    = 16 << 20 // for the text of a configuration
+	requestTimeout = 45 * time.Second
+	planTimeout    = 10 * time.Second
+	plansAtOnce    = 2
+	plansQueued    = 8
+
+	policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; " +
+		"frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types parts"
+)
+
+// Config is what a Server works with.
+type Config struct {
+	Node string // this machine's name
+	// Login returns the daemons as a user has them, or login.ErrRefused.
+	Login func(name, password string) (feed.Backend, error)
+	// LoginTime is how long every login takes at least, so that the time tells nothing.
+	LoginTime time.Duration
+	Summary   func() ([]byte, error) // a peers.Summary as JSON
+	Settings  string                 // the folder of the files "clusters" and "tokens"
+	Log       *slog.Logger
+}
+
+// A Server is the console's http.Handler.
+type Server struct {
+	cfg              Config
+	handler          http.Handler
+	pages            *template.Template
+	planning, queued chan struct{}
+	guard            guard
+	summary          cached[[]byte]
+	clusters         cached[[]peers.Peer]
+	stop             chan struct{}
+	wg               sync.WaitGroup
+
+	mu       sync.Mutex // guards what follows, and what changes in sessions and accounts
+	sessions map[[sha256.Size]byte]*session
+	accounts map[string]*account
+}
+
+// A need is what a request must bring.
+type need int
+
+const (
+	nothing need = iota
+	cookie
+	cookieAndKey
+)
+
+type route struct {
+	pattern string
+	need    need
+	serve   func(*call) error
+}
+
+func routes() []route {
+	return []route{
+		{"GET /assets/{name}", nothing, (*call).asset},
+		{"GET /summary", nothing, (*call).shareSummary},
+		{"POST /login", nothing, (*call).login},
+		{"POST /logout", cookie, (*call).logout},
+		{"POST /unlock", cookie, (*call).unlock},
+		{"GET /events", cookie, (*call).events},
+		{"GET /{$}", cookie, (*call).statusPage},
+		{"GET /services", cookie, (*call).servicesPage},
+		{"GET /service", cookie, (*call).servicePage},
+		{"GET /find", cookie, (*call).findPage},
+		{"GET /nodes", cookie, (*call).nodesPage},
+		{"GET /constraints", cookie, plain("constraints", "Constraints")},
+		{"GET /tickets", cookie, plain("tickets", "Tickets")},
+		{"GET /fencing", cookie, (*call).fencingPage},
+		{"GET /history", cookie, heavy((*call).historyPage)},
+		{"GET /input", cookie, heavy((*call).download)},
+		{"GET /whatif", cookie, heavy((*call).whatIfPage)},
+		{"GET /add", cookie, (*call).addPage},
+		{"GET /edit", cookie, (*call).formPage},
+		{"GET /roles", cookie, (*call).rolesPage},
+		{"GET /clusters", cookie, (*call).clustersPage},
+		{"GET /report", cookie, (*call).reportPage},
+		{"GET /report.tar.gz", cookie, (*call).reportFile},
+		{"GET /job", cookie, (*call).showJob},
+		{"GET /", cookie, func(*call) error { return refuse(http.StatusNotFound, "There is no such page.") }},
+		// These two change nothing. They are POSTs because forms are large and hold secrets.
+		{"POST /check", cookie, heavy((*call).checkForm)},
+		{"POST /plan", cookie, heavy((*call).showPlan)},
+		{"POST /apply", cookieAndKey, heavy((*call).apply)},
+		{"POST /keep", cookieAndKey, (*call).keep},
+		{"POST /check-device", cookieAndKey, (*call).checkDevice},
+		{"POST /report", cookieAndKey, (*call).beginReport},
+		{"POST /active", cookieAndKey, func(*call) error { return nil }},
+	}
+}
+
+// New returns a server, which is to be closed.
+func New(cfg Config) *Server {
+	s := &Server{
+		cfg: cfg, pages: parsePages(), stop: make(chan struct{}),
+		planning: make(chan struct{}, plansAtOnce), queued: make(chan struct{}, plansAtOnce+plansQueued),
+		guard:    guard{tries: map[attempt][]time.Time{}},
+		sessions: map[[sha256.Size]byte]*session{}, accounts: map[string]*account{},
+	}
+	mux := http.NewServeMux()
+	for _, rt := range routes() {
+		mux.HandleFunc(rt.pattern, func(w http.ResponseWriter, r *http.Request) {
+			c := &call{Server: s, w: w, r: r}
+			if err := c.serve(rt); err != nil {
+				c.fail(err)
+			}
+		})
+	}
+	s.handler = http.NewCrossOriginProtection().Handler(mux)
+	return s
+}
+
+// ServeHTTP implements [http.Handler]. It sets no HSTS, which would hold for every port of the host.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	h.Set("Content-Security-Policy", policy)
+	h.Set("Cache-Control", "no-store")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "same-origin")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	s.handler.ServeHTTP(w, r)
+}
+
+// Close ends all sessions and jobs, and waits for them.
+func (s *Server) Close() {
+	s.mu.Lock()
+	close(s.stop)
+	for _, ses := range s.sessions {
+		s.endLocked(ses)
+	}
+	s.mu.Unlock()
+	s.wg.Wait()
+}
+
+// A call is one request.
+type call struct {
+	*Server
+	*session // nil where none is needed
+	w        http.ResponseWriter
+	r        *http.Request
+	scene    *view.Scene
+}
+
+func (c *call) get(name string) string { return c.r.Form.Get(name) }
+
+func (c *call) serve(rt route) (err error) {
+	if err := c.admit(rt.need); err != nil {
+		return err
+	}
+	limit := int64(maxBody)
+	if slices.Contains([]string{"/check", "/plan", "/apply"}, c.r.URL.Path) {
+		limit = maxTextBody
+	}
+	c.r.Body = http.MaxBytesReader(c.w, c.r.Body, limit)
+	if err := c.r.ParseForm(); err != nil {
+		return refuse(http.StatusBadRequest, "The request cannot be read: "+err.Error())
+	}
+	if c.r.URL.Path != "/events" {
+		ctx, cancel := context.WithTimeout(c.r.Context(), requestTimeout)
+		defer cancel()
+		c.r = c.r.WithContext(ctx)
+	}
+	if c.session != nil {
+		if c.scene, err = c.feed.Scene(c.r.Context()); err != nil {
+			return err
+		}
+	}
+	return rt.serve(c)
+}
+
+// heavy bounds how many requests run the scheduler at once, and for how long.
+func heavy(serve func(*call) error) func(*call) error {
+	return func(c *call) (err error) {
+		select {
+		case c.queued <- struct{}{}:
+			defer func() { <-c.queued }()
+		default:
+			return refuse(http.StatusServiceUnavailable, "The console is busy with other plans. Try again in a moment.")
+		}
+		select {
+		case c.planning <- struct{}{}:
+			defer func() { <-c.planning }()
+		case <-c.r.Context().Done():
+			return c.r.Context().Err()
+		}
+		ctx, cancel := context.WithTimeout(c.r.Context(), planTimeout)
+		defer cancel()
+		c.r = c.r.WithContext(ctx)
+		if c.scene, err = c.feed.Scene(ctx); err != nil { // it may have waited
+			return err
+		}
+		return serve(c)
+	}
+}
+
+type refusal struct {
+	code int
+	text string
+}
+
+func (r refusal) Error() string { return r.text }
+
+func refuse(code int, text string) error { return refusal{code, text} }
+
+// explainError finds the status and the sentence for an error.
+func explainError(err error) refusal {
+	switch r, ok := errors.AsType[refusal](err); {
+	case ok:
+		return r
+	case errors.Is(err, cib.ErrDenied), errors.Is(err, crmd.ErrDenied), errors.Is(err, ipc.ErrDenied):
+		return refusal{http.StatusForbidden, "Your role does not allow this: " + err.Error()}
+	case errors.Is(err, ipc.ErrUnavailable):
+		return refusal{http.StatusServiceUnavailable, "A daemon on this node does not answer. Try another node's console."}
+	case errors.Is(err, context.DeadlineExceeded):
+		return refusal{http.StatusServiceUnavailable, "This took too long: " + err.Error()}
+	}
+	return refusal{http.StatusUnprocessableEntity, err.Error()}
+}
+
+func (c *call) fail(err error) {
+	r := explainError(err)
+	switch page := c.r.Method == http.MethodGet && c.r.URL.Path != "/job"; {
+	case page && r == errNoSession:
+		err = c.loginPage(r.code, "", c.r.URL.RequestURI())
+	case page && c.scene != nil:
+		err = c.render(r.code, "error", c.page("This cannot be shown", r.text))
+	}
+	if err != nil {
+		http.Error(c.w, r.text, r.code)
+	}
+}
+
+// cacheAge is for how long what other programs were asked is reused.
+const cacheAge = 4 * time.Second
+
+type cached[T any] struct {
+	mu    sync.Mutex
+	at    time.Time // guarded by mu, as what follows
+	value T
+	err   error
+}
+
+func (c *cached[T]) get(ask func() (T, error)) (T, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.at) > cacheAge {
+		c.value, c.err = ask()
+		c.at = time.Now()
+	}
+	return c.value, c.err
+}

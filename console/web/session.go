@@ -1,0 +1,231 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package web
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/console/feed"
+	"github.com/quorate/quorate/console/job"
+)
+
+const (
+	cookieName = "__Host-quorate"
+	keyHeader  = "X-Quorate-Key"
+
+	sessionLife = 8 * time.Hour
+	idleLimit   = 15 * time.Minute
+	maxSessions = 64
+	maxStreams  = 16 // of one session
+	maxTasks    = 8  // jobs and reports of one account at once
+
+	beatPeriod = 5 * time.Second
+	// streamRest gathers the changes of a busy cluster into fewer updates.
+	streamRest = 200 * time.Millisecond
+)
+
+var (
+	errNoSession = refusal{http.StatusUnauthorized, "Log in first."}
+	errLocked    = refusal{http.StatusLocked, "Enter your password to act."}
+)
+
+// An account is what the sessions of one user share: one helper and one feed.
+type account struct {
+	feed     *feed.Feed
+	end      func()
+	holds    int // sessions and tasks
+	tasks    int
+	checks   map[string]deviceCheck
+	report   *report
+	releases cached[map[string]string]
+}
+
+type session struct {
+	*account
+	id, key [sha256.Size]byte // digests of the two secrets
+	user    string
+	active  time.Time
+	streams int
+	expiry  *time.Timer
+	over    chan struct{}
+	jobs    []*job.Job // not dismissed yet
+}
+
+func newSecret() (text string, digest [sha256.Size]byte) {
+	text = rand.Text() + rand.Text()
+	return text, sha256.Sum256([]byte(text))
+}
+
+func (c *call) admit(n need) error {
+	if n == nothing {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.session = c.sessionLocked(); c.session == nil {
+		return errNoSession
+	}
+	if n == cookieAndKey {
+		if sha256.Sum256([]byte(c.r.Header.Get(keyHeader))) != c.key || time.Since(c.active) > idleLimit {
+			return errLocked
+		}
+		c.active = time.Now()
+	}
+	return nil
+}
+
+func (c *call) sessionLocked() *session {
+	sent, err := c.r.Cookie(cookieName)
+	if err != nil {
+		return nil
+	}
+	return c.sessions[sha256.Sum256([]byte(sent.Value))]
+}
+
+func (c *call) setCookie(v string, maxAge int) {
+	http.SetCookie(c.w, &http.Cookie{Name: cookieName, Value: v, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+}
+
+// begin makes a session and returns its key. It takes the backend over.
+func (c *call) begin(name string, b feed.Backend) (string, error) {
+	c.mu.Lock()
+	a := c.accounts[b.Identity]
+	c.mu.Unlock()
+	dead := a != nil && !a.feed.Alive()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	select {
+	case <-c.stop:
+		b.Close()
+		return "", refuse(http.StatusServiceUnavailable, "The console is shutting down.")
+	default:
+	}
+	if a = c.accounts[b.Identity]; a == nil || dead {
+		a = c.openLocked(b)
+	} else {
+		b.Close()
+	}
+	a.holds++
+	if old := c.sessionLocked(); old != nil {
+		c.endLocked(old)
+	}
+	if len(c.sessions) >= maxSessions { // whoever has most gives one up
+		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
+			return cmp.Or(x.holds-y.holds, y.active.Compare(x.active))
+		}))
+	}
+	token, id := newSecret()
+	key, keyDigest := newSecret()
+	s, server := &session{account: a, id: id, key: keyDigest, user: name, active: time.Now(), over: make(chan struct{})}, c.Server
+	s.expiry = time.AfterFunc(sessionLife, func() { server.locked(func() { server.endLocked(s) }) })
+	c.sessions[id] = s
+	c.setCookie(token, 0)
+	return key, nil
+}
+
+func (s *Server) locked(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
+}
+
+func (s *Server) openLocked(b feed.Backend) *account {
+	ctx, cancel := context.WithCancel(context.Background())
+	a := &account{feed: feed.New(b, s.cfg.Node), end: cancel, checks: map[string]deviceCheck{}}
+	s.accounts[b.Identity] = a
+	s.wg.Go(func() {
+		a.feed.Run(ctx)
+		b.Close()
+	})
+	return a
+}
+
+func (s *Server) endLocked(ses *session) {
+	if s.sessions[ses.id] == ses {
+		delete(s.sessions, ses.id)
+		ses.expiry.Stop()
+		close(ses.over)
+		s.releaseLocked(ses.account)
+	}
+}
+
+func (s *Server) releaseLocked(a *account) {
+	if a.holds--; a.holds > 0 {
+		return
+	}
+	a.end()
+	a.report.discard()
+	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
+}
+
+// spawn calls start, and runs what that returns in the background. A log-out does not end
+// it: a move must still remove its constraint.
+func (c *call) spawn(start func() (func(context.Context), error)) error {
+	s, a, room := c.Server, c.account, false
+	s.locked(func() {
+		if room = s.sessions[c.id] != nil && a.tasks < maxTasks; room {
+			a.holds++
+			a.tasks++
+		}
+	})
+	if !room {
+		return refuse(http.StatusTooManyRequests, "Too many of your actions are still running. Wait for one to end.")
+	}
+	run, err := start()
+	ctx, cancel := context.WithCancel(context.Background())
+	s.wg.Go(func() {
+		select {
+		case <-s.stop:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	s.wg.Go(func() {
+		if err == nil {
+			run(ctx)
+		}
+		cancel()
+		s.locked(func() { a.tasks--; s.releaseLocked(a) })
+	})
+	return err
+}
+
+// events tells a tab when to fetch its page again. Every event carries the node's time.
+func (c *call) events() error {
+	open := 0
+	c.scene = nil // a stream lives for hours
+	c.locked(func() { c.streams++; open = c.streams })
+	defer c.locked(func() { c.streams-- })
+	if open > maxStreams {
+		return refuse(http.StatusTooManyRequests, "Too many tabs are open.")
+	}
+	c.w.Header().Set("Content-Type", "text/event-stream")
+	out := http.NewResponseController(c.w)
+	_ = out.SetReadDeadline(time.Time{}) // where deadlines are not supported, none is set
+	for event, changed := "changed", c.feed.Changed(); ; {
+		_ = out.SetWriteDeadline(time.Now().Add(3 * beatPeriod))
+		fmt.Fprintf(c.w, "event: %s\ndata: %d\n\n", event, time.Now().UnixMilli())
+		if out.Flush() != nil || !feed.Pause(c.r.Context(), streamRest, nil) {
+			return nil
+		}
+		select {
+		case <-changed:
+			event, changed = "changed", c.feed.Changed()
+		case <-time.After(beatPeriod - streamRest):
+			event = "beat"
+		case <-c.over:
+			return nil
+		case <-c.r.Context().Done():
+			return nil
+		}
+	}
+}
