@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -40,7 +38,13 @@ func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		watch(watchCtx, src.store, changed)
+		watch(watchCtx, src.store, func(cib.Change) error {
+			select {
+			case changed <- struct{}{}:
+			default:
+			}
+			return nil
+		})
 	}()
 	defer func() { cancel(); <-done }()
 	for {
@@ -78,17 +82,15 @@ func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration)
 	}
 }
 
-// watch signals each change of the document until ctx ends, watching anew when
-// the daemon was away.
-func watch(ctx context.Context, store cib.Store, changed chan<- struct{}) {
+// watch passes on each change of the document until ctx ends. It begins again, with a
+// snapshot, when the daemon was away or take has failed.
+func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 	for ctx.Err() == nil {
 		w, err := store.Watch(ctx)
 		for err == nil {
-			if _, err = w.Next(ctx); err == nil {
-				select {
-				case changed <- struct{}{}:
-				default:
-				}
+			var c cib.Change
+			if c, err = w.Next(ctx); err == nil {
+				err = take(c)
 			}
 		}
 		if w != nil {
@@ -107,21 +109,15 @@ const backgroundVariable = "QUORATE_CRM_MON_BACKGROUND"
 // background starts the tool again without a terminal and writes the id of the
 // new process.
 func (o *options) background(io *cli.IO) error {
-	if o.to == "" {
-		return exit.Errorf(exit.Usage, "%s: --daemonize needs --output-to", o.request[0])
+	if o.to == "" && o.agent == "" {
+		return exit.Errorf(exit.Usage, "%s: --daemonize needs --output-to or --external-agent", o.request[0])
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return exit.Errorf(exit.OSErr, "%w", err)
 	}
-	args := slices.DeleteFunc(slices.Clone(o.request), func(a string) bool { return a == "-d" || a == "--daemonize" })
-	for i, a := range args[1:] {
-		if len(a) > 2 && a[0] == '-' && a[1] != '-' && strings.Contains(a, "d") {
-			args[i+1] = strings.Replace(a, "d", "", 1)
-		}
-	}
 	cmd := exec.Command(self)
-	cmd.Args = args
+	cmd.Args = o.request
 	cmd.Env = append(os.Environ(), backgroundVariable+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {

@@ -103,10 +103,10 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.simple, "simple-status", "s", false, "one line, for nagios")
 	fs.StringVarP(&o.intervalText, "interval", "i", "5s", "`time` between updates where nothing changes")
 	fs.BoolVarP(&o.once, "one-shot", "1", false, "show the state once and exit")
-	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (with --output-to)")
+	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (with --output-to or --external-agent)")
 	fs.StringVarP(&o.pidFile, "pid-file", "p", "/tmp/ClusterMon.pid", "`file` for the process id (with --daemonize)")
-	fs.StringVarP(&o.agent, "external-agent", "E", "", "not supported: use alerts")
-	fs.StringVarP(&o.recipient, "external-recipient", "e", "", "not supported: use alerts")
+	fs.StringVarP(&o.agent, "external-agent", "E", "", "`program` to call for each result of an operation or a fencing")
+	fs.StringVarP(&o.recipient, "external-recipient", "e", "", "`text` that it gets as CRM_notify_recipient")
 	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "not supported: use alerts")
 	fs.StringVarP(&o.asHTML, "as-html", "h", "", "write the state to an HTML `file`; deprecated")
 	fs.BoolVarP(&o.legacyXML, "as-xml", "X", false, "write the older XML; deprecated")
@@ -196,7 +196,9 @@ func (o *options) settle(fs *pflag.FlagSet) error {
 	}
 	o.interval = d
 	if o.agent != "" {
-		return exit.Errorf(exit.UnimplementFeature, "%s: external agents are not supported: configure an alert instead", o.request[0])
+		if err := o.findAgent(); err != nil {
+			return err
+		}
 	}
 	return o.sections(fs.Changed("neg-locations"))
 }
@@ -265,21 +267,33 @@ func (o *options) asked(name string) bool {
 
 // run shows the state, once or on and on.
 func (o *options) run(ctx context.Context, io *cli.IO) error {
-	if o.daemonize {
+	if o.daemonize && io.Env(backgroundVariable) == "" {
 		return o.background(io)
 	}
 	if o.once {
 		return o.oneShot(ctx, io)
 	}
+	if o.agent != "" {
+		stop, err := o.startNotifier(ctx, io)
+		if err != nil {
+			return o.fail(io, err)
+		}
+		defer stop()
+	}
 	if o.live(io) {
 		return o.screen(ctx, io)
 	}
-	return o.follow(ctx, io, func(v *statusview.View, err error) error { return o.emit(io, v, err) })
+	return o.follow(ctx, io, func(v *statusview.View, err error) error {
+		if o.daemonize && (err != nil || o.to == "") {
+			return nil // nobody would read it, and the cluster may come back
+		}
+		return o.emit(io, v, err)
+	})
 }
 
 // live tells whether a screen can be drawn and is wanted.
 func (o *options) live(io *cli.IO) bool {
-	if o.noCurses || o.as != "" && o.as != "console" || o.to != "" || o.cgi {
+	if o.noCurses || o.daemonize || o.as != "" && o.as != "console" || o.to != "" || o.cgi {
 		return false
 	}
 	f, ok := io.Stdout.(*os.File)
