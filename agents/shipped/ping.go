@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	osexec "os/exec"
 	"strconv"
 	"strings"
 	"sync"
@@ -134,8 +133,8 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 // attrd sets a transient attribute. The node is as well without, so that a
 // failure is only told.
 func (c *Call) attrd(ctx context.Context, args ...string) {
-	if out, err := osexec.CommandContext(ctx, "attrd_updater", args...).CombinedOutput(); err != nil {
-		c.log("attrd_updater: %v: %s", err, strings.TrimSpace(string(out)))
+	if err := updateAttribute(ctx, args...); err != nil {
+		c.log("%v", err)
 	}
 }
 

@@ -51,6 +51,13 @@ func table() []agent {
 		{name: "IPaddr", actions: addressActions()},
 		{name: "Filesystem", actions: filesystemActions()},
 		{name: "ping", actions: pingActions()},
+		{name: "HealthCPU", actions: cpuHealth().actions()},
+		{name: "HealthIOWait", actions: ioWaitHealth().actions()},
+		{name: "HealthSMART", actions: smartHealth().actions()},
+		{name: "SysInfo", actions: systemInfo().actions()},
+		{name: "ifspeed", actions: interfaceSpeed().actions()},
+		{name: "attribute", actions: attributeActions()},
+		{name: "ClusterMon", actions: clusterMonActions()},
 		{name: "webdemo", actions: webActions()},
 		{name: "fence_quorate_lab", actions: labActions(), fence: true},
 	}

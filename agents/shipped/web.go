@@ -127,31 +127,37 @@ func webStart(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// webStopGrace is how long the server may take to end when it is asked to.
-const webStopGrace = 2 * time.Second
+// stopGrace is how long a process may take to end when it is asked to.
+const stopGrace = 2 * time.Second
 
 func webStop(_ context.Context, c *Call) agents.ExitCode {
 	p, file, err := c.webProcess()
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	if p.PID != 0 {
-		fd, err := unix.PidfdOpen(p.PID, 0)
-		if err == nil {
-			defer func() { _ = unix.Close(fd) }()
-			_ = unix.PidfdSendSignal(fd, unix.SIGTERM, nil, 0)
-			if !gone(fd, webStopGrace) {
-				_ = unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0)
-				if !gone(fd, webStopGrace) {
-					return c.fail(agents.GenericError, "process %d cannot be killed", p.PID)
-				}
-			}
-		}
+	if p.PID != 0 && !terminate(p.PID) {
+		return c.fail(agents.GenericError, "process %d cannot be killed", p.PID)
 	}
 	if err := os.Remove(file); err != nil && !os.IsNotExist(err) {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	return agents.OK
+}
+
+// terminate asks a process to end, then kills it, and reports whether it is gone.
+func terminate(pid int) bool {
+	fd, err := unix.PidfdOpen(pid, 0)
+	if err != nil {
+		return errors.Is(err, unix.ESRCH)
+	}
+	defer func() { _ = unix.Close(fd) }()
+	for _, sig := range []unix.Signal{unix.SIGTERM, unix.SIGKILL} {
+		_ = unix.PidfdSendSignal(fd, sig, nil, 0)
+		if gone(fd, stopGrace) {
+			return true
+		}
+	}
+	return false
 }
 
 // gone waits for the end of a process.

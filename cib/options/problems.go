@@ -121,6 +121,9 @@ func (f *finder) agent(id string, e *etree.Element) {
 	if !classed {
 		return
 	}
+	if why := Unsupported(class, document.Get(e, "provider"), document.Get(e, "type")); why != "" {
+		f.add(Problem{id, "class", class, id + ": " + why})
+	}
 	for _, key := range []string{"provider", "type"} {
 		name, has := document.Lookup(e, key)
 		plain := name

@@ -65,6 +65,9 @@ func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar
 }
 
 func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
+	if why := options.Unsupported(a.Class, a.Provider, a.Type); why != "" {
+		return atWord(a.Type, "%s", why)
+	}
 	return atWord(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.likely(ctx, a))
 }
 

@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"cmp"
+	"context"
+	osexec "os/exec"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// attribute shows in a node attribute whether it runs, so that rules can depend on that.
+func attributeActions() map[string]action {
+	return map[string]action{
+		"start": attributeStart, "stop": attributeStop, "monitor": attributeMonitor, "validate-all": attributeValidate,
+		"reload": attributeStart, "migrate_to": attributeStop, "migrate_from": attributeStart,
+	}
+}
+
+type marker struct{ state, name, active, inactive string }
+
+func (c *Call) marker() marker {
+	return marker{
+		state: stateIn("state", "opa-%s.state")(c), name: c.param("name", "opa-"+c.instance()),
+		active: c.param("active_value", "1"), inactive: c.param("inactive_value", "0"),
+	}
+}
+
+func attributeValidate(_ context.Context, c *Call) agents.ExitCode {
+	if m := c.marker(); m.active == m.inactive {
+		return c.fail(agents.NotConfigured, "active_value and inactive_value are both %q", m.active)
+	}
+	return agents.OK
+}
+
+func attributeStart(ctx context.Context, c *Call) agents.ExitCode {
+	if rc := attributeValidate(ctx, c); rc != agents.OK {
+		return rc
+	}
+	m := c.marker()
+	if err := writeFile(m.state, nil); err != nil {
+		return c.fail(agents.GenericError, "state file: %v", err)
+	}
+	return c.mark(ctx, m.active)
+}
+
+func attributeStop(ctx context.Context, c *Call) agents.ExitCode {
+	m := c.marker()
+	return cmp.Or(c.forget(m.state), c.mark(ctx, m.inactive))
+}
+
+func (c *Call) mark(ctx context.Context, value string) agents.ExitCode {
+	if err := updateAttribute(ctx, "-n", c.marker().name, "-U", value); err != nil {
+		return c.fail(agents.GenericError, "%v", err)
+	}
+	return agents.OK
+}
+
+func attributeMonitor(ctx context.Context, c *Call) agents.ExitCode {
+	m := c.marker()
+	started, rc := c.noted(m.state)
+	out, _ := osexec.CommandContext(ctx, "attrd_updater", "-n", m.name, "-Q").Output() // it fails where there is none
+	_, value, _ := strings.Cut(strings.TrimSuffix(string(out), "\"\n"), ` value="`)
+	switch {
+	case rc != agents.OK, started && value == m.active:
+		return rc
+	case started && value == "" && c.probe():
+		return c.mark(ctx, m.active) // the stack restarted under the resource, and forgot its attributes
+	case !started && (value == "" || value == m.inactive):
+		return agents.NotRunning
+	}
+	return c.fail(agents.GenericError, "something else has set the node attribute %s to %q", m.name, value)
+}

@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"context"
+	"fmt"
+	osexec "os/exec"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/quote"
+)
+
+// ClusterMon keeps a crm_mon running, which writes a page and may call an external agent.
+func clusterMonActions() map[string]action {
+	return map[string]action{"start": clusterMonStart, "stop": clusterMonStop, "monitor": clusterMonMonitor, "validate-all": clusterMonValidate}
+}
+
+func (c *Call) clusterMonFile(kind string) string {
+	return c.param(kind+"file", "/tmp/ClusterMon_"+c.instance()+"."+kind)
+}
+
+// clusterMonPID returns the process, or 0. Anybody may have written the file, so the
+// process must name it too.
+func (c *Call) clusterMonPID() int {
+	file := c.clusterMonFile("pid")
+	pid, _ := strconv.Atoi(textOf(file))
+	args := strings.Split(textOf(fmt.Sprintf("/proc/%d/cmdline", pid)), "\x00")
+	if !strings.HasSuffix(args[0], "crm_mon") || !slices.Contains(args, file) {
+		return 0
+	}
+	return pid
+}
+
+func clusterMonValidate(_ context.Context, c *Call) agents.ExitCode {
+	if n, ok := c.number("update", 1); !ok || n == 0 {
+		return c.fail(agents.NotConfigured, "parameter update: %q is not a number of milliseconds", c.param("update", ""))
+	}
+	for _, kind := range []string{"pid", "html"} {
+		if file := c.clusterMonFile(kind); !strings.HasPrefix(file, "/") {
+			return c.fail(agents.NotConfigured, "parameter %sfile: %q is no absolute path", kind, file)
+		}
+	}
+	return agents.OK
+}
+
+func clusterMonStart(ctx context.Context, c *Call) agents.ExitCode {
+	if rc := clusterMonValidate(ctx, c); rc != agents.OK || c.clusterMonPID() != 0 {
+		return rc
+	}
+	ms, _ := c.number("update", 15000)
+	if ms < 1000 {
+		ms *= 1000 // configurations from before the unit changed
+	}
+	// extra_options are words of a shell in existing configurations.
+	argv := []string{"sh", "-c", fmt.Sprintf("crm_mon --daemonize -p %s --interval=%dms %s --output-as=html --output-to=%s",
+		quote.Shell(c.clusterMonFile("pid")), ms, c.param("extra_options", ""), quote.Shell(c.clusterMonFile("html")))}
+	if user := c.param("user", "root"); user != "root" {
+		argv = append([]string{"runuser", "-u", user, "--"}, argv...)
+	}
+	if out, err := osexec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput(); err != nil {
+		return c.fail(agents.GenericError, "%s (%v)", strings.Join(strings.Fields(string(out)), " "), err)
+	}
+	return agents.OK
+}
+
+func clusterMonStop(_ context.Context, c *Call) agents.ExitCode {
+	if pid := c.clusterMonPID(); pid != 0 && !terminate(pid) {
+		return c.fail(agents.GenericError, "process %d cannot be killed", pid)
+	}
+	return c.forget(c.clusterMonFile("pid"))
+}
+
+func clusterMonMonitor(_ context.Context, c *Call) agents.ExitCode {
+	if c.clusterMonPID() == 0 {
+		return agents.NotRunning
+	}
+	return agents.OK
+}

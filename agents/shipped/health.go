@@ -1,0 +1,160 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	osexec "os/exec"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A colour is a node's health as node-health-strategy reads it. Larger ones are worse.
+type colour int
+
+const (
+	green colour = iota
+	yellow
+	red
+)
+
+func (c colour) String() string { return [...]string{"green", "yellow", "red"}[c] }
+
+func colourOf(isYellow, isRed bool) colour {
+	switch {
+	case isRed:
+		return red
+	case isYellow:
+		return yellow
+	}
+	return green
+}
+
+// limits reads parameters that are whole numbers over their defaults.
+func (c *Call) limits(into map[string]*int) (err error) {
+	for name, n := range into {
+		if *n, err = strconv.Atoi(c.param(name, strconv.Itoa(*n))); err != nil {
+			return fmt.Errorf("parameter %s: %q is not a whole number", name, c.param(name, ""))
+		}
+	}
+	return nil
+}
+
+// Columns of the first line of /proc/stat. Those after the eighth repeat others.
+const (
+	idleColumn   = 3
+	ioWaitColumn = 4
+	cpuColumns   = 8
+)
+
+const cpuSample = time.Second
+
+func cpuHealth() sensor {
+	return sensor{state: stateIn("state", "HealthCPU-%s.state"), dampen: "30s", prepare: func(c *Call) (measurement, error) {
+		warn, fail := 50, 10
+		return func(ctx context.Context) (map[string]string, error) {
+			idle, err := cpuPercent(ctx, idleColumn)
+			return map[string]string{"#health-cpu": colourOf(idle < warn, idle < fail).String()}, err
+		}, c.limits(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
+	}}
+}
+
+func ioWaitHealth() sensor {
+	return sensor{state: stateIn("state", "HealthIoWait-%s.state"), dampen: "5s", prepare: func(c *Call) (measurement, error) {
+		warn, fail := 10, 15
+		return func(ctx context.Context) (map[string]string, error) {
+			wait, err := cpuPercent(ctx, ioWaitColumn)
+			return map[string]string{"#health-iowait": colourOf(wait > warn, wait > fail).String()}, err
+		}, c.limits(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
+	}}
+}
+
+func cpuPercent(ctx context.Context, column int) (int, error) {
+	before, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return 0, err
+	}
+	select {
+	case <-time.After(cpuSample):
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	after, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return 0, err
+	}
+	return percentBetween(string(before), string(after), column)
+}
+
+func percentBetween(before, after string, column int) (int, error) {
+	a, b := strings.Fields(before), strings.Fields(after)
+	var spent [cpuColumns]int64
+	var total int64
+	for i := range min(cpuColumns, len(a)-1, len(b)-1) {
+		from, _ := strconv.ParseInt(a[i+1], 10, 64)
+		to, _ := strconv.ParseInt(b[i+1], 10, 64)
+		spent[i] = max(0, to-from) // the kernel's count of iowait can go back
+		total += spent[i]
+	}
+	if total == 0 {
+		return 0, errors.New("/proc/stat counts no processor time")
+	}
+	return int(100 * spent[column] / total), nil
+}
+
+const smartAttribute = "#health-smart"
+
+type smartCheck struct {
+	program           string
+	drives, types     []string
+	low, high, margin int // °C
+}
+
+func smartHealth() sensor {
+	return sensor{
+		state: stateIn("state", "HealthSMART-%s.state"), dampen: "5s", cleared: func(*Call) string { return smartAttribute },
+		prepare: func(c *Call) (measurement, error) {
+			s := &smartCheck{
+				program: c.param("smartctl", "/usr/sbin/smartctl"), high: 60, margin: 5,
+				drives: strings.Fields(c.param("drives", "/dev/sda")), types: strings.Fields(c.param("devices", "")),
+			}
+			if len(s.types) > 0 && len(s.types) != len(s.drives) {
+				return nil, fmt.Errorf("parameter devices has %d types for %d drives", len(s.types), len(s.drives))
+			}
+			return s.measure, c.limits(map[string]*int{"temp_lower_limit": &s.low, "temp_upper_limit": &s.high, "temp_warning": &s.margin})
+		},
+	}
+}
+
+func (s *smartCheck) measure(ctx context.Context) (map[string]string, error) {
+	worst := green
+	for i, drive := range s.drives {
+		args := []string{"--json", "--health", "--attributes"}
+		if len(s.types) > 0 {
+			args = append(args, "--device="+s.types[i])
+		}
+		// The exit code is a mask that a healthy drive's old errors set too.
+		out, err := osexec.CommandContext(ctx, s.program, append(args, "--", drive)...).Output()
+		if _, ran := errors.AsType[*osexec.ExitError](err); err != nil && !ran {
+			return nil, fmt.Errorf("%w: install smartmontools", err)
+		}
+		var report struct {
+			Status      *struct{ Passed bool } `json:"smart_status"`
+			Temperature struct{ Current *int }
+		}
+		if json.Unmarshal(out, &report) != nil || report.Status == nil {
+			return nil, fmt.Errorf("%s tells no health: try smartctl --json --health %[1]s", drive)
+		}
+		worst = max(worst, colourOf(false, !report.Status.Passed))
+		if t := report.Temperature.Current; t != nil {
+			worst = max(worst, colourOf(*t < s.low+s.margin || *t > s.high-s.margin, *t < s.low || *t > s.high))
+		}
+	}
+	return map[string]string{smartAttribute: worst.String()}, nil
+}

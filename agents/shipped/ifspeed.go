@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+func interfaceSpeed() sensor {
+	name := func(c *Call) string { return c.param("name", "ifspeed") }
+	return sensor{state: stateIn("state", "resource-agents/ifspeed-%s"), dampen: "5s", cleared: name, prepare: func(c *Call) (measurement, error) {
+		iface, weight := c.param("iface", ""), 1000
+		a, err := c.address()
+		if iface == "" && err != nil {
+			return nil, errors.Join(errors.New("parameter iface is not set, and ip cannot stand for it"), err)
+		}
+		return func(context.Context) (map[string]string, error) {
+			if iface == "" {
+				link, _, err := a.place()
+				if err != nil { // its routes go with an interface that is down
+					c.log("%v", err)
+					return map[string]string{name(c): "0"}, nil
+				}
+				iface = link.Attrs().Name
+			}
+			speed := interfaces{"/sys/class/net", strings.Fields(c.param("bridge_ports", "detect"))}.speed(iface)
+			if c.flag("debug", false) {
+				c.log("%s has %d Mbit/s", iface, speed)
+			}
+			return map[string]string{name(c): strconv.Itoa(speed * weight / 1000)}, nil
+		}, c.limits(map[string]*int{"weight_base": &weight})
+	}}
+}
+
+// interfaces is the kernel's tree of network interfaces, which has no cycles.
+type interfaces struct {
+	dir     string
+	uplinks []string // of a bridge; "detect" stands for the ports towards the root bridge
+}
+
+// bondEfficiency is the share of its ports' speeds, in percent, that a balancing bond counts for.
+const bondEfficiency = 80
+
+// speed returns what an interface can carry in Mbit/s: that of the working ones below it.
+func (t interfaces) speed(name string) int {
+	read := func(file string) string { return textOf(filepath.Join(t.dir, name, file)) }
+	if read("carrier") != "1" {
+		return 0
+	}
+	below, _ := filepath.Glob(filepath.Join(t.dir, name, "lower_*"))
+	root, bond := read("bridge/root_id"), read("bonding/mode")
+	if len(below) == 0 && root == "" {
+		return t.ownSpeed(name)
+	}
+	sum, fastest := 0, 0
+	for _, path := range below {
+		port := strings.TrimPrefix(filepath.Base(path), "lower_")
+		const forwarding = "3"
+		uplink := slices.Contains(t.uplinks, port) || slices.Contains(t.uplinks, "detect") && read("brif/"+port+"/designated_bridge") == root
+		if root == "" || uplink && read("brif/"+port+"/state") == forwarding {
+			n := t.speed(port)
+			sum, fastest = sum+n, max(fastest, n)
+		}
+	}
+	switch {
+	case strings.HasPrefix(bond, "active-backup"):
+		return t.speed(read("bonding/active_slave"))
+	case strings.HasPrefix(bond, "broadcast"):
+		return fastest
+	case bond != "":
+		return sum * bondEfficiency / 100
+	}
+	return sum
+}
+
+func (t interfaces) ownSpeed(name string) int {
+	if n, err := strconv.Atoi(textOf(filepath.Join(t.dir, name, "speed"))); err == nil && n > 0 {
+		return n
+	}
+	rates, _ := filepath.Glob(filepath.Join(t.dir, name, "device/infiniband/*/ports/*/rate"))
+	for _, file := range rates {
+		var gigabits float64
+		if _, err := fmt.Sscan(textOf(file), &gigabits); err == nil {
+			return int(gigabits * 1000)
+		}
+	}
+	return 0
+}

@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	osexec "os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// A sensor is an agent that runs nothing. While it is started, each monitor measures
+// something and writes it into node attributes.
+type sensor struct {
+	// state returns the file that notes the start.
+	state func(*Call) string
+	// dampen is the default of the parameter dampen.
+	dampen string
+	// prepare checks the parameters and returns the measurement.
+	prepare func(*Call) (measurement, error)
+	// cleared returns the attribute that a stop deletes. Without it the last values stay.
+	cleared func(*Call) string
+}
+
+type measurement func(context.Context) (attributes map[string]string, err error)
+
+func (s sensor) actions() map[string]action {
+	return map[string]action{"start": s.start, "stop": s.stop, "monitor": s.monitor, "reload-agent": s.update, "validate-all": s.validate}
+}
+
+func (s sensor) validate(_ context.Context, c *Call) agents.ExitCode {
+	if _, err := s.prepare(c); err != nil {
+		return c.fail(agents.NotConfigured, "%v", err)
+	}
+	return agents.OK
+}
+
+func (s sensor) start(ctx context.Context, c *Call) agents.ExitCode {
+	if rc := s.update(ctx, c); rc != agents.OK {
+		return rc
+	}
+	if err := writeFile(s.state(c), []byte("0\n")); err != nil {
+		return c.fail(agents.GenericError, "state file: %v", err)
+	}
+	return agents.OK
+}
+
+func (s sensor) stop(ctx context.Context, c *Call) agents.ExitCode {
+	if s.cleared != nil {
+		c.attrd(ctx, "-D", "-n", s.cleared(c))
+	}
+	return c.forget(s.state(c))
+}
+
+func (s sensor) monitor(ctx context.Context, c *Call) agents.ExitCode {
+	if there, rc := c.noted(s.state(c)); !there {
+		return cmp.Or(rc, agents.NotRunning)
+	}
+	return s.update(ctx, c)
+}
+
+func (s sensor) update(ctx context.Context, c *Call) agents.ExitCode {
+	measure, err := s.prepare(c)
+	if err != nil {
+		return c.fail(agents.NotConfigured, "%v", err)
+	}
+	values, err := measure(ctx)
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, osexec.ErrNotFound) {
+		return c.fail(agents.NotInstalled, "%v", err)
+	} else if err != nil {
+		return c.fail(agents.GenericError, "%v", err)
+	}
+	set := "-B" // the dampening too, which may be new
+	if c.action == "monitor" {
+		set = "-U"
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if err := updateAttribute(ctx, "-n", name, set, values[name], "-d", c.param("dampen", c.param("delay", s.dampen))); err != nil {
+			return c.fail(agents.GenericError, "%s: %v", name, err)
+		}
+	}
+	return agents.OK
+}
+
+func updateAttribute(ctx context.Context, args ...string) error {
+	if out, err := osexec.CommandContext(ctx, "attrd_updater", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("attrd_updater: %w: %s", err, strings.TrimSpace(string(out)))
+	}
+	return nil
+}
+
+// stateIn returns where a state is kept: in the file that a parameter names, else in the
+// one that Pacemaker's agent uses, so that what it started is found running.
+func stateIn(param, format string) func(*Call) string {
+	return func(c *Call) string {
+		name := fmt.Sprintf(format, c.instance())
+		return c.param(param, filepath.Join(cmp.Or(c.Getenv("HA_RSCTMP"), "/run"), name))
+	}
+}

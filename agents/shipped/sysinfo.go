@@ -1,0 +1,109 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+func systemInfo() sensor {
+	return sensor{state: stateIn("pidfile", "SysInfo-%s"), dampen: "0s", prepare: func(c *Call) (measurement, error) {
+		name := c.param("disk_unit", "G")
+		unit, ok := bytesOf("1"+name, 0)
+		if !ok || unit == 0 {
+			return nil, fmt.Errorf("parameter disk_unit: %q is none of B, K, M, G, T and P", name)
+		}
+		least, ok := bytesOf(c.param("min_disk_free", "0"), unit)
+		if !ok {
+			return nil, fmt.Errorf("parameter min_disk_free: %q is not a size such as 500M", c.param("min_disk_free", ""))
+		}
+		return func(context.Context) (map[string]string, error) {
+			values, health := machineFacts(), green
+			for dir := range strings.FieldsSeq("/ " + c.param("disks", "")) {
+				var fs unix.Statfs_t
+				if err := unix.Statfs(dir, &fs); err != nil {
+					c.log("%s: %v", dir, err) // it may be mounted on another node now
+					continue
+				}
+				free := float64(fs.Bavail) * float64(fs.Bsize)
+				label := cmp.Or(strings.ReplaceAll(strings.TrimLeft(dir, "/"), "/", "_"), "root")
+				values[label+"_free"] = fmt.Sprint(int64(free / unit))
+				health = max(health, colourOf(false, least > 0 && free <= least))
+			}
+			values["#health_disk"] = health.String()
+			return values, nil
+		}, nil
+	}}
+}
+
+// bytesOf reads a size. A bare number counts in units of so many bytes.
+func bytesOf(text string, unit float64) (float64, bool) {
+	m := regexp.MustCompile(`^([\d.]+) ?(?:([BKMGTP])I?B?)?$`).FindStringSubmatch(strings.ToUpper(text))
+	if m == nil {
+		return 0, false
+	}
+	if m[2] != "" {
+		unit = math.Pow(1024, float64(strings.Index("BKMGTP", m[2])))
+	}
+	n, err := strconv.ParseFloat(m[1], 64)
+	return n * unit, err == nil
+}
+
+// memoryStep is what memory is rounded up to, in MiB, so that not every monitor is a change.
+const memoryStep = 50
+
+// machineFacts leaves out what this machine does not tell.
+func machineFacts() map[string]string {
+	values := map[string]string{}
+	var u unix.Utsname
+	if unix.Uname(&u) == nil {
+		values["arch"], values["os"] = unix.ByteSliceToString(u.Machine[:]), "Linux-"+unix.ByteSliceToString(u.Release[:])
+	}
+	if load := strings.Fields(textOf("/proc/loadavg")); len(load) > 2 {
+		values["cpu_load"] = load[2]
+	}
+	facts, cores := map[string]string{}, 0
+	for line := range strings.Lines(textOf("/proc/cpuinfo") + "\n" + textOf("/proc/meminfo")) {
+		key, v, _ := strings.Cut(line, ":")
+		key = strings.ToLower(strings.TrimSpace(key))
+		if facts[key] = strings.TrimSpace(v); key == "processor" {
+			cores++
+		}
+	}
+	values["cpu_info"], values["cpu_speed"], values["cpu_cores"] = facts["model name"], facts["bogomips"], strconv.Itoa(cores)
+	for name, key := range map[string]string{"ram_total": "memtotal", "ram_free": "memavailable", "free_swap": "swapfree"} {
+		if n, ok := bytesOf(facts[key], 1); ok {
+			values[name] = fmt.Sprint(int64(math.Ceil(n/(memoryStep<<20))) * memoryStep)
+		}
+	}
+	maps.DeleteFunc(values, func(_, v string) bool { return v == "" })
+	return values
+}
+
+// textOf returns the start of a file, or "" where it cannot be read. It does not wait at a
+// pipe that somebody has put in its place.
+func textOf(path string) string {
+	const limit = 4 << 20
+	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	if st, err := f.Stat(); err != nil || !st.Mode().IsRegular() {
+		return ""
+	}
+	text, _ := io.ReadAll(io.LimitReader(f, limit))
+	return strings.TrimSpace(string(text))
+}

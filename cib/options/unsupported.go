@@ -1,0 +1,18 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package options
+
+// Unsupported returns why an agent that Pacemaker 2 runs cannot run here and what to use
+// instead, or "" for any other agent.
+func Unsupported(class, provider, typ string) string {
+	switch {
+	case class == "nagios":
+		return "the class nagios is not supported: call the plugin from the monitor action of an OCF agent, such as monitor_scripts of ocf:heartbeat:VirtualDomain"
+	case class == "upstart":
+		return "the class upstart is not supported: use systemd:" + typ
+	case class == "ocf" && provider == "pacemaker" && (typ == "controld" || typ == "o2cb"):
+		return "ocf:pacemaker:" + typ + " is not supported, since its daemon needs corosync's own libraries: mount the file system on one node at a time, and share it by NFS"
+	}
+	return ""
+}
