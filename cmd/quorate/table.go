@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/agenttest"
 	"github.com/quorate/quorate/cli/agenttool"
 	"github.com/quorate/quorate/cli/classic"
 	"github.com/quorate/quorate/cli/convert"
@@ -32,6 +33,7 @@ func tools() []cli.Tool {
 		run.Tools(),
 		run.ConsoleTools(),
 		agenttool.Tools(),
+		agenttest.Tools(),
 		quick.Tools(),
 		corosync.Tools(),
 		simulate.Tools(),

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package agenttest
+
+import (
+	"context"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+func (t *trial) device(ctx context.Context, class *fence.Class) error {
+	if _, err := fence.ParseOptions(t.params); err != nil {
+		return exit.Errorf(exit.Usage, "%v", err)
+	}
+	if self, _ := os.Hostname(); t.powerCycle && strings.EqualFold(strings.Split(self, ".")[0], strings.Split(t.node, ".")[0]) {
+		return exit.Errorf(exit.Unsafe, "%s is this machine, and nothing would turn it on again: test from another", t.node)
+	}
+	t.patience = time.Minute
+	t.call = func(ctx context.Context, s step, limit time.Duration) agents.Result {
+		call := fence.Call{Device: t.name, Agent: t.agent.Type, Params: t.params, Action: s.action, Timeout: limit}
+		if s.action != "monitor" && s.action != "list" {
+			call.Target = t.node
+		}
+		return class.Call(ctx, call)
+	}
+	monitor := step{action: "monitor"} // which is also all that the start of a device does
+	if !t.steps(ctx, monitor) {
+		return nil
+	}
+	t.ifOffered(ctx, step{action: "list"})
+	// Some devices have one session only, and keep that of a killed agent.
+	if t.cutShort(ctx, monitor, func() {}) {
+		t.steps(ctx, step{action: "monitor", when: "after the timeout"})
+	}
+	switch {
+	case t.node == "":
+		t.line("skip", "status", "--node tests it")
+	case !t.ifOffered(ctx, step{action: "status"}):
+	case !t.powerCycle:
+		t.line("skip", "off, on, reboot", "--power-cycle tests them")
+	default:
+		t.cycle(ctx)
+	}
+	return nil
+}
+
+func (t *trial) cycle(ctx context.Context) {
+	if t.steps(ctx, step{action: "off"}) && t.ifOffered(ctx, step{"status", "after off", powerOff}) {
+		t.steps(ctx, step{action: "off", when: "when off"})
+	}
+	if !t.steps(context.WithoutCancel(ctx), step{action: "on"}) || !t.ifOffered(ctx, step{action: "status", when: "after on"}) ||
+		!t.ifOffered(ctx, step{action: "reboot"}) || !t.ifOffered(ctx, step{action: "status", when: "at the end"}) {
+		t.io.Errorf("%s may be off: look, and turn it on by hand\n", t.node)
+	}
+}

@@ -1,0 +1,126 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package agenttest
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+const monitorInterval = 10 * time.Second
+
+var (
+	probe = step{"monitor", "as a probe", agents.NotRunning}
+	start = step{action: "start"}
+	stop  = step{action: "stop"}
+)
+
+func (t *trial) resource(ctx context.Context) error {
+	t.call, t.patience = t.callResource, status.DefaultTimeoutMS*time.Millisecond
+	if id := t.twin(ctx); id != "" {
+		return exit.Errorf(exit.Unsafe, "the cluster runs this as %s, and it would run twice: crm resource stop %[1]s, or test with other parameters", id)
+	}
+	found := t.do(ctx, probe)
+	if start.passed(found) || (step{want: agents.RunningPromoted}).passed(found) {
+		return exit.Errorf(exit.Unsafe, "%s says that it runs already, and the test would stop it: stop it first, or mend its monitor", t.spec)
+	}
+	if !t.judge(probe, found) || t.agent.Class == "ocf" && !t.ifOffered(ctx, step{action: "validate-all"}) {
+		return nil
+	}
+	t.steps(ctx, step{action: "stop", when: "when stopped"})
+	started := t.steps(ctx, start, step{action: "monitor"})
+	if started {
+		t.running(ctx)
+	}
+	if t.shutDown(ctx, stop) && started && t.cutShort(ctx, start, func() { t.do(context.WithoutCancel(ctx), stop) }) {
+		t.shutDown(ctx, step{action: "stop", when: "after the timeout"})
+	}
+	return nil
+}
+
+// shutDown stops the resource, after an interrupt too.
+func (t *trial) shutDown(ctx context.Context, s step) bool {
+	ok := t.steps(context.WithoutCancel(ctx), s, probe)
+	if !ok {
+		t.io.Errorf("%s may still be running: look, and stop it by hand\n", t.spec)
+	}
+	return ok
+}
+
+func (t *trial) running(ctx context.Context) {
+	t.steps(ctx, step{action: "start", when: "when started"})
+	if t.agent.Class != "ocf" {
+		return
+	}
+	reload := cmp.Or(t.meta.ReloadAction(), "reload")
+	t.ifOffered(ctx, step{action: reload}, step{action: "monitor", when: "after " + reload})
+	if t.promotable {
+		t.ifOffered(ctx, step{action: "notify"})
+		t.steps(ctx, step{action: "promote"}, step{"monitor", "when promoted", agents.RunningPromoted}, step{action: "promote", when: "when promoted"})
+		t.steps(ctx, step{action: "demote"}, step{action: "monitor", when: "after demote"}, step{action: "demote", when: "when demoted"})
+	} else if t.meta.Supports("promote") {
+		t.line("skip", "promote, demote", "--promotable tests them")
+	}
+}
+
+func (t *trial) callResource(ctx context.Context, s step, limit time.Duration) agents.Result {
+	req := agents.Request{Provider: t.agent.Provider, Type: t.agent.Type, Instance: t.name, Action: s.action, Timeout: limit}
+	if s.action == "monitor" && s != probe {
+		req.Interval = monitorInterval
+	}
+	req.Params = map[string]string{
+		"crm_feature_set":  document.FeatureSet,
+		"CRM_meta_timeout": strconv.FormatInt(limit.Milliseconds(), 10), "CRM_meta_interval": strconv.FormatInt(req.Interval.Milliseconds(), 10),
+	}
+	if t.promotable {
+		for name, value := range map[string]string{
+			"promotable": "true", "globally_unique": "false", "clone": "0", "clone_max": "2", "clone_node_max": "1",
+			"promoted_max": "1", "promoted_node_max": "1", "master_max": "1", "master_node_max": "1",
+			"notify": "true", "notify_type": "post", "notify_operation": "start",
+		} {
+			req.Params["CRM_meta_"+name] = value
+		}
+	}
+	maps.Copy(req.Params, t.params)
+	return t.class.Run(ctx, req)
+}
+
+// twin returns a resource that the cluster runs on any node with this agent, and with the
+// test's name, the same parameters, or the same value for one that must be unique.
+func (t *trial) twin(ctx context.Context) string {
+	root, err := cibsource.Load(ctx, t.io)
+	if err != nil {
+		return "" // this machine is in no cluster now
+	}
+	c, err := status.Unpack(root, status.Settings{Now: time.Now()})
+	if err != nil {
+		return ""
+	}
+	for _, n := range c.Nodes {
+		for _, r := range n.Running {
+			if document.Get(r.XML, "type") == t.agent.Type && (r.XMLID() == t.name || t.overlaps(c.Params(r, n))) {
+				return r.XMLID()
+			}
+		}
+	}
+	return ""
+}
+
+func (t *trial) overlaps(params map[string]string) bool {
+	return maps.Equal(params, t.params) || slices.ContainsFunc(t.meta.Parameters, func(p metadata.Parameter) bool {
+		// Filesystem does not call its device unique, and two mounts destroy it.
+		return (p.Unique || p.Name == "device") && params[p.Name] != "" && params[p.Name] == t.params[p.Name]
+	})
+}

@@ -1,0 +1,81 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package agenttest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/paths"
+)
+
+// double is a resource agent and a fence agent. The file $s says that the resource runs, or
+// that the node is off. A row's fault comes before the right behaviour.
+const double = `#!/bin/sh
+s=$QUORATE_ROOT/state
+case ${1:-$(sed -n 's/^action=//p')} in
+FAULT
+meta*) echo '<resource-agent name="a"><parameters><parameter name="port" unique="1"/></parameters>
+  <actions><action name="reload"/><action name="status"/></actions></resource-agent>' ;;
+start | demote | off) : >$s ;;
+promote) echo promoted >$s ;;
+stop | on) rm -f $s ;;
+status) [ ! -e $s ] || exit 2 ;;
+monitor) [ -z "$1" ] || [ -e $s ] || exit 7; [ ! -s $s ] || exit 8 ;;
+esac
+`
+
+const cib = `<cib><configuration><nodes><node id="2" uname="n2"/></nodes><resources><primitive id="web" class="ocf" provider="t" type="a">
+<instance_attributes id="p"><nvpair id="port" name="port" value="80"/></instance_attributes></primitive></resources></configuration>
+<status><node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member"><lrm><lrm_resources><lrm_resource id="web" class="ocf" provider="t" type="a">
+<lrm_rsc_op id="web_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:00000000-0000-0000-0000-000000000000"/>
+</lrm_resource></lrm_resources></lrm></node_state></status></cib>`
+
+func TestFaultsOfAgentsAreFound(t *testing.T) {
+	self, _ := os.Hostname()
+	const cycle = "stonith:fence_a --power-cycle -N "
+	for _, row := range []struct {
+		args, fault, says string
+		code              exit.Code
+	}{
+		{"ocf:t:a -p port=81", "", "ok +demote when demoted", exit.OK},
+		{"ocf:t:a", "stop) rm $s ;;", "FAIL +stop when stopped", exit.Error},
+		{"ocf:t:a", "start) ;;", `FAIL +monitor +answered 7 \(not running\)`, exit.Error},
+		{"ocf:t:a", "start) set -C; : >$s ;;", "FAIL +start when started", exit.Error},
+		{"ocf:t:a", "reload) rm $s ;;", "FAIL +monitor after reload", exit.Error},
+		{"ocf:t:a -p", "promote) ;;", "FAIL +monitor when promoted", exit.Error},
+		{"ocf:t:a -t 2s", "start) : >$s; sleep 60 ;;", "FAIL +start +Timed Out", exit.Error},
+		{"ocf:t:a", "start) : >$s.lock; sleep 1; mv $s.lock $s ;; stop) rm -f $s; [ ! -e $s.lock ] ;;", "FAIL +stop after the timeout", exit.Error},
+		{"ocf:t:a", "monitor) ;; stop) : >$s ;;", "runs already", exit.Unsafe},
+		{"ocf:t:a port=80", "", "the cluster runs this as web", exit.Unsafe},
+		{"ocf:t:a prot=80", "", "has no parameter prot", exit.Usage},
+		{"ocf:t", "", "is no agent", exit.Usage},
+		{"nagios:a", "", "is not supported", exit.NotInstalled},
+		{cycle + "n2", "", "ok +off when off", exit.OK},
+		{cycle + "n2", "off) ;;", `FAIL +status after off .* expected 2 \(off\)`, exit.Error},
+		{cycle + self, "", "is this machine", exit.Unsafe},
+		{"stonith:fence_a -N n2", "on) ;;", "skip +off", exit.OK},
+	} {
+		dir, script := t.TempDir(), strings.Replace(double, "FAULT", row.fault, 1)
+		for name, text := range map[string]string{"usr/lib/ocf/resource.d/t/a": script, "usr/sbin/fence_a": script, "cib.xml": cib} {
+			os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755)
+			os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755)
+		}
+		var out strings.Builder
+		env := map[string]string{"CIB_file": filepath.Join(dir, "cib.xml")}
+		io := &cli.IO{Stdout: &out, Stderr: &out, Paths: paths.Tree{Root: dir}, Env: func(k string) string { return env[k] }}
+		code := exit.Code(Tools()[0].Run(t.Context(), io, strings.Fields("test "+row.args)))
+		if code != row.code || !regexp.MustCompile(row.says).MatchString(out.String()) {
+			t.Errorf("%+v: exit code %d\n%s", row, code, &out)
+		}
+		if _, err := os.Stat(filepath.Join(dir, "state")); err == nil {
+			t.Errorf("%+v: left running, or off", row)
+		}
+	}
+}

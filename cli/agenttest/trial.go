@@ -1,0 +1,140 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package agenttest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/classes"
+)
+
+// A trial is one run of the tool.
+type trial struct {
+	settings
+
+	io     *cli.IO
+	spec   string
+	agent  lrmd.Agent
+	params map[string]string
+	meta   metadata.Agent
+	class  classes.Class
+	// call runs a step for at most a time.
+	call func(context.Context, step, time.Duration) agents.Result
+	// patience is the time of an action for which the agent advises none.
+	patience time.Duration
+
+	checks, failed int
+	took           map[step]time.Duration
+}
+
+// A step is an action, the situation that it meets, and the answer that a cluster relies on.
+type step struct {
+	action, when string
+	want         agents.ExitCode
+}
+
+func (s step) String() string { return strings.TrimSpace(s.action + " " + s.when) }
+
+func (s step) passed(r agents.Result) bool {
+	degraded := s.want == agents.OK && r.Exit == agents.Degraded || s.want == agents.RunningPromoted && r.Exit == agents.DegradedPromoted
+	return r.Status == agents.StatusDone && (r.Exit == s.want || degraded)
+}
+
+// steps runs steps until one fails, and reports whether none did.
+func (t *trial) steps(ctx context.Context, list ...step) bool {
+	for _, s := range list {
+		if ctx.Err() != nil || !t.judge(s, t.do(ctx, s)) {
+			return false
+		}
+	}
+	return true
+}
+
+// ifOffered runs a step of an action that agents need not have.
+func (t *trial) ifOffered(ctx context.Context, s step, then ...step) bool {
+	if !t.meta.Supports(s.action) {
+		t.line("skip", s.String(), "the agent does not offer it")
+		return true
+	}
+	return t.steps(ctx, s) && t.steps(ctx, then...)
+}
+
+func (t *trial) do(ctx context.Context, s step) agents.Result {
+	var advised time.Duration
+	for _, a := range t.meta.Actions {
+		if a.Name == s.action {
+			advised = max(advised, a.Timeout)
+		}
+	}
+	began := time.Now()
+	r := t.call(ctx, s, cmp.Or(t.timeout, advised, t.patience))
+	t.took[s] = time.Since(began)
+	return r
+}
+
+func (t *trial) judge(s step, r agents.Result) bool {
+	ok, text := s.passed(r), agents.Readable(t.took[s])
+	if r.Status != agents.StatusDone {
+		text = r.Status.String() + ": " + r.Reason
+	} else if !ok {
+		text = strings.TrimSuffix(fmt.Sprintf("answered %s, expected %s: %s", t.words(r.Exit), t.words(s.want), r.Reason), ": ")
+	}
+	t.verdict(ok, s.String(), text)
+	if !ok || t.verbose {
+		for line := range strings.Lines(exec.Printable(r.Stdout) + exec.Printable(r.Stderr)) {
+			t.io.Printf("        %s\n", strings.TrimSpace(line))
+		}
+	}
+	return ok
+}
+
+// powerOff is a fence agent's status for a node that is off.
+const powerOff = agents.InvalidParam
+
+func (t *trial) words(code agents.ExitCode) string {
+	if t.agent.Class == "stonith" && code == powerOff {
+		return "2 (off)"
+	}
+	return fmt.Sprintf("%d (%s)", code, code.Word())
+}
+
+func (t *trial) verdict(ok bool, what, text string) {
+	t.checks++
+	if ok {
+		t.line("ok", what, text)
+		return
+	}
+	t.failed++
+	t.line("FAIL", what, text)
+}
+
+func (t *trial) line(word, what, text string) { t.io.Printf("%-4s  %-26s  %s\n", word, what, text) }
+
+// cutShort lets a step that has run before time out halfway, and reports whether it did.
+// Where the step is quicker this time, undo prepares another try.
+func (t *trial) cutShort(ctx context.Context, s step, undo func()) bool {
+	what := s.action + " that times out"
+	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {
+		switch r := t.call(ctx, s, limit); {
+		case r.Stuck:
+			t.verdict(false, what, "its process cannot be killed")
+			return true
+		case r.Status == agents.StatusTimeout:
+			t.verdict(true, what, "ended after "+agents.Readable(limit))
+			return true
+		}
+		undo()
+	}
+	t.line("skip", what, "it was over too soon")
+	return false
+}
