@@ -120,8 +120,8 @@ func (e Edit) command() string {
 		return "cibadmin --modify --allow-create --scope constraints --xml-text " +
 			quote.Shell(`<constraints><rsc_location id="allow-`+e.Resource+`-on-`+e.Node+`" rsc="`+e.Resource+`" node="`+e.Node+`" score="0"`+more+`/></constraints>`)
 	case GrantTicket:
-		return "cibadmin --modify --allow-create --scope status --xml-text " +
-			quote.Shell(`<status><tickets><ticket_state id="`+e.ID+`" granted="true" standby="false"/></tickets></status>`)
+		// Without --force, so that the tool first warns that another site may have it.
+		return "crm_ticket --ticket " + quote.Shell(e.ID) + " --activate --grant"
 	case Prefer:
 		return "crm_resource --move --resource " + rsc + " --node " + node
 	case Ban:
