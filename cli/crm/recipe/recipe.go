@@ -202,3 +202,12 @@ func promoted(meta, follower string) func(*builder) {
 		}
 	}
 }
+
+// cloned returns a tie that runs the service everywhere, and a part where it works.
+func cloned(follower string) func(*builder) {
+	return func(b *builder) {
+		b.line("clone %s-clone %[1]s", b.ids[""])
+		b.line("colocation %s-with-%s inf: %[1]s %[2]s-clone", b.ids[follower], b.ids[""])
+		b.line("order %s-after-%s Optional: %[2]s-clone %[1]s", b.ids[follower], b.ids[""])
+	}
+}

@@ -5,6 +5,7 @@ package recipe
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/cli/crm/words"
 )
@@ -37,11 +38,31 @@ func All() []Recipe {
 			Name: "nfsserver", Short: "an NFS server with an export and its address", Needs: "the kernel's NFS server, its own unit disabled; " + shared,
 			parts: []part{nfsServer(), nfsExport().as(export, "export"), ip, disk.ifAsked()}, tie: grouped(fs, itself, export, vip),
 		},
+		{
+			Name: "nfs-ganesha", Short: "an NFS server in user space with its address", Needs: "NFS-Ganesha with its exports, its own unit disabled; " + shared,
+			parts: []part{unit("nfs-ganesha"), ip, disk.ifAsked()}, tie: grouped(fs, itself, vip),
+		},
 		{Name: export, Short: "one more NFS export", Needs: "an NFS server; add the export to its group with configure modgroup", parts: []part{nfsExport()}},
 		{
 			Name: "postgresql", Short: "a replicated database with an address on the promoted node",
 			Needs: "PostgreSQL, its own unit disabled; one node's data copied to the others by pg_basebackup; pg_hba.conf that allows replication",
 			parts: []part{postgres(), ip}, tie: promoted("promoted-max=1", vip),
+		},
+		{
+			Name: "mariadb", Short: "a replicated database with an address on the promoted node",
+			Needs: "MariaDB and bc, its own unit disabled; the same data, log_bin, a server_id of its own and the user for replication on each node",
+			parts: []part{mariadb(), ip}, tie: func(b *builder) {
+				// The agent elects once clone-max nodes have told how much they have.
+				promoted(fmt.Sprint("promoted-max=1 clone-max=", len(strings.Fields(b.values["node_list"]))), vip)(b)
+			},
+		},
+		{
+			Name: "haproxy", Short: "a load balancer on each node, and an address where one works", Needs: "HAProxy that listens on all addresses, its own unit disabled",
+			parts: []part{unit("haproxy"), ip}, tie: cloned(vip),
+		},
+		{
+			Name: "iscsi", Short: "an iSCSI target with one disk and its address", Needs: "tgt, its own unit disabled; " + shared,
+			parts: []part{iscsiTarget(), iscsiDisk().as("lun", "lun"), unit("tgt").as("daemon", "daemon"), ip}, tie: grouped("daemon", itself, "lun", vip),
 		},
 		{
 			Name: "drbd", Short: "a disk that two nodes mirror, mounted on the promoted one", Needs: "drbd-utils, and a DRBD resource that has been synchronised once",
@@ -115,6 +136,7 @@ func postgres() part {
 			{Name: "pgdata", Short: "the folder of the data", Required: true},
 			{Name: "pgctl", Short: "the program pg_ctl, such as /usr/lib/postgresql/15/bin/pg_ctl", Required: true},
 			{Name: "config", Short: "postgresql.conf, if it is not with the data"},
+			{Name: "socketdir", Short: "the folder of the socket", Default: "/var/run/postgresql"},
 			{Name: "pgport", Short: "the port, if not 5432"},
 			{Name: "repuser", Short: "the user for replication, if not postgres"},
 			{Name: "rep_mode", Short: "sync or async", Default: "sync"},
@@ -129,4 +151,44 @@ func drbd() part {
 		{Name: "drbd_resource", Short: "the name of the resource in DRBD's configuration", Required: true},
 		{Name: "drbdconf", Short: "that configuration, if not /etc/drbd.conf"},
 	}}
+}
+
+func unit(name string) part { return part{agent: "systemd:" + name, ops: ops(100, 100, 100)} }
+
+func mariadb() part {
+	return part{agent: "ocf:heartbeat:mariadb", ops: ops(120, 120, 30) + roleOps, params: []Param{
+		{Name: "node_list", Short: "the nodes that have a copy, with blanks between them", Required: true},
+		{Name: "replication_user", Short: "the user for replication", Required: true},
+		{Name: "replication_passwd", Short: "its password", Required: true},
+		{Name: "config", Short: "the server's configuration, if not /etc/mysql/my.cnf"},
+		{Name: "datadir", Short: "the folder of the data, if not /var/lib/mysql"},
+	}}
+}
+
+func iscsiTarget() part {
+	return part{
+		agent: "ocf:heartbeat:iSCSITarget", ops: ops(20, 60, 20),
+		params: []Param{
+			{Name: "iqn", Short: "the target's name, such as iqn.2026-01.org.example:store", Required: true},
+			{Name: "allowed_initiators", Short: "the addresses or networks that may log in, with blanks between them", Required: true},
+			{Name: "tid", Short: "a number that no other target has", Default: "1"},
+			{Name: "incoming_username", Short: "the user for CHAP"},
+			{Name: "incoming_password", Short: "its password"},
+		},
+		derived: func(*builder) []string { return []string{"implementation=tgt"} },
+	}
+}
+
+func iscsiDisk() part {
+	return part{
+		agent: "ocf:heartbeat:iSCSILogicalUnit", ops: ops(20, 20, 20),
+		params: []Param{
+			{Name: "path", Short: "the block device", Required: true},
+			{Name: "lun", Short: "its number at the target", Default: "1"},
+		},
+		derived: func(b *builder) []string {
+			// An initiator does not repeat writes that were lost in a dead node's cache.
+			return []string{"implementation=tgt", "tgt_bsoflags=direct", "target_iqn=" + words.Quote(b.values["iqn"])}
+		},
+	}
 }
