@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // Errors of Explain.
@@ -29,6 +30,9 @@ const (
 // A Question asks about a resource, and where Node is set about that node.
 type Question struct {
 	Resource, Node string
+	// Promoted asks of an instance that stays unpromoted why it is not promoted, rather
+	// than why it runs.
+	Promoted bool
 }
 
 // A Cause is one thing that decided.
@@ -132,6 +136,9 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 		node = nodeOf(fate)
 	}
 	x.goal = goalOf(fate, node, x.fates)
+	if q.Promoted && x.goal.aim == aimLeave && fate.NextRole == status.RoleUnpromoted {
+		x.goal.aim = aimPromote
+	}
 	x.causes(fate, node)
 	a := &Answer{Question: q, Subject: x.subject.name, Node: node, Fates: x.fatesAt(fate, node)}
 	a.Outcome = x.outcome(fate, node)
