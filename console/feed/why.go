@@ -23,7 +23,8 @@ const (
 
 type question struct {
 	explain.Question
-	past time.Time // of a saved input
+	state string    // of the service
+	past  time.Time // of a saved input
 }
 
 type answer struct {
@@ -39,13 +40,13 @@ type inquiry struct {
 	into  *answer
 }
 
-// Why returns the answer to a question about a scene, or nil while it is not ready by the
-// deadline. Meanwhile an answer for an earlier state of the same configuration stands in.
-func (f *Feed) Why(ctx context.Context, s *view.Scene, asked explain.Question, deadline time.Time) (*view.Why, error) {
+// Why explains a service, or returns nil if the answer is not ready by the deadline. An
+// earlier answer stands in while the configuration and the service's state are the same.
+func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node string, deadline time.Time) (*view.Why, error) {
 	if s.Access.Blind {
 		return nil, errors.New("Your role hides parts of the configuration, so the cause cannot be worked out.")
 	}
-	q, version := question{Question: asked}, operation.VersionOf(s.Root)
+	q, version := question{Question: v.Question(node), state: v.Word + v.Where()}, operation.VersionOf(s.Root)
 	if s.Paper {
 		q.past = s.At
 	}

@@ -74,7 +74,7 @@ func sceneText(t *testing.T, s *view.Scene) string {
 		lines = append(lines, line)
 	}
 	for _, v := range s.Down() {
-		a, err := explain.Explain(sched.Input{CIB: s.Decidable(), Now: s.At}, explain.Question{Resource: v.Subject()})
+		a, err := explain.Explain(sched.Input{CIB: s.Decidable(), Now: s.At}, v.Question(""))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,7 @@ package support
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
 	"compress/gzip"
 	"context"
@@ -40,8 +41,10 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	z := gzip.NewWriter(to)
 	t := tar.NewWriter(z)
 	progress("collecting on " + s.Self)
-	if err := local(ctx, t, f, s.Self, from); err != nil {
+	if journal, err := local(ctx, t, f, s.Self, from); err != nil {
 		return nil, fmt.Errorf("collect on %s: %w", s.Self, err)
+	} else if !journal {
+		gaps = append(gaps, "the journal")
 	}
 	inputs, nodes, err := f.Records.Inputs(ctx)
 	if err != nil {
@@ -96,10 +99,11 @@ func Export(root *etree.Element) []byte {
 	return document.Format(masked)
 }
 
-func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) error {
+// local copies this node's part, and reports whether that has lines of the journal.
+func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) (journal bool, err error) {
 	part, err := f.Collect(from)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer part.Close()
 	defer context.AfterFunc(ctx, func() { _ = part.Close() })()
@@ -108,14 +112,19 @@ func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from t
 		head, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF) && files == 0:
-			return errors.New("crm_report wrote nothing; see journalctl -u 'quorate-console-login@*'")
+			return false, errors.New("crm_report wrote nothing; see journalctl -u 'quorate-console-login@*'")
 		case errors.Is(err, io.EOF):
-			return nil
+			return journal, nil
 		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // those come with the other nodes'
-			err = add(t, filepath.Base(node)+"/"+head.Name, head.ModTime, head.Size, r)
+			data := bufio.NewReader(r)
+			if start, _ := data.Peek(len(time.DateOnly)); head.Name == "journal.log" {
+				_, errDate := time.Parse(time.DateOnly, string(start)) // else it has journalctl's complaint
+				journal = errDate == nil
+			}
+			err = add(t, filepath.Base(node)+"/"+head.Name, head.ModTime, head.Size, data)
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
 }

@@ -139,6 +139,10 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
+		if i == 0 { // the earlier inputs may be on a DC that has died
+			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
+			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })
+		}
 		c.compare(before)
 		for _, ch := range slices.Backward(changes) {
 			switch {
@@ -149,7 +153,7 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 				c.Changed = append(c.Changed, ch)
 			}
 		}
-		if len(c.Happened)+len(c.Changed) > 0 || m.String() == chosen || len(m.Decided) > 0 && (i == 0 || !slices.Equal(m.Decided, before.Decided)) {
+		if len(c.Happened)+len(c.Changed) > 0 || m.String() == chosen || len(m.Decided) > 0 && !slices.Equal(m.Decided, before.Decided) {
 			story = append(story, c)
 		}
 	}

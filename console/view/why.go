@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/pengine/explain"
@@ -35,6 +36,11 @@ type Remedy struct {
 	Effect string
 }
 
+// Question returns what to ask about the service, and about a node unless that is "".
+func (s *Service) Question(node string) explain.Question {
+	return explain.Question{Resource: s.Subject(), Node: node, Promoted: s.Promotable && (!s.Up || node != "")}
+}
+
 // leadingCauses is how many causes show without a click.
 const leadingCauses = 2
 
@@ -51,7 +57,8 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		if len(w.Causes) < leadingCauses || c.Kind == string(sched.CauseTargetRole) {
+		// That a clone has all its instances is true of nearly every clone.
+		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) || c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)
 		} else {
 			w.MoreCauses = append(w.MoreCauses, cause)
@@ -66,9 +73,11 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 	return w
 }
 
-// Unsafe reports whether an edit helps by giving up what keeps a service from running twice.
+// Unsafe reports whether an edit helps by giving up what keeps a service from running twice,
+// or by overruling an agent on whose data are good enough to promote.
 func Unsafe(e explain.Edit) bool {
-	return e.Kind == explain.SetMeta && e.Name == "requires" ||
+	return e.Kind == explain.SetMeta && (e.Name == "requires" || e.Name == "promoted-max") ||
+		e.Kind == explain.SetNodeAttr && strings.HasPrefix(e.Name, "master-") ||
 		e.Kind == explain.SetOption && slices.Contains([]string{"no-quorum-policy", "stonith-enabled", "fencing-enabled", "startup-fencing"}, e.Name)
 }
 

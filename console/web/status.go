@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/records"
-	"github.com/quorate/quorate/pengine/explain"
 )
 
 const (
@@ -59,7 +58,7 @@ type row struct {
 }
 
 func (c *call) why(s *view.Scene, v *view.Service, node string, deadline time.Time) problem {
-	w, err := c.feed.Why(c.r.Context(), s, explain.Question{Resource: v.Subject(), Node: node}, deadline)
+	w, err := c.feed.Why(c.r.Context(), s, v, node, deadline)
 	return problem{v, w, err}
 }
 
