@@ -1,0 +1,157 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package console
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+func reader(b *tab) {
+	b.load(`role reader read xpath:/cib deny xpath:"//nvpair[@name='password']"
+acl_target anna reader
+property enable-acl=true`)
+	b.loggedOut()
+	defer b.loggedOut()
+	b.login("anna")
+	b.see("#verdict", allUp)
+	before := b.sh(2, "cibadmin --query --scope configuration")
+	b.press("", "import")
+	b.see("main", "Your role reader may not change resources", "queue=orders", "runs on node2 and stays there", "!password")
+	b.see("[data-plan]:enabled", "^$")
+	for _, q := range []string{"do=stop&id=shop", "do=standby&node=node1", "do=cleanup&id=shop", "do=fence&node=node1&confirm=node1"} {
+		digest := get[string](b, `fetch("/plan?" + %s, {method: "POST"}).then(r => r.text()).then(t => t.match(/digest="(\w+)/)[1])`, q)
+		if got := b.post("/apply", q+"&digest="+digest); got != http.StatusForbidden {
+			b.t.Errorf("%s: %d", q, got)
+		}
+	}
+	// Only the controller refuses this one, so it shows whom the daemons see.
+	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
+		b.t.Errorf("check of a device: %d", got)
+	}
+	b.says("cibadmin --query --scope configuration", regexp.QuoteMeta(before))
+	b.press("nav", "History")
+	b.see("#content", "enable-acl=true", "!queue=")
+
+	b.load(`role shopkeeper write xpath:"//group[@id='shop']/meta_attributes"
+acl_target anna reader shopkeeper`)
+	b.press("nav", "Services")
+	b.press("#row-import", "Stop")
+	b.see("#plan", "may not make this change")
+	b.press("", "Cancel")
+	b.press("#row-shop", "Stop")
+	b.apply("Stop shop")
+}
+
+// markup also takes every page that no other journey audits.
+func markup(b *tab) {
+	const nasty, shown = "<i id=\"x\">'&\u202e\u009b", `<i id="x">'&\\u202e\\(u00|x)9b`
+	b.pipe(2, nasty, `v=$(cat); crm_attribute -N node1 -n note -v "$v"; crm_resource -r report -p queue -v "$v"; crm_ticket -t "<i id=x>" -g -f`)
+	b.pipe(2, `<primitive id="report" description="`+document.EscapeAttr(nasty)+`"/>`, "cibadmin --modify --xml-pipe; crm_resource --wait")
+	defer b.sh(2, `crm_ticket -t "<i id=x>" --cleanup -f`)
+	b.sh(1, "kill -9 $(cat /run/report.pid)")
+	for _, p := range [][3]string{
+		{"/", `queue <i id="x">`},
+		{"/service?id=report", shown},
+		{"/history", shown},
+		{"/services", shown, "services"},
+		{"/find?q=repo", shown, "find"},
+		{"/tickets", "<i id=x>", "tickets"},
+		{"/nodes", "Votes", "nodes"},
+		{"/whatif?e=fails:report", "is recovered", "whatif-fails"},
+		{"/constraints", "runs where", "constraints"},
+		{"/edit?form=text", "Secrets", "text"},
+		{"/roles?user=anna", "nothing", "roles"},
+		{"/add", "nginx", "add"},
+		{"/clusters", "3 of 3", "clusters"},
+		{"/report", "support", "report"},
+	} {
+		b.visit(2, p[0])
+		b.see("main", p[1], "![\u202e\u009b]")
+		if get[bool](b, `!!document.querySelector("#x")`) {
+			b.t.Errorf("%s has the markup", p[0])
+		}
+		if p[2] != "" {
+			b.audit(p[2])
+		}
+	}
+}
+
+func report(b *tab) {
+	b.visit(2, "/report")
+	b.press("", "Make a report")
+	b.see("#content", "Running")
+	b.see("#content", "Done", "Missing: the journal$")
+	b.sh(2, "usermod -aG systemd-journal hacluster")
+	b.loggedOut()
+	b.visit(2, "/report")
+	b.press("", "Make a report")
+	b.see("#content", "Done", "!Missing")
+	b.pipe(2, string(b.fetch("Download")), "cd /tmp; tar xz; bunzip2 report/*/pengine/*")
+	b.says("grep -c orders /tmp/report/node2/cib.xml; grep -c shop-web /tmp/report/node2/crm_mon.txt", `^[1-9]`)
+	b.says("grep -rl hush-0815 /tmp/report || true", "^$")
+}
+
+// curlLogin logs in at node 2 from another node, and returns the status.
+func (b *tab) curlLogin(from int, name, word string) string {
+	return b.sh(from, "curl -sk --noproxy '*' -o /dev/null -w '%{http_code}' https://node2:7630/login -d user="+name+" -d password="+word)
+}
+
+func passwords(b *tab) {
+	got := ""
+	for range 10 {
+		got += b.curlLogin(1, "anna", "wrong") + " "
+	}
+	got += b.curlLogin(1, "anna", password) + " " + b.curlLogin(3, "anna", password)
+	if want := strings.Repeat("403 ", 5) + strings.Repeat("429 ", 6) + "303"; got != want {
+		b.t.Errorf("%s, want %s", got, want)
+	}
+	b.sh(2, `useradd outsider; useradd -G haclient locked; useradd -G haclient -e 2001-01-01 expired; usermod -aG haclient root
+		printf '%s:`+password+`\n' outsider locked expired root | chpasswd; usermod -L locked`)
+	for _, name := range []string{"outsider", "locked", "expired", "root", "unknown"} {
+		if got := b.curlLogin(3, name, password); got != "403" {
+			b.t.Errorf("%s: %s", name, got)
+		}
+	}
+	for i := range 10 {
+		name := fmt.Sprint("user", i)
+		b.sh(2, "useradd -G haclient "+name+"; echo "+name+":"+password+" | chpasswd")
+		b.says("curl -skL --noproxy '*' -b /dev/null https://node2:7630/login -d user="+name+" -d password="+password, allUp)
+	}
+	mb := b.memory()
+	if b.t.Log(mb, "MB with ten more users"); mb == 0 || mb > 80 {
+		b.t.Error("that is not within 80 MB")
+	}
+	b.says("systemd-analyze security quorate-console --threshold=20", "exposure")
+	b.t.Log(b.sh(2, "systemd-analyze security quorate-console | tail -n 1"))
+}
+
+func pam(b *tab) {
+	if b.sh(2, "command -v saslauthd || true") == "" {
+		b.t.Skip("the nodes have no saslauthd (package sasl2-bin)")
+	}
+	b.sh(2, `cp /usr/share/doc/quorate/examples/quorate-console.pam /etc/pam.d/quorate-console; mkdir -p /run/mux
+		systemd-run --service-type=forking saslauthd -a pam -m /run/mux; echo CONSOLE_SASLAUTHD=/run/mux/mux >>/etc/default/quorate`)
+	defer b.sh(2, "echo CONSOLE_SASLAUTHD= >>/etc/default/quorate")
+	got := b.curlLogin(3, "anna", "wrong") + " " + b.curlLogin(3, "anna", password)
+	b.sh(2, "echo account required pam_deny.so >>/etc/pam.d/quorate-console")
+	if got += " " + b.curlLogin(3, "anna", password); got != "403 303 403" {
+		b.t.Error(got)
+	}
+}
+
+func commands(b *tab) {
+	b.says("quorate console fingerprint", "^SHA-256 ([0-9A-F]{2}:){31}")
+	b.says("quorate console check-device power", "(?s)node1: answers.*node3: answers")
+	b.says("quorate console input $(quorate console inputs | tail -n 1 | cut -d' ' -f3)", "execution-date")
+	b.says("/usr/libexec/quorate/consoled 2>&1 || true", "user quorate-console holds the port")
+	line := b.sh(1, "quorate console share")
+	b.pipe(2, strings.Replace(line, "lab", "berlin", 1), "mkdir -p /etc/quorate/console; cat >/etc/quorate/console/clusters")
+	b.visit(2, "/clusters")
+	b.see("#content", "berlin "+allUp)
+}

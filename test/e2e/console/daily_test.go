@@ -1,0 +1,269 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package console
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+const allUp = "All 4 services are up"
+
+// loggedOut leaves the tab at the login of node 2.
+func (b *tab) loggedOut() {
+	b.do(chromedp.Navigate("https://node2:7630/"))
+	if name := get[string](b, `probe.text(document.querySelector(".menu:last-child summary"))`); name != "" {
+		b.press("header", name)
+		b.press("header", "Log out")
+	}
+	b.see("main", "passwd hacluster")
+}
+
+func logIn(b *tab) {
+	b.loggedOut()
+	b.audit("login")
+	// The audits must be able to fail.
+	get[string](b, `document.body.appendChild(document.createElement("input")).style = "position: absolute; left: 200vw"`)
+	if get[string](b, "probe.layout()") == "" || b.axe != "" && get[string](b, "probe.accessibility()") == "" {
+		b.t.Error("an input without a label, beside the screen, goes unnoticed")
+	}
+	b.login("hacluster")
+	b.see("header", allUp, "from node2")
+	b.see("#row-db", "node1 promoted node2 running")
+	b.press("#row-shop", "2*")
+	b.see("#row-shop-web", "node3 running")
+}
+
+func processDies(b *tab) {
+	b.visit(2, "/")
+	b.sh(1, "kill -9 $(cat /run/report.pid)")
+	b.t.Log("shown after", b.see("#failures", "monitor of report on node1", "queue main has died"), "with a monitor each second")
+	b.see("#failures", "failed 1 of 3")
+	b.press("#failures", "report")
+	b.see("main", "report is up", "report starts after import", "Placement since", "!looking for")
+	b.audit("service")
+	b.press("#failures", "Clean up")
+	b.see("#plan", "cannot be undone")
+	b.apply("Clean up report on node1")
+	b.see("#content", "!has died")
+}
+
+func (b *tab) stopImport() {
+	b.sh(2, "runuser -u anna -- /usr/sbin/crm_resource -r import --meta -p target-role -v Stopped; crm_resource --wait")
+	b.t.Log("shown after", b.see("#verdict", "1 of 4 services is down: report"))
+	b.see("#problem-report", "target-role of import is Stopped, set by anna", "report would run on node1")
+}
+
+func (b *tab) startImport() {
+	b.press("#problem-report", "Start import")
+	b.see("#plan", "report starts on node1")
+	b.apply("Start import")
+	b.press("", "Keep")
+	b.see("#verdict", allUp)
+}
+
+func whoStoppedIt(b *tab) {
+	b.visit(2, "/")
+	b.stopImport()
+	b.audit("status")
+	b.startImport()
+}
+
+func whyNotThere(b *tab) {
+	b.sh(2, "crm_standby -N node3 -v on; crm_resource -r shop --ban -N node3; crm_resource --wait")
+	b.visit(2, "/")
+	b.press("#row-shop", "node3 banned")
+	b.see("#why", "is in standby", "banned by constraint", "would run on node3")
+	b.press("#why", "End standby of node3*")
+	b.apply("End standby of node3*")
+	b.says("crm_resource -r shop-web --locate", "node3")
+}
+
+func standby(b *tab) {
+	b.visit(2, "/nodes")
+	b.press("#node-1", "Standby")
+	b.see("#plan", "demoted and stops on node1", `about \d+ s without db`, "report stops on node1, starts on", "Untouched: import and shop")
+	to := get[string](b, `probe.text(probe.top()).match(/is promoted on (node\d)/)[1]`)
+	b.audit("plan")
+	b.apply("Put node1 in standby")
+	b.says("crm_resource -r report --locate", to)
+	b.says("crm_resource -r db --locate", to+" Promoted")
+	b.press("", "Undo")
+	b.apply("Undo: Put node1 in standby")
+	b.says("crm_resource -r db --locate", "node1 Promoted")
+	b.press("", "Keep")
+}
+
+func move(b *tab) {
+	b.visit(2, "/service?id=shop")
+	b.press("", "Move to…")
+	b.choose("Node", "node2")
+	b.see("#plan", "shop stops on node3, starts on node2")
+	b.apply("Move shop to node2")
+	b.press("", "Keep")
+	b.says("crm_resource -r shop-web --locate", "node2")
+	if now := b.sh(2, "cibadmin --query --scope configuration"); now != b.baseline {
+		b.t.Errorf("something is left behind:\n%s", now)
+	}
+}
+
+func edit(b *tab) {
+	b.visit(2, "/service?id=import")
+	b.press("", "Edit")
+	b.fill("", "interval", "soon")
+	b.see("#editor", "This must be a time")
+	b.audit("edit")
+	b.fill("", "interval", "30s")
+	b.press("", "Show the plan")
+	b.see("#plan", "Nothing would stop or move", "interval=30s")
+	b.press("", "Cancel")
+	b.fill("", "queue", "bills")
+	b.press("", "Show the plan")
+	b.see("#plan", "import restarts on node2", "report restarts", "!hush")
+	b.apply("Change import")
+	b.see("#plan", `Undone in [45]:\d\d`)
+	b.press("", "Keep")
+	b.see("main", "import is up", "!Undone in")
+	b.says("cibadmin --query --scope resources", `(?s)bills.*hush-0815.*interval="30s"`)
+}
+
+func twoAdministrators(b *tab) {
+	b.visit(2, "/service?id=import")
+	b.press("", "Stop")
+	b.see("#plan", "report stops")
+	old := get[string](b, `probe.top().firstChild.dataset.digest`)
+	b.sh(1, "crm_resource -r import --move -N node3; crm_resource --wait")
+	b.see("#plan", "This is the new plan", "import stops on node3")
+	// The click that was on its way while the other administrator wrote.
+	if got := b.post("/apply", "do=stop&id=import&digest="+old); got != http.StatusConflict {
+		b.t.Errorf("the old plan is answered with %d", got)
+	}
+	b.says("crm_resource -r import --locate", "node3")
+	b.apply("Stop import")
+}
+
+// post makes a request by hand, with the session's key.
+func (b *tab) post(path, body string) int {
+	return get[int](b, `import("/assets/page.js").then(m => m.request(%s, new URLSearchParams(%s))).then(r => r.status)`, path, body)
+}
+
+func whatIf(b *tab) {
+	const version = "cibadmin --query --no-children"
+	b.visit(2, "/whatif")
+	before := b.sh(2, version)
+	b.choose("What if", "node1 dies")
+	b.press("", "Work it out")
+	b.see("#content", "node1 is fenced", "is promoted on")
+	b.choose("And also", "node2 dies")
+	b.press("", "Work it out")
+	b.see("#content", "Then: No quorum", "shop stops on node3")
+	b.audit("whatif")
+	b.says(version, regexp.QuoteMeta(before))
+}
+
+func wizard(b *tab) {
+	b.visit(2, "/add")
+	b.fill("", "Any agent*", "ocf:heartbeat:IPaddr2"+kb.Enter)
+	b.fill("", "ip", "198.51.100.300")
+	b.see("#editor", "must be an IP address")
+	b.audit("new")
+	for i := range 3 {
+		b.sh(i+1, "systemctl stop nginx; cp /srv/source/index.html /srv/www/")
+	}
+	b.visit(2, "/add")
+	b.press("", "nginx*")
+	b.fill("", "name", "site")
+	b.fill("", "virtual-ip: ip", "198.51.100.100")
+	b.fill("", "configfile", "/etc/labweb.conf")
+	b.press("", "Show the plan")
+	b.see("#plan", "starts on node", "primitive site-ip")
+	b.apply("Add the nginx*")
+	b.says("curl -s --noproxy '*' http://198.51.100.100/", "^node")
+}
+
+func phoneAndKeyboard(b *tab) {
+	b.keyboard = true
+	b.resize(phone)
+	hear := func(texts ...string) {
+		b.t.Helper()
+		spoken := b.spoken()
+		for _, text := range texts {
+			if !strings.Contains(spoken, text) {
+				b.t.Errorf("a screen reader does not get %s in:\n%s", text, spoken)
+			}
+		}
+	}
+	b.loggedOut()
+	b.login("hacluster")
+	b.see("#verdict", allUp)
+	hear(`"status"`, allUp, `"link" "node1 promoted"`)
+	b.stopImport()
+	hear(`"heading" "report is down"`, `"button" "Start import"`)
+	b.startImport()
+	b.see("#notices", "!Start import")
+	b.do(chromedp.KeyEvent("gn"))
+	b.press("#node-1", "Standby")
+	b.see("#plan", "This would")
+	hear(`"dialog"`, "is promoted on", `"button" "Put node1 in standby"`)
+	b.do(chromedp.KeyEvent(kb.Escape))
+	b.see(":focus", "^Standby$")
+	b.press("#node-1", "Standby")
+	b.apply("Put node1 in standby")
+	b.press("", "Keep")
+}
+
+func otherActions(b *tab) {
+	b.visit(2, "/service?id=shop")
+	b.press("", "Restart")
+	b.apply("Restart shop")
+	b.audit("done")
+	b.says("cibadmin --query --scope configuration", regexp.QuoteMeta(b.baseline))
+
+	b.visit(2, "/tickets")
+	b.press("", "Make a service*")
+	b.fill("", "Name", "shop-site")
+	b.fill("", "Ticket", "berlin")
+	b.choose("Service", "shop")
+	b.choose("Without the ticket", "stop")
+	b.press("", "Show the plan")
+	b.see("#plan", "Down: shop")
+	b.apply("Add a dependency*")
+	for _, verb := range []string{"Grant", "Revoke"} {
+		b.visit(2, "/tickets")
+		b.press("", verb)
+		b.see("#plan", "shop st(art|op)s")
+		b.fill("", "Type berlin*", "berlin")
+		b.apply(verb + " ticket berlin")
+	}
+	b.visit(1, "/")
+	b.press("#trial", "Undo now")
+	b.apply("Undo the change")
+	b.see("#verdict", allUp)
+
+	b.sh(2, "crm_attribute -n maintenance-mode -v true; crm_resource --wait")
+	b.visit(2, "/history")
+	b.see(".chapter", "maintenance-mode=true")
+	b.press("", "Undo this")
+	get[bool](b, `localStorage.removeItem("key"), true`)
+	b.press("dialog", "Undo: change*")
+	b.fill("", "Password of*", password)
+	b.audit("unlock")
+	b.apply("Continue")
+	b.see("#notices", "!Maintenance")
+
+	b.visit(2, "/service?id=shop")
+	b.press("", "Delete")
+	b.fill("", "Type shop*", "shop")
+	b.apply("Delete shop")
+	b.press("", "Close")
+	b.see("header", "All 3 services")
+	b.see("main", "Last changes")
+	b.do(chromedp.KeyEvent("?"))
+	b.choose("Shortcut keys", "on")
+	b.audit("keys")
+}

@@ -1,0 +1,15 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package lab
+
+import (
+	"context"
+	"net"
+	"net/netip"
+)
+
+// Dial connects to a TCP port of a node from the nodes' network.
+func (l *Lab) Dial(ctx context.Context, n *Node, port uint16) (net.Conn, error) {
+	return l.hub.dial(ctx, "tcp", netip.AddrPortFrom(n.Address(), port).String())
+}
