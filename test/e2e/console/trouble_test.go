@@ -17,6 +17,8 @@ import (
 )
 
 func powerCut(b *tab) {
+	// An input is the state before a decision. This one has shop running.
+	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
 	b.Fence().Delay(3 * time.Second)
 	b.Node(3).Kill()
