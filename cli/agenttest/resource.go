@@ -36,7 +36,7 @@ func (t *trial) resource(ctx context.Context) error {
 	if start.passed(found) || (step{want: agents.RunningPromoted}).passed(found) {
 		return exit.Errorf(exit.Unsafe, "%s says that it runs already, and the test would stop it: stop it first, or mend its monitor", t.spec)
 	}
-	if !t.judge(probe, found) || t.agent.Class == "ocf" && !t.ifOffered(ctx, step{action: "validate-all"}) {
+	if !t.judge(probe, found) || t.agent.Class == "ocf" && !t.validate(ctx) {
 		return nil
 	}
 	t.steps(ctx, step{action: "stop", when: "when stopped"})
@@ -48,6 +48,17 @@ func (t *trial) resource(ctx context.Context) error {
 		t.shutDown(ctx, step{action: "stop", when: "after the timeout"})
 	}
 	return nil
+}
+
+// validate does not go by the metadata: many agents list the action and lack it, or the reverse.
+func (t *trial) validate(ctx context.Context) bool {
+	s := step{action: "validate-all"}
+	r := t.do(ctx, s)
+	if r.Exit == agents.Unimplemented {
+		t.line("skip", s.action, "the agent does not offer it")
+		return true
+	}
+	return t.judge(s, r)
 }
 
 // shutDown stops the resource, after an interrupt too.

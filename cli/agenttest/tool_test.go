@@ -45,6 +45,8 @@ func TestFaultsOfAgentsAreFound(t *testing.T) {
 		code              exit.Code
 	}{
 		{"ocf:t:a -p port=81", "", "ok +demote when demoted", exit.OK},
+		{"ocf:t:a", "validate-all) exit 3 ;;", "skip +validate-all", exit.OK},
+		{"ocf:t:a", "validate-all) exit 6 ;;", "FAIL +validate-all", exit.Error},
 		{"ocf:t:a", "stop) rm $s ;;", "FAIL +stop when stopped", exit.Error},
 		{"ocf:t:a", "start) ;;", `FAIL +monitor +answered 7 \(not running\)`, exit.Error},
 		{"ocf:t:a", "start) set -C; : >$s ;;", "FAIL +start when started", exit.Error},
