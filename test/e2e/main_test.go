@@ -54,7 +54,7 @@ func machines(t *testing.T) *lab.Lab {
 		t.Skip(why)
 	}
 	shared.once.Do(func() {
-		shared.lab, shared.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Log: t.Logf})
+		shared.lab, shared.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: debianServers(), Log: t.Logf})
 	})
 	if shared.err != nil {
 		t.Fatal(shared.err)

@@ -4,7 +4,6 @@
 package e2e
 
 import (
-	"os"
 	"strings"
 	"testing"
 )
@@ -16,8 +15,6 @@ echo "$said" | sed 's|<parameters>|&<parameter name="ip"/><parameter name="usern
 exit $code
 `
 
-// The commands of the pages are typed in their order. Each succeeds, and prints what a
-// comment behind it says that it shows.
 func TestPagesOfTheManualWorkAsTyped(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing)
@@ -26,17 +23,8 @@ func TestPagesOfTheManualWorkAsTyped(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range []string{"agents", "models", "backup", "troubleshooting", "fencing"} {
-		page, err := os.ReadFile("../../docs/operations/" + name + ".md")
-		if err != nil || len(steps(string(page))) == 0 {
-			t.Fatalf("%s has no commands: %v", name, err)
-		}
-		for _, s := range steps(string(page)) {
-			_, shows, _ := strings.Cut(s.line, "# shows: ")
-			if r := c.as(c.Node(1), s.who, s.line); r.Code != 0 || !strings.Contains(r.Stdout, strings.TrimSpace(shows)) {
-				t.Errorf("%s: %v", name, r)
-			}
-		}
+	for _, name := range []string{"survives", "agents", "models", "backup", "troubleshooting", "fencing"} {
+		c.typePage(name)
 	}
 	if c.Node(3).Running() {
 		t.Error("node3 was not turned off")
@@ -55,5 +43,14 @@ func TestAFreshMachineLeadsToItsFirstCluster(t *testing.T) {
 	}
 	if out := c.run(one, "quorate", "init", "-y", "-n", "first", "-i", "eth0"); !strings.Contains(out, "Online: [ node1 ]") {
 		t.Error(out)
+	}
+}
+
+func TestTicketsWorkAsTyped(t *testing.T) {
+	c := startedCluster(t, 3)
+	c.configure(c.Node(1), options{}, fenceDevice)
+	c.typePage("tickets")
+	if fenced := c.Fence().Records(); len(fenced) != 1 || fenced[0].Node != "node3" {
+		t.Errorf("fenced: %v", fenced)
 	}
 }

@@ -26,6 +26,9 @@ func (l *Lab) install(ctx context.Context) error {
 	if err := unix.Mount("tmpfs", l.layer(), "tmpfs", 0, "mode=755"); err != nil {
 		return fmt.Errorf("lab: file system for the installation: %w", err)
 	}
+	if err := l.opt.Packages.addTo(ctx, l.layer()); err != nil {
+		return err
+	}
 	cmd := exec.CommandContext(ctx, "cp", "-a", l.opt.Image+"/.", l.layer())
 	if l.opt.Image == "" {
 		top, err := moduleRoot()

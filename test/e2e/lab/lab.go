@@ -23,6 +23,8 @@ type Options struct {
 	// Image is a folder with what to lay over this machine's root in place of the
 	// result of make install: another build, or another stack to compare with.
 	Image string
+	// Packages lie between this machine's root and the image.
+	Packages Packages
 	// Log takes one line of progress at a time.
 	Log func(format string, args ...any)
 }

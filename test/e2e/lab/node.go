@@ -111,7 +111,7 @@ func (n *Node) quiet() error {
 		links = append(links, found...)
 	}
 	for _, f := range links {
-		if err := os.Remove(f); err != nil {
+		if err := disable(f); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
 	}
@@ -121,6 +121,15 @@ func (n *Node) quiet() error {
 		}
 	}
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
+}
+
+// disable takes a link that starts a service away. That of an init script is renamed as
+// update-rc.d does it, which fails later if it finds none.
+func disable(link string) error {
+	if filepath.Ext(link) == ".service" {
+		return os.Remove(link)
+	}
+	return os.Rename(link, filepath.Join(filepath.Dir(link), "K"+filepath.Base(link)[1:]))
 }
 
 func relink(to, name string) error {
@@ -213,6 +222,7 @@ func (n *Node) spawn() (int, error) {
 	args = append(args, "--", "systemd-nspawn", "--quiet", "--directory="+n.Root(), "--register=no", "--keep-unit",
 		"--machine="+n.Name, "--hostname="+n.Name, "--private-network", "--link-journal=no", "--console=read-only",
 		"--capability=CAP_NET_ADMIN,CAP_NET_RAW,CAP_SYS_NICE,CAP_IPC_LOCK,CAP_SYS_BOOT",
+		"--system-call-filter=open_by_handle_at", // for an NFS server in user space
 		"--bind="+n.lab.fence.dir+":/run/lab", "--boot")
 	cmd := exec.Command("/bin/sh", args...)
 	cmd.Stdout, cmd.Stderr = console, console

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package lab
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Disk is an empty block device that several nodes can see, as on a storage network.
+type Disk struct{ device *os.File }
+
+// NewDisk makes a disk. It goes away once it is closed and no node uses it.
+func (l *Lab) NewDisk(ctx context.Context) (*Disk, error) {
+	const script = `image=$(mktemp -p "$0"); truncate -s 128M "$image"; losetup --find --show "$image"; rm "$image"`
+	out, err := exec.CommandContext(ctx, "sh", "-ec", script, l.dir).CombinedOutput()
+	if err != nil {
+		return nil, fmt.Errorf("lab: make a disk: %w\n%s", err, out)
+	}
+	name := strings.TrimSpace(string(out))
+	device, err := os.Open(name)
+	if err != nil {
+		return nil, fmt.Errorf("lab: %w", err)
+	}
+	// The kernel puts this off until the last user is gone, however the test ends.
+	if out, err := exec.CommandContext(ctx, "losetup", "--detach", name).CombinedOutput(); err != nil {
+		device.Close()
+		return nil, fmt.Errorf("lab: %s: %w\n%s", name, err, out)
+	}
+	return &Disk{device}, nil
+}
+
+// Attach shows the disk at a path below /dev of a node, until that is powered off.
+func (d *Disk) Attach(ctx context.Context, n *Node, path string) error {
+	var st unix.Stat_t
+	if err := unix.Fstat(int(d.device.Fd()), &st); err != nil {
+		return fmt.Errorf("lab: %s: %w", d.device.Name(), err)
+	}
+	return n.Shell(ctx, fmt.Sprintf("mkdir -p %s && mknod %s b %d %d", filepath.Dir(path), path, loopMajor, unix.Minor(st.Rdev))).Err()
+}
+
+// Close gives the disk up.
+func (d *Disk) Close() error { return d.device.Close() }

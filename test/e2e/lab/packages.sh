@@ -1,0 +1,36 @@
+#!/bin/sh
+# SPDX-FileCopyrightText: The Quorate authors
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# packages.sh FOLDER PACKAGE...: installs Debian's packages into a copy-on-write view
+# of this machine, and leaves what that changed in FOLDER/upper. It must run in a mount
+# namespace of its own.
+set -eu
+mkdir -p "$1" && cd "$1" && shift
+[ "$(cat installed 2>/dev/null)" != "$*" ] || exit 0
+mkdir -p upper work root
+mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
+mount -t proc proc root/proc
+mount --rbind /dev root/dev
+for d in run tmp; do mount -t tmpfs tmpfs root/$d; done
+mkdir root/run/lock
+for f in /etc/resolv.conf /etc/hosts; do
+	if mountpoint -q $f; then mount --bind $f root$f; fi
+done
+printf '#!/bin/sh\nexit 101\n' >root/usr/sbin/policy-rc.d
+chmod 755 root/usr/sbin/policy-rc.d
+
+# The nodes get Quorate without a package; this one keeps Debian's stack out.
+mkdir -p root/tmp/stack/DEBIAN
+cat >root/tmp/stack/DEBIAN/control <<END
+Package: quorate-lab
+Version: 1
+Architecture: all
+Maintainer: The Quorate authors
+Provides: pacemaker
+Description: stands for the stack that the lab installs
+END
+dpkg-deb --build root/tmp/stack
+DEBIAN_FRONTEND=noninteractive chroot root apt-get -qy --no-install-recommends -o Dpkg::Options::=--force-unsafe-io install /tmp/stack.deb "$@"
+chroot root apt-get clean
+echo "$*" >installed

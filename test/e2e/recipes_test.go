@@ -1,0 +1,118 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	_ "embed"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+//go:embed servers.txt
+var serverPackages string
+
+// debianServers returns the packages that the nodes have where E2E_SERVERS names a folder for them.
+func debianServers() lab.Packages {
+	if dir := os.Getenv("E2E_SERVERS"); dir != "" {
+		return lab.Packages{Names: strings.Fields(serverPackages), Cache: dir}
+	}
+	return lab.Packages{}
+}
+
+func needServers(t *testing.T) {
+	t.Helper()
+	if debianServers().Cache == "" {
+		t.Skip("set E2E_SERVERS to a folder, into which Debian's servers are installed")
+	}
+}
+
+// recipeCluster returns what the recipes start from: three nodes, fencing and a shared disk.
+func recipeCluster(t *testing.T) *cluster {
+	t.Helper()
+	c := startedCluster(t, 3)
+	c.configure(c.Node(1), options{}, fenceDevice)
+	c.run(c.Node(1), "crm", "configure", "rsc_defaults", "resource-stickiness=100")
+	disk, err := c.NewDisk(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { disk.Close() })
+	for _, n := range c.members() {
+		if err := disk.Attach(t.Context(), n, "/dev/disk/by-id/shared"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.witness.Stop() // a load balancer listens everywhere
+	c.witness = c.Watch(addressThing, lab.MountedOn("/var/www/html"), lab.MountedOn("/srv/nfs"), lab.ListeningOn(3260))
+	return c
+}
+
+func TestRecipesWorkAsTyped(t *testing.T) {
+	needServers(t)
+	for _, name := range []string{"web", "nfs", "postgresql", "mariadb", "load-balancer", "iscsi"} {
+		t.Run(name, func(t *testing.T) {
+			c := recipeCluster(t)
+			c.typePage("recipes/" + name)
+			if fenced := c.Fence().Records(); len(fenced) != 1 {
+				t.Errorf("one node lost its power, and these were fenced: %v", fenced)
+			}
+			if s, err := c.other().Status(t.Context()); err != nil || len(s.Failures) > 0 {
+				t.Errorf("%v: %+v", err, s)
+			}
+		})
+	}
+}
+
+// freshMachines returns three nodes that know of no cluster.
+func freshMachines(t *testing.T) *cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	c.onAll("rm /etc/corosync/corosync.conf /etc/corosync/authkey")
+	// Root may log in from each to each; /run/lab is the folder that they share.
+	c.run(c.Node(1), "sh", "-ec", `rm -f /run/lab/key*; ssh-keygen -q -t ed25519 -N "" -f /run/lab/key`)
+	c.onAll(`install -D -m 600 /run/lab/key.pub /root/.ssh/authorized_keys &&
+printf 'IdentityFile /run/lab/key\nStrictHostKeyChecking accept-new\nLogLevel error\n' >/root/.ssh/config && systemctl start ssh`)
+	return c
+}
+
+func TestFirstClusterWorksAsTyped(t *testing.T) {
+	needServers(t)
+	freshMachines(t).typePage("first-cluster")
+}
+
+func TestBoothMovesATicketFromALostSite(t *testing.T) {
+	needServers(t)
+	c := freshMachines(t)
+	const timedOut = 124
+	const ask = `printf "site = 198.51.100.1%s\n" 1 2 3 >/run/b.conf; timeout 5 booth status -c /run/b.conf`
+	if c.try(c.Node(1), "sh", "-c", ask).Code == timedOut {
+		t.Skip("this booth hangs when it asks this kernel for its addresses; that of Debian 13 does not")
+	}
+	c.typePage("sites")
+}
+
+// This kernel has no DRBD: Stateful acts for its agent, and the shared disk for the mirror.
+func TestDRBDRecipeWorksWithAStandIn(t *testing.T) {
+	needServers(t)
+	c := recipeCluster(t)
+	const agent = "/usr/lib/ocf/resource.d/linbit/drbd"
+	c.onAll("mv " + agent + " " + agent + ".real && cp -a /dev/disk/by-id/shared /dev/drbd0")
+	c.installProgram(agent, `case $1 in meta-data) exec $0.real $1 ;; *) exec quorate ocf Stateful $1 ;; esac`)
+	c.run(c.Node(1), "mkfs.ext4", "-q", "/dev/drbd0")
+	c.typePage("recipes/drbd")
+	// The handler asks DRBD for the state of the local disk, here a file in the place of /proc/drbd.
+	const handler = `echo ' 0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----' >/run/drbd-state
+sed s,/proc/drbd,/run/drbd-state,g /usr/lib/drbd/$0 >/run/$0
+DRBD_RESOURCE=r0 DRBD_PEER=node1 DRBD_MINOR=0 DRBD_CONF=/etc/drbd.conf bash /run/$0`
+	const peerIsFenced = 7
+	if r := c.try(c.Node(2), "sh", "-c", handler, "crm-fence-peer.sh"); r.Code != peerIsFenced {
+		t.Error(r)
+	}
+	c.awaitOutput(c.Node(2), "crm configure show drbd-fence-by-handler-r0-mirror-clone", "#uname ne node2")
+	c.run(c.Node(2), "sh", "-c", strings.Replace(handler, "DUnknown", "UpToDate", 1), "crm-unfence-peer.sh")
+	c.run(c.Node(2), "sh", "-c", "! crm configure show | grep drbd-fence-by-handler")
+}
