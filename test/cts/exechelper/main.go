@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Command exechelper stands in for Pacemaker's cts-exec-helper: it takes the options that
+// cts-exec gives, and carries them out at lrmd. Since lrmd gets the agent with each
+// operation and registers nothing, registrations are files of this program.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/lrmd/client"
+)
+
+func main() {
+	var c call
+	pflag.StringVarP(&c.name, "api-call", "c", "", "what to do")
+	pflag.StringVarP(&c.awaited, "listen", "l", "", "the event to wait for")
+	pflag.BoolVarP(&c.noWait, "no-wait", "w", false, "wait for no result")
+	pflag.StringVarP(&c.op.Resource, "rsc-id", "r", "", "resource")
+	pflag.StringVarP(&c.op.Action, "action", "a", "", "action")
+	pflag.DurationVarP(&c.op.Interval, "interval", "i", 0, "interval")
+	pflag.StringVarP(&c.op.Agent.Class, "class", "C", "", "class")
+	pflag.StringVarP(&c.op.Agent.Provider, "provider", "P", "", "provider")
+	pflag.StringVarP(&c.op.Agent.Type, "type", "T", "", "type")
+	changes := pflag.BoolP("notify-changes", "o", false, "report changed results only")
+	names := pflag.StringArrayP("param-key", "k", nil, "name of a parameter")
+	values := pflag.StringArrayP("param-val", "v", nil, "its value")
+	delay := pflag.IntP("start-delay", "s", 0, "milliseconds")
+	timeout := pflag.IntP("timeout", "t", 30000, "milliseconds")
+	pflag.Parse()
+	c.op.Every, c.op.Params = !*changes, map[string]string{}
+	c.op.StartDelay, c.op.Timeout = time.Duration(*delay)*time.Millisecond, time.Duration(*timeout)*time.Millisecond
+	for i := range min(len(*names), len(*values)) {
+		c.op.Params[(*names)[i]] = (*values)[i]
+	}
+	os.Exit(int(run(&c)))
+}
+
+func run(c *call) exit.Code {
+	// Not a deadline: lrmd would get that too, and might end the call first.
+	ctx, cancel := context.WithCancelCause(context.Background())
+	defer time.AfterFunc(c.op.Timeout, func() { cancel(context.DeadlineExceeded) }).Stop()
+	executor, err := client.Dial(paths.Tree{}.Socket("lrmd"))
+	if err == nil {
+		defer executor.Close()
+		c.executor = executor
+		err = c.do(ctx)
+	}
+	if err == nil {
+		return exit.OK
+	}
+	fmt.Println(err)
+	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+		return exit.Timeout
+	}
+	return exit.Error
+}

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// The numbers are those of the cases of Pacemaker 3.0.2 that have passed before.
+func TestPacemakersDaemonSuites(t *testing.T) {
+	source := os.Getenv("E2E_PACEMAKER_SOURCE")
+	if source == "" {
+		t.Skip("set E2E_PACEMAKER_SOURCE to a source tree of Pacemaker 3.0.2")
+	}
+	needServers(t)
+	for suite, least := range map[string]int{"exec": 46, "fencing": 34, "attrd": 16} {
+		t.Run(suite, func(t *testing.T) {
+			n := newCluster(t, 1).Node(1)
+			const install = `mkdir "$1/cts"; cp -r "$0/cts" "$0/python" ../cts/drive.py "$1/cts"; go build -o "$1/usr/sbin/cts-exec-helper" ../cts/exechelper`
+			if out, err := exec.CommandContext(t.Context(), "sh", "-ec", install, source, n.Root()).CombinedOutput(); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+			var out strings.Builder
+			n.Output(t.Context(), io.MultiWriter(&out, t.Output()), "sh", "-c", "echo; /usr/bin/python3 /cts/drive.py /cts "+suite+" 2>&1")
+			passed, failed := strings.Count(out.String(), "\npassed "), strings.Count(out.String(), "\nfailed ")
+			t.Logf("FIGURE cts-%s: %d of %d", suite, passed, passed+failed)
+			if passed < least {
+				t.Errorf("%d have passed before", least)
+			}
+		})
+	}
+}
