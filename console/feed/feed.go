@@ -23,13 +23,14 @@ const (
 	slowPolls  = 10 // of which one asks for everything
 	askTimeout = 3 * time.Second
 	// maxBacklog bounds the patchsets that wait for a reader. They are applied when somebody
-	// looks, since each new version costs a copy of the document.
+	// looks or the cluster rests, since each new version costs a copy of the document.
 	maxBacklog = 500
 )
 
 // A Feed is the cluster as one user sees it. It is safe for concurrent use.
 type Feed struct {
 	Backend
+	shelf *Shelf
 	kick  chan struct{}
 	ready chan struct{}
 	why   chan inquiry
@@ -37,23 +38,22 @@ type Feed struct {
 
 	mu       sync.Mutex // guards what follows
 	changed  chan struct{}
-	root     *etree.Element
+	edition  *edition
 	backlog  [][]byte
 	version  cib.Version
 	watchErr error
 	rewatch  func()
 	facts    view.Facts
-	picture  *view.Picture // of root; nil until it is asked for
 	answers  map[question]*answer
 }
 
 // New returns a feed for a node of this name, which follows while [Feed.Run] runs.
-func New(b Backend, node string) *Feed {
+func New(b Backend, node string, shelf *Shelf) *Feed {
 	return &Feed{
 		Backend: b, kick: make(chan struct{}, 1), ready: make(chan struct{}), changed: make(chan struct{}),
 		why: make(chan inquiry, maxAnswers), answers: map[question]*answer{},
-		past: past{wanted: make(chan []records.Input, 1), moments: map[records.Input]*view.Moment{}},
-		root: document.Empty(document.DefaultSchema), facts: view.Facts{Self: node}, watchErr: ipc.ErrUnavailable,
+		past:  past{wanted: make(chan []records.Input, 1), moments: map[records.Input]*view.Moment{}},
+		shelf: shelf, edition: emptyEdition(), facts: view.Facts{Self: node}, watchErr: ipc.ErrUnavailable,
 	}
 }
 
@@ -99,13 +99,12 @@ func (f *Feed) Scene(ctx context.Context) (*view.Scene, error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.catchUpLocked(); f.picture == nil {
-		var err error
-		if f.picture, err = view.Draw(f.root, time.Now()); err != nil {
-			return nil, err
-		}
+	f.catchUpLocked()
+	picture, err := f.edition.picture()
+	if err != nil {
+		return nil, err
 	}
-	return &view.Scene{Picture: f.picture, Facts: f.facts}, nil
+	return &view.Scene{Picture: picture, Facts: f.facts}, nil
 }
 
 // Changed returns a channel that is closed when there is something new to show.
@@ -146,17 +145,17 @@ func (f *Feed) watch(ctx context.Context) error {
 	defer w.Close()
 	for {
 		ch, err := w.Next(ctx)
-		var root *etree.Element
+		var whole *edition
 		if err == nil && len(ch.Snapshot) > 0 {
-			root, err = document.Parse(ch.Snapshot)
+			whole, err = f.shelf.share(func() (*etree.Element, error) { return document.Parse(ch.Snapshot) })
 		}
 		if err != nil {
 			return err
 		}
 		f.update(func() bool {
 			f.version, f.watchErr, f.rewatch = ch.Version, nil, cancel
-			if root != nil {
-				f.root, f.backlog, f.picture = root, nil, nil
+			if whole != nil {
+				f.edition, f.backlog = whole, nil
 			} else if f.backlog = append(f.backlog, ch.Patchset); len(f.backlog) >= maxBacklog {
 				f.catchUpLocked()
 			}
@@ -170,17 +169,24 @@ func (f *Feed) catchUpLocked() {
 	if len(f.backlog) == 0 {
 		return
 	}
-	next, backlog := document.Clone(f.root), f.backlog
-	f.backlog = nil
-	for _, text := range backlog {
+	next, err := f.shelf.share(func() (*etree.Element, error) { return patched(f.edition.root, f.backlog) })
+	if f.backlog = nil; err != nil {
+		f.rewatch() // which begins with a snapshot
+		return
+	}
+	f.edition = next
+}
+
+func patched(root *etree.Element, patchsets [][]byte) (*etree.Element, error) {
+	root = document.Clone(root)
+	for _, text := range patchsets {
 		diff, err := document.Parse(text)
 		if err == nil {
-			next, err = patch.Apply(next, diff)
+			root, err = patch.Apply(root, diff)
 		}
 		if err != nil {
-			f.rewatch() // which begins with a snapshot
-			return
+			return nil, err
 		}
 	}
-	f.root, f.picture = next, nil
+	return root, nil
 }

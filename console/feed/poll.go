@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/console/view"
 )
 
@@ -21,11 +20,12 @@ import (
 type poller struct {
 	*Feed
 	view.Facts
-	round    int
-	epoch    uint64 // for which Access was read
-	known    bool   // Access has been read
-	retries  int    // left to find that epoch in the log, which is written a moment later
-	fencesAt time.Time
+	round       int
+	lastVersion cib.Version
+	epoch       uint64 // for which Access was read
+	known       bool   // Access has been read
+	retries     int    // left to find that epoch in the log, which is written a moment later
+	fencesAt    time.Time
 }
 
 func (p *poller) poll(ctx context.Context) {
@@ -56,8 +56,12 @@ func (p *poller) poll(ctx context.Context) {
 	p.update(func() bool {
 		same := reflect.DeepEqual(p.facts, p.Facts)
 		if p.facts = p.Facts; p.Denied && !same {
-			p.root, p.backlog, p.picture = document.Empty(document.DefaultSchema), nil, nil
+			p.edition, p.backlog = emptyEdition(), nil
 		}
+		if p.version == p.lastVersion { // at rest, where all feeds arrive at the same edition
+			p.catchUpLocked()
+		}
+		p.lastVersion = p.version
 		return !same
 	})
 }

@@ -5,6 +5,7 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -87,12 +88,10 @@ func (b *builder) powerOff(kind Kind, n *view.Node, text string) error {
 
 // drill proves fencing on a node that runs nothing.
 func (b *builder) drill(n *view.Node) (err error) {
-	switch {
-	case n.Name == b.Scene.Self:
-		return fmt.Errorf("%s serves this page and could not finish its own drill. Use another node's console.", n.Name)
-	case !n.Online:
-		return fmt.Errorf("%s is not online, so a drill would prove nothing.", n.Name)
-	case !n.Standby:
+	if off := b.Scene.Drill(n).Off; off != "" {
+		return errors.New(off)
+	}
+	if !n.Standby {
 		err = b.mode(n, "standby", "on")
 	}
 	drained, errDraw := view.Draw(b.paper, b.Now)

@@ -90,7 +90,7 @@ func (c command) share(ctx context.Context) error {
 
 func (c command) summary(ctx context.Context) error {
 	host, _ := os.Hostname()
-	f := feed.New(c.Backend, host)
+	f := feed.New(c.Backend, host, new(feed.Shelf))
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)

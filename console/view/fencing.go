@@ -78,6 +78,19 @@ func (s *Scene) proof(device, node string) Proof {
 	return Proof{Mark: Mark{Tone: Warn, Word: "never proven"}}
 }
 
+// Drill returns the button for a fencing drill.
+func (s *Scene) Drill(n *Node) Action {
+	a := s.FenceAct("Drill", "drill", n.Name)
+	switch {
+	case a.Off != "":
+	case n.Name == s.Self:
+		a.Off = n.Name + " serves this page; use another node's console."
+	case !n.Online:
+		a.Off = n.Name + " is not online."
+	}
+	return a
+}
+
 func (s *Scene) unproven() bool {
 	return slices.ContainsFunc(s.Nodes, func(n *Node) bool {
 		return !n.Remote && !slices.ContainsFunc(s.Proofs(n.Name), func(p Proof) bool { return p.Tone == Good })

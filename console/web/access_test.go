@@ -18,6 +18,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/console/cert"
 	"github.com/quorate/quorate/console/consoletest"
@@ -147,6 +149,22 @@ func TestOneUserCannotTakeAllSessions(t *testing.T) {
 		}
 		if admin.expect("GET /", "", http.StatusOK); len(c.server.sessions) != maxSessions || c.Open.Load() != 2 {
 			t.Errorf("%d sessions, %d helpers", len(c.server.sessions), c.Open.Load())
+		}
+	})
+}
+
+func TestOnlyUsersWhoSeeTheSameShareADocument(t *testing.T) {
+	shop(t, func(c client) {
+		root := func(name string) *etree.Element {
+			c.as(name)
+			s, _ := c.server.accounts[name].feed.Scene(c.Context())
+			return s.Root
+		}
+		root("hacluster")
+		c.configure("property batch-limit=7")
+		synctest.Wait()
+		if whole := root("hacluster"); whole != root("writer") || whole == root("reader") {
+			t.Error("the writer has a copy, or the reader has none")
 		}
 	})
 }

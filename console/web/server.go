@@ -53,6 +53,7 @@ type Server struct {
 	pages            *template.Template
 	planning, queued chan struct{}
 	guard            guard
+	shelf            feed.Shelf
 	summary          cached[[]byte]
 	clusters         cached[[]peers.Peer]
 	stop             chan struct{}

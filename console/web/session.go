@@ -140,7 +140,7 @@ func (s *Server) locked(f func()) {
 
 func (s *Server) openLocked(b feed.Backend) *account {
 	ctx, cancel := context.WithCancel(context.Background())
-	a := &account{feed: feed.New(b, s.cfg.Node), end: cancel, checks: map[string]deviceCheck{}}
+	a := &account{feed: feed.New(b, s.cfg.Node, &s.shelf), end: cancel, checks: map[string]deviceCheck{}}
 	s.accounts[b.Identity] = a
 	s.wg.Go(func() {
 		a.feed.Run(ctx)

@@ -102,6 +102,15 @@ func (b *tab) curlLogin(from int, name, word string) string {
 	return b.sh(from, "curl -sk --noproxy '*' -o /dev/null -w '%{http_code}' https://node2:7630/login -d user="+name+" -d password="+word)
 }
 
+// tenUsers logs ten different users in at node 2.
+func (b *tab) tenUsers() {
+	for i := range 10 {
+		name := fmt.Sprint("user", i)
+		b.sh(2, "id "+name+" || useradd -G haclient "+name+"; echo "+name+":"+password+" | chpasswd")
+		b.says("curl -skL --noproxy '*' -b /dev/null https://node2:7630/login -d user="+name+" -d password="+password, "services are up")
+	}
+}
+
 func passwords(b *tab) {
 	got := ""
 	for range 10 {
@@ -118,11 +127,7 @@ func passwords(b *tab) {
 			b.t.Errorf("%s: %s", name, got)
 		}
 	}
-	for i := range 10 {
-		name := fmt.Sprint("user", i)
-		b.sh(2, "useradd -G haclient "+name+"; echo "+name+":"+password+" | chpasswd")
-		b.says("curl -skL --noproxy '*' -b /dev/null https://node2:7630/login -d user="+name+" -d password="+password, allUp)
-	}
+	b.tenUsers()
 	mb := b.memory()
 	if b.t.Log(mb, "MB with ten more users"); mb == 0 || mb > 80 {
 		b.t.Error("that is not within 80 MB")

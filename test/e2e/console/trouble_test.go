@@ -145,6 +145,7 @@ func manyServices(b *tab) {
 		fmt.Fprintf(&text, "primitive job%d ocf:lab:worker\n", i)
 	}
 	b.load(text.String())
+	b.tenUsers()
 	var tabs []*tab
 	for range 10 {
 		tabs = append(tabs, b.newTab())

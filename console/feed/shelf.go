@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package feed
+
+import (
+	"slices"
+	"sync"
+	"time"
+	"weak"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/console/view"
+)
+
+// An edition is one version of the CIB as some users see it. It never changes.
+type edition struct {
+	root    *etree.Element
+	picture func() (*view.Picture, error)
+}
+
+func newEdition(root *etree.Element) *edition {
+	return &edition{root, sync.OnceValues(func() (*view.Picture, error) { return view.Draw(root, time.Now()) })}
+}
+
+func emptyEdition() *edition { return newEdition(document.Empty(document.DefaultSchema)) }
+
+// A Shelf lets feeds share documents, which are most of the console's memory. A feed gets
+// only what equals the document that it has read itself, so no user sees another's view.
+// The zero value is ready.
+type Shelf struct {
+	mu       sync.Mutex
+	editions []weak.Pointer[edition] // guarded by mu
+}
+
+// share returns the edition of what build makes. One is built at a time, to bound the memory.
+func (s *Shelf) share(build func() (*etree.Element, error)) (*edition, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	root, err := build()
+	if err != nil {
+		return nil, err
+	}
+	s.editions = slices.DeleteFunc(s.editions, func(p weak.Pointer[edition]) bool { return p.Value() == nil })
+	for _, p := range s.editions {
+		if e := p.Value(); e != nil && document.Equal(e.root, root) {
+			return e, nil
+		}
+	}
+	e := newEdition(root)
+	s.editions = append(s.editions, weak.Make(e))
+	return e, nil
+}
