@@ -42,7 +42,7 @@ func (s *Scene) Proofs(node string) []Proof {
 	var list []Proof
 	for i, level := range s.levels[node] {
 		for _, d := range level {
-			proof := s.proof(d.ID, node)
+			proof := s.proof(d.ID, node, level)
 			proof.Device, proof.Level = d.ID, i+1
 			list = append(list, proof)
 		}
@@ -56,7 +56,7 @@ func (s *Scene) Proofs(node string) []Proof {
 	return []Proof{{Mark: Mark{Tone: Bad, Word: "no device"}}}
 }
 
-func (s *Scene) proof(device, node string) Proof {
+func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 	v := s.Service(device)
 	for _, f := range s.Failures {
 		if f.Resource == device && v != nil && !v.Up {
@@ -64,9 +64,10 @@ func (s *Scene) proof(device, node string) Proof {
 		}
 	}
 	for _, e := range s.Fences {
+		// A success names one device of its level. A failure names none: all levels failed.
 		switch {
-		case e.Target != node || e.Device != device || e.Action == "on":
-		case e.State == fencing.StateSuccess:
+		case e.Target != node || e.Action == "on":
+		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):
 			return Proof{Mark: Mark{Good, proven, e.Completed}, Detail: e.Action + " from " + e.Dlg}
 		case e.State == fencing.StateFailed:
 			return Proof{Mark: Mark{Bad, "fails", e.Completed}, Detail: e.Reason}

@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+func TestAProofHoldsForItsLevelUntilFencingFails(t *testing.T) {
+	s := &Scene{Picture: &Picture{levels: map[string][][]fencing.Device{"n": {{{ID: "ipmi"}}, {{ID: "pdu-a"}, {ID: "pdu-b"}}}}}}
+	for _, step := range [][3]string{
+		{fencing.StateSuccess, "pdu-b", "never proven, proven and proven"},
+		{fencing.StateFailed, "", "fails, fails and fails"},
+		{fencing.StateSuccess, "manual_ack", "fails, fails and fails"},
+		{fencing.StateSuccess, "ipmi", "proven, fails and fails"},
+	} {
+		s.Fences = slices.Insert(s.Fences, 0, crmd.FenceEvent{Target: "n", State: step[0], Device: step[1]})
+		var got []string
+		for _, p := range s.Proofs("n") {
+			got = append(got, p.Word)
+		}
+		if List(got) != step[2] {
+			t.Errorf("after %q: %q", step[:2], got)
+		}
+	}
+}
