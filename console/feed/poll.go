@@ -82,7 +82,11 @@ func (p *poller) askController(ctx context.Context, epoch uint64) error {
 		return err
 	}
 	// The history costs the controller more than its status does.
-	if age := time.Since(p.fencesAt); age >= 4*pollPeriod || age >= pollPeriod && (!before.Idle || before != p.Facts.Controller) {
+	stirring := !before.Idle || before != p.Facts.Controller
+	for _, since := range p.Seen { // such as the loss of a node
+		stirring = stirring || time.Since(since) < time.Minute
+	}
+	if age := time.Since(p.fencesAt); age >= 4*pollPeriod || age >= pollPeriod && stirring {
 		_ = keep(&p.Fences)(controller.FenceHistory(ctx, "")) // asked again soon
 		p.fencesAt = time.Now()
 	}

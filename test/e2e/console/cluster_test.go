@@ -146,7 +146,6 @@ func (c *cluster) awaitNodes() {
 func (c *cluster) reset() {
 	c.t.Helper()
 	c.Fence().Refuse(false)
-	c.Fence().Delay(0)
 	c.awaitNodes()
 	const replace = "cibadmin --replace --scope configuration --xml-pipe; crm_resource --wait"
 	s, err := c.Node(2).Status(c.t.Context())

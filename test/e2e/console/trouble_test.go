@@ -20,9 +20,14 @@ func powerCut(b *tab) {
 	// An input is the state before a decision. This one has shop running.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
-	b.Fence().Delay(3 * time.Second)
+	// The fence agent waits until the page has been read, however busy this machine is.
+	survivors := func(line string) { b.sh(1, line); b.sh(2, line) }
+	survivors(`touch /run/hold; sed -i '/^off | reboot)/a while [ -e /run/hold ]; do sleep 0.1; done' /usr/sbin/fence_lab`)
+	defer survivors("rm -f /run/hold")
+	b.t.Log(b.sh(2, "crmadmin -D"))
 	b.Node(3).Kill()
 	b.see("#notices", "node3 is being fenced", "shop waits for it")
+	survivors("rm /run/hold")
 	b.see("#verdict", allUp+", but node3 is offline")
 	b.press("nav", "Fencing")
 	b.see("#proof-3", `proven \d+ s ago`)
