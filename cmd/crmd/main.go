@@ -5,13 +5,6 @@
 // node. SIGTERM drains the node's resources and leaves the cluster.
 package main
 
-import (
-	"github.com/quorate/quorate/crmd/node"
-	"github.com/quorate/quorate/internal/daemon"
-)
+import "github.com/quorate/quorate/cmd/internal/crmd"
 
-func main() {
-	daemon.LimitProcessors()
-	daemon.CollectRarely()
-	daemon.Main("crmd", node.Setup)
-}
+func main() { crmd.Main() }

@@ -4,16 +4,6 @@
 // Remoted runs resources for a cluster on a machine that is no member of its ring.
 package main
 
-import (
-	"os"
+import "github.com/quorate/quorate/cmd/internal/remoted"
 
-	"github.com/quorate/quorate/internal/daemon"
-	"github.com/quorate/quorate/lrmd/remoted"
-)
-
-func main() {
-	if os.Getpid() == 1 {
-		os.Exit(remoted.AsFirstProcess())
-	}
-	daemon.Main("remoted", remoted.Setup)
-}
+func main() { remoted.Main() }

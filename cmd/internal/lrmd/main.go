@@ -1,0 +1,80 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package lrmd
+
+import (
+	"context"
+	"flag"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/alert"
+	"github.com/quorate/quorate/lrmd/classes"
+	"github.com/quorate/quorate/lrmd/queue"
+	"github.com/quorate/quorate/lrmd/reset"
+	"github.com/quorate/quorate/lrmd/runner"
+	"github.com/quorate/quorate/lrmd/server"
+)
+
+// Main runs the daemon as this process, and does not return.
+func Main() { daemon.Main("lrmd", setup) }
+
+func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
+	grace := fs.Duration("grace", 10*time.Second, "how long operations that run may take when the daemon ends")
+	return func(ctx context.Context, env *daemon.Env) error {
+		// Before the umask: others go through this folder to their sockets.
+		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
+			return err
+		}
+		syscall.Umask(lrmd.AgentUmask)
+		cfg := config(env)
+		cfg.CloseGrace = *grace
+		executor, err := runner.New(cfg)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = executor.Close() }()
+		power := server.Power{
+			Devices: classes.Fence(programs(env)), Env: executor.FenceEnv(), Reset: func() error { return reset.Machine(env.Paths.Root) },
+			Alert: alert.New(os.Environ(), env.Clock, env.Log).Start,
+		}
+		defer executor.EndFencing()
+		lis, err := ipc.Listen(env.Paths.Socket("lrmd"))
+		if err != nil {
+			return err
+		}
+		env.SetHealth(executor.Healthy)
+		env.Ready()
+		// What ends within the grace is still reported to the controller, where
+		// that goes on: the socket is closed last.
+		serving, stop := context.WithCancel(context.WithoutCancel(ctx))
+		defer stop()
+		unhook := context.AfterFunc(ctx, func() {
+			_ = executor.Close()
+			stop()
+		})
+		defer unhook()
+		return ipc.Serve(serving, server.New(executor, power, env.Log), lis)
+	}
+}
+
+func config(env *daemon.Env) runner.Config {
+	return runner.Config{
+		Classes: classes.New(programs(env)),
+		Queue:   queue.DefaultConfig(runtime.NumCPU()),
+		Dir:     filepath.Join(env.Paths.RunDir(), "lrmd"),
+		Clock:   env.Clock, Log: env.Log, Metrics: env.Metrics,
+	}
+}
+
+// programs says where agents are and what they start with.
+func programs(env *daemon.Env) classes.Config {
+	return classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
+}

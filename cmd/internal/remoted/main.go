@@ -1,0 +1,19 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package remoted
+
+import (
+	"os"
+
+	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/lrmd/remoted"
+)
+
+// Main runs the daemon as this process, and does not return.
+func Main() {
+	if os.Getpid() == 1 {
+		os.Exit(remoted.AsFirstProcess())
+	}
+	daemon.Main("remoted", remoted.Setup)
+}
