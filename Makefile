@@ -22,7 +22,8 @@ TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc \
 	mvdan.cc/gofumpt
 # Which commit was built, also where another user owns the clone.
-COMMIT  := $(shell git -c safe.directory='*' describe --always --dirty --exclude='*' 2>/dev/null)
+COMMIT  := $(shell git -c safe.directory='*' describe --always --abbrev=7 --dirty --exclude='*' 2>/dev/null)
+TAG     := $(shell git -c safe.directory='*' describe --tags --abbrev=0 --match='v[0-9]*' 2>/dev/null)
 LDFLAGS := -s -w
 
 .PHONY: all build install uninstall deb docs demo test check bench fuzz generate verify clean tools vuln
@@ -30,7 +31,7 @@ LDFLAGS := -s -w
 all: build
 
 build: $(BIN)/THIRD-PARTY
-	$(GO) build -ldflags '$(LDFLAGS) -X github.com/quorate/quorate/cli.Commit=$(COMMIT)' -o $(BIN)/ ./cmd/...
+	$(GO) build -ldflags '$(LDFLAGS) -X github.com/quorate/quorate/cli.Commit=$(COMMIT) -X github.com/quorate/quorate/cli.Tag=$(TAG)' -o $(BIN)/ ./cmd/...
 
 # What the licences of the modules ask for beside the programs.
 $(BIN)/THIRD-PARTY: go.mod go.sum dist/notices.sh

@@ -28,17 +28,6 @@ const (
 	Release = "0.1.0"
 )
 
-// Commit is what the program was built from; make fills it in.
-var Commit string
-
-// Build names this program so that two can be told apart.
-func Build() string {
-	if Commit == "" {
-		return "Quorate " + Release
-	}
-	return "Quorate " + Release + ", commit " + Commit
-}
-
 // A Tool is one name that the program answers to.
 type Tool struct {
 	Name  string

@@ -4,10 +4,12 @@
 #
 # Puts a built tree in place, or takes it away again:
 #   DESTDIR=/tmp/image PREFIX=/usr dist/install.sh [remove|list]
-# Called by make install. With an empty DESTDIR it also makes the accounts and
+# Called by make install and quorate install.
+# With an empty DESTDIR it also makes the accounts and
 # folders, and lets systemd read its units. Files of Debian's packages that have the
 # same names are kept aside (dpkg-divert), are updated there, and come back with remove.
 set -eu
+umask 022
 cd "$(dirname "$0")/.."
 : "${DESTDIR=}" "${PREFIX=/usr}" "${BIN=bin}"
 mode=${1:-install}
@@ -17,11 +19,13 @@ libexec=$PREFIX/libexec/quorate
 share=$PREFIX/share
 units=/usr/lib/systemd/system
 daemons="messagingd cibd lrmd pengined transitiond crmd remoted qnetd consoled console-login"
+# Asked now, because remove may take this very program away.
+tools=$("$BIN/quorate" tools)
 
 put() { # put MODE FILE TARGET
 	case $mode in
 	list) echo "$3" ;;
-	install) install -D -m "$1" "$2" "$DESTDIR$3" ;;
+	install) [ "$2" -ef "$DESTDIR$3" ] || install -D -m "$1" "$2" "$DESTDIR$3" ;;
 	# A unit of that name may be another package's by now.
 	remove) case $3 in
 		"$units"/*) if grep -qis quorate "$DESTDIR$3"; then rm -f "$DESTDIR$3"; fi ;;
@@ -34,13 +38,13 @@ link() { # link TO TARGET
 	case $mode in
 	list) echo "$2" ;;
 	install) mkdir -p "$DESTDIR$(dirname "$2")" && ln -sfn "$1" "$DESTDIR$2" ;;
-	remove) case $(readlink "$DESTDIR$2") in "$1" | "$sbin/quorate") rm -f "$DESTDIR$2" ;; esac ;;
+	remove) case $(readlink "$DESTDIR$2") in "$1" | "$sbin/quorate" | "$libexec/quick") rm -f "$DESTDIR$2" ;; esac ;;
 	esac
 }
 
 # tool_links prints the link of each tool: its path from the root.
 tool_links() {
-	"$BIN/quorate" tools | while read -r dir name; do
+	echo "$tools" | while read -r dir name; do
 		case $dir in
 		sbin) echo "$sbin/$name" ;;
 		-) ;;
@@ -50,12 +54,21 @@ tool_links() {
 }
 
 programs() {
-	for d in $daemons; do
-		if [ -x "$BIN/$d" ]; then put 755 "$BIN/$d" "$libexec/$d"; fi
-	done
 	put 755 "$BIN/quorate" "$sbin/quorate"
-	put 755 "$BIN/quick" "$libexec/quick"
-	quick=" $("$BIN/quick" | tr '\n' ' ') "
+	for d in $daemons; do
+		if [ -L "$BIN/$d" ] && [ "$mode" = install ]; then
+			# A hard link, because daemons look for each other beside their own file.
+			mkdir -p "$DESTDIR$libexec"
+			ln -f "$DESTDIR$sbin/quorate" "$DESTDIR$libexec/$d" 2>/dev/null || put 755 "$DESTDIR$sbin/quorate" "$libexec/$d"
+		elif [ -x "$BIN/$d" ]; then
+			put 755 "$BIN/$d" "$libexec/$d"
+		fi
+	done
+	quick=
+	if [ -x "$BIN/quick" ]; then
+		put 755 "$BIN/quick" "$libexec/quick"
+		quick=" $("$BIN/quick" | tr '\n' ' ') "
+	fi
 	link "$libexec/qnetd" "$PREFIX/bin/corosync-qnetd"
 	tool_links | while read -r link; do
 		# crmsh keeps its name; ours is "quorate crm" then.
@@ -67,6 +80,8 @@ programs() {
 system() {
 	t=$(mktemp)
 	for u in dist/systemd/*; do
+		# The console is not in the one program: every tool would start later for it.
+		case $u in *console*) [ -e "$BIN/consoled" ] || [ "$mode" = remove ] || continue ;; esac
 		sed "s|@LIBEXEC@|$libexec|g" "$u" >"$t"
 		put 644 "$t" "$units/$(basename "$u")"
 	done
@@ -93,7 +108,7 @@ documents() {
 	for m in docs/man/*.[1-8]; do put 644 "$m" "$share/man/man${m##*.}/$(basename "$m")"; done
 	for f in dist/examples/*; do put 644 "$f" "$share/doc/quorate/examples/$(basename "$f")"; done
 	for f in README.md CHANGELOG.md LICENSE LICENSE.GPL-3 "$BIN/THIRD-PARTY"; do
-		if [ -e "$f" ]; then put 644 "$f" "$share/doc/quorate/${f##*/}"; fi
+		if [ -e "$f" ] || [ "$mode" = remove ]; then put 644 "$f" "$share/doc/quorate/${f##*/}"; fi
 	done
 }
 
@@ -106,7 +121,8 @@ completions() {
 	put 644 dist/completions/_quorate "$share/zsh/vendor-completions/_quorate"
 }
 
-everything() { programs && system && agents && documents && completions; }
+# Not joined by &&, which would hide their failures from set -e.
+everything() { programs; system; agents; documents; completions; }
 
 # theirs prints which of our files belong to other packages of this machine, by the
 # paths that dpkg knows: /lib and /usr/lib may be one folder.

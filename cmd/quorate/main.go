@@ -18,6 +18,9 @@ import (
 )
 
 func main() {
+	if daemon, ok := daemons()[filepath.Base(os.Args[0])]; ok {
+		daemon()
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	code := dispatch(ctx, os.Args)
 	stop()

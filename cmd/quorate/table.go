@@ -6,9 +6,12 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
+	"github.com/quorate/quorate"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/adopt"
 	"github.com/quorate/quorate/cli/agenttest"
 	"github.com/quorate/quorate/cli/agenttool"
 	"github.com/quorate/quorate/cli/classic"
@@ -17,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/crm"
 	"github.com/quorate/quorate/cli/crmmon"
 	"github.com/quorate/quorate/cli/firstrun"
+	"github.com/quorate/quorate/cli/install"
 	"github.com/quorate/quorate/cli/quick"
 	"github.com/quorate/quorate/cli/remotekey"
 	"github.com/quorate/quorate/cli/report"
@@ -42,6 +46,8 @@ func tools() []cli.Tool {
 		survives.Tools(),
 		firstrun.Tools(find),
 		remotekey.Tools(),
+		install.Tools(quorate.Files, slices.Collect(maps.Keys(daemons()))),
+		adopt.Tools(),
 		convert.Tools(),
 		classic.Tools(),
 		crm.Tools(crm.Options{Find: find}),

@@ -21,6 +21,7 @@ type layer struct {
 var everything = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
 
 var layers = []layer{
+	{".", nil}, // the embedded files
 	{"proto", nil},
 	{"internal/sim", everything}, // simulations of whole layers; see TestSimulationIsForTestsOnly
 	{"internal", []string{"proto", "internal"}},
@@ -36,7 +37,7 @@ var layers = []layer{
 	{"console", append([]string{"console", "cli/crm"}, everything...)},
 	{"cmd/consoled", []string{"console", "internal"}}, // and no tool: it would start later
 	{"cmd/console-login", []string{"console/login", "internal/paths"}},
-	{"cmd", append([]string{"cli"}, everything...)},
+	{"cmd", append([]string{"cli", "cmd/internal"}, everything...)},
 	{"test", append([]string{"test", "cli"}, everything...)},
 }
 
@@ -116,7 +117,7 @@ var cores = []string{
 	"lrmd/queue",
 	"console/view", "console/form", "console/plan",
 	"cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
-	"cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
+	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
 // impure are imports that a core has no use for. A generator of math/rand/v2 that

@@ -72,7 +72,7 @@ func load(path string) (*source, error) {
 		return nil, err
 	}
 	rel = filepath.ToSlash(rel)
-	s := &source{path: rel, dir: strings.TrimSuffix(rel, "/"+filepath.Base(rel)), text: string(text), ast: f}
+	s := &source{path: rel, dir: filepath.Dir(rel), text: string(text), ast: f}
 	for _, imp := range f.Imports {
 		name, err := strconv.Unquote(imp.Path.Value)
 		if err != nil {

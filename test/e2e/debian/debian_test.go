@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	commandTimeout = 10 * time.Minute // apt with a hundred packages, on a busy machine
+	commandTimeout = 5 * time.Minute // apt with a hundred packages, on a busy machine
 	settleTimeout  = 90 * time.Second
 )
 

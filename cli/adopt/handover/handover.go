@@ -1,0 +1,174 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package handover
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A State is a cluster as its CIB shows it.
+type State struct {
+	Text        string // the document
+	Maintenance bool
+
+	root   *etree.Element
+	result *sched.Result // as if maintenance mode were off
+}
+
+// Read validates a CIB and asks the policy engine about it.
+func Read(text string, now time.Time) (*State, error) {
+	root, lines, err := document.ParseLines([]byte(text))
+	if err != nil {
+		return nil, fmt.Errorf("read the CIB: %w", err)
+	}
+	if faults := schema.Validate(root, lines); len(faults) > 0 {
+		return nil, fmt.Errorf("the CIB is not valid: %v", faults[0])
+	}
+	managed := document.Clone(root)
+	for pair := range document.All(document.Section(managed, "crm_config"), "nvpair") {
+		if document.Get(pair, "name") == "maintenance-mode" {
+			document.Set(pair, "value", "false")
+		}
+	}
+	up, err := schema.Upgrade(managed, schema.Newest())
+	if err != nil {
+		return nil, err
+	}
+	s := &State{Text: text, Maintenance: options.Read(root, now).Bool("maintenance-mode"), root: root}
+	s.result, err = sched.Schedule(sched.Input{CIB: up.CIB, Now: now})
+	return s, err
+}
+
+// Schema names the schema of the document.
+func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
+
+// Absent returns those of the nodes that have not joined.
+func (s *State) Absent(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
+		n := s.result.Cluster.FindNode(name)
+		return n != nil && n.Online && !n.Pending && !n.Unclean
+	})
+}
+
+// Actions lists what the cluster would do without maintenance mode. Fence devices are left
+// out: they live in the stack's memory, and start again with it.
+func (s *State) Actions() []string {
+	devices := map[string]bool{}
+	for _, r := range s.primitives() {
+		devices[r.ID] = document.Get(r.XML, "class") == "stonith"
+	}
+	return simulate.Summary(slices.DeleteFunc(slices.Clone(s.result.Changes), func(c sched.Change) bool {
+		return c.Verb == "" || c.Verb == "Leave" || c.Blocked || devices[c.Resource]
+	}))
+}
+
+// Agents returns each agent, as in ocf:heartbeat:IPaddr2, with the nodes where it runs something.
+func (s *State) Agents() map[string][]string {
+	agents := map[string][]string{}
+	for _, r := range s.primitives() {
+		nodes := agents[agent(r)]
+		for _, n := range r.ActiveOn {
+			nodes = append(nodes, n.Name)
+		}
+		agents[agent(r)] = nodes
+	}
+	return agents
+}
+
+// Obstacles lists what would not survive a change of the stack.
+func (s *State) Obstacles() []string {
+	var out []string
+	for _, r := range s.primitives() {
+		if agent(r) == "ocf:pacemaker:controld" || agent(r) == "ocf:pacemaker:o2cb" {
+			out = append(out, r.XMLID()+" is a lock manager that needs corosync's own libraries")
+		}
+	}
+	for _, n := range s.result.Cluster.Nodes {
+		if n.Remote && n.Online {
+			out = append(out, n.Name+" is a remote or guest node, whose daemon talks to one stack only: stop it, and change its daemon afterwards")
+		}
+	}
+	for t := range document.All(s.root, "ticket_state") {
+		if document.Get(t, "granted") == "true" && document.Get(t, "expires") != "" {
+			out = append(out, "ticket "+document.ID(t)+" may expire while nobody would stop its resources: move it to another site first")
+		}
+	}
+	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
+		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop meanwhile")
+	}
+	return slices.Compact(out)
+}
+
+// Remarks lists the settings that Quorate does not follow.
+func (s *State) Remarks() []string {
+	var out []string
+	for _, p := range options.Problems(s.root, s.result.Cluster.Now) {
+		out = append(out, p.String())
+	}
+	return out
+}
+
+// Restore returns the commands that give the cluster what an earlier status had and no
+// probe finds: tickets, promotion scores, fail counts and other transient attributes.
+// What has been set since is newer, and stays.
+func (s *State) Restore(earlier *State) [][]string {
+	var commands [][]string
+	now, then := s.transient(), earlier.transient()
+	for _, k := range slices.SortedFunc(maps.Keys(then), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
+		if _, set := now[k]; !set && len(s.Absent(k[:1])) == 0 {
+			commands = append(commands, []string{"attrd_updater", "--node=" + k[0], "--name=" + k[1], "--update=" + then[k]})
+		}
+	}
+	for t := range document.All(earlier.root, "ticket_state") {
+		if document.ByID(s.root, "ticket_state", document.ID(t)) == nil {
+			text := "<status><tickets>" + string(document.Compact(t)) + "</tickets></status>"
+			commands = append(commands, []string{"cibadmin", "--modify", "--scope=status", "--xml-text=" + text})
+		}
+	}
+	return commands
+}
+
+// stackAttributes are about a run of the stack, not about its node.
+var stackAttributes = []string{"#feature-set", "shutdown", "terminate", "probe_complete"}
+
+// transient returns the transient attributes by node and name.
+func (s *State) transient() map[[2]string]string {
+	values := map[[2]string]string{}
+	for node := range document.All(s.root, "node_state") {
+		for pair := range document.All(node, "nvpair") {
+			if name, value := document.Get(pair, "name"), document.Get(pair, "value"); value != "" && !slices.Contains(stackAttributes, name) {
+				values[[2]string{document.Get(node, "uname"), name}] = value
+			}
+		}
+	}
+	return values
+}
+
+func (s *State) primitives() []*status.Resource {
+	var out []*status.Resource
+	for queue := slices.Clone(s.result.Cluster.Resources); len(queue) > 0; queue = append(queue[1:], queue[0].Children...) {
+		if queue[0].Variant == status.Primitive {
+			out = append(out, queue[0])
+		}
+	}
+	return out
+}
+
+func agent(r *status.Resource) string {
+	parts := []string{document.Get(r.XML, "class"), document.Get(r.XML, "provider"), document.Get(r.XML, "type")}
+	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ":")
+}

@@ -1,0 +1,127 @@
+#!/bin/sh
+# SPDX-FileCopyrightText: The Quorate authors
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# What quorate adopt does on one node: VERB PROGRAM STACK, where PROGRAM is quorate and
+# STACK the one to change to. It is a script because the way back removes the program.
+# Every verb may be repeated.
+verb=$1 program=$2 to=$3
+export LC_ALL=C DEBIAN_FRONTEND=noninteractive
+
+packaged() { dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; }
+
+packages() {
+	if [ "$to" = Quorate ]; then set -- "$@" quorate; else set -- "$@" corosync pacemaker pacemaker-cli-utils; fi
+	apt-get install -qq --no-install-recommends -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=60 "$@"
+}
+
+installed() {
+	case $(pacemakerd --version 2>/dev/null) in
+	*Quorate*) echo Quorate ;;
+	Pacemaker*) echo Pacemaker ;;
+	esac
+}
+
+# tested PROGRAM...: reports what a corosync has to say about the configuration.
+tested() {
+	if said=$("$@" -t 2>&1); then
+		echo "$said" | sed -n 's/^warning: /remark /p'
+	else
+		echo "obstacle $to refuses corosync.conf: $(echo "$said" | tr '\n' ' ')"
+	fi
+}
+
+check_for_quorate() {
+	if [ ! -x "$program" ]; then
+		echo "obstacle there is no $program: install quorate-common, or copy the program there"
+		return
+	fi
+	echo "build $("$program" version)"
+	tested "$program" corosync
+	case $(pacemakerd --version 2>/dev/null) in "Pacemaker "[01].*) echo "obstacle Pacemaker is older than 2.0: upgrade it first" ;; esac
+	if systemctl --quiet is-active sbd.service; then
+		echo "obstacle sbd runs, and cannot watch Quorate: change to another kind of fencing first"
+	fi
+	if systemctl --quiet is-active corosync-notifyd.service; then echo "remark corosync-notifyd will not work: use alerts"; fi
+	grep -shE '^(PCMK_[a-z_]*|COROSYNC_OPTIONS)="?[^"]' /etc/default/pacemaker /etc/default/corosync /etc/sysconfig/pacemaker /etc/sysconfig/corosync |
+		sed 's/^\([^=]*\).*/remark the daemons of Quorate do not get \1/'
+	for file in $(systemctl show -P FragmentPath corosync.service pacemaker.service | grep ^/etc/); do
+		echo "obstacle $file would hide the unit of Quorate: remove it"
+	done
+	for file in $(systemctl show -P DropInPaths corosync.service pacemaker.service); do
+		echo "remark $file will not reach the daemons, whose units are quorate-*.service"
+	done
+	command -v dpkg-divert >/dev/null || echo "remark Pacemaker's programs will be overwritten: --back will not work"
+}
+
+check_for_pacemaker() {
+	if packaged; then return; fi
+	if [ -x /usr/sbin/pacemakerd.distrib ] && [ -x /usr/sbin/crm_mon.distrib ]; then
+		tested /usr/sbin/corosync.distrib
+	else
+		echo "obstacle Pacemaker is not installed beneath Quorate: apt install pacemaker pacemaker-cli-utils"
+	fi
+}
+
+check() {
+	if [ "$to" = Quorate ]; then check_for_quorate; else check_for_pacemaker; fi
+	corosync-cpgtool 2>/dev/null | awk 'NR > 1 && /^[^ \t]/ && !/^(crmd(-[a-z]+)?|attrd|cib|stonith-ng|pacemakerd)(\\x00)?$/ {
+		print "obstacle a program uses the process group " $1 ", and would lose it: stop that program" }'
+	if packaged; then
+		if said=$(packages --simulate 2>&1); then
+			echo "remark apt will remove $(echo "$said" | awk '$1 == "Remv" { print $2 }' | xargs)"
+		else
+			echo "obstacle apt cannot install $to: $(echo "$said" | tail -n 1)"
+		fi
+	fi
+}
+
+has_agent() {
+	case $to:$1 in
+	Pacemaker:ocf:quorate:* | Pacemaker:heartbeat:* | Pacemaker:stonith:fence_quorate*) return 1 ;;
+	Pacemaker:ocf:pacemaker:*) ;; # they come with it
+	Pacemaker:ocf:*) [ -x "/usr/lib/ocf/resource.d/$(echo "${1#ocf:}" | tr : /)" ] ;;
+	Quorate:*) [ ! -x "$program" ] || "$program" crm_resource --show-metadata "$1" >/dev/null 2>&1 ;;
+	esac
+}
+
+switch() {
+	enabled=
+	for unit in corosync.service pacemaker.service; do
+		if systemctl --quiet is-enabled $unit || systemctl --quiet is-enabled quorate.target; then enabled="$enabled $unit"; fi
+	done 2>/dev/null
+	if packaged; then
+		packages
+	elif [ "$to" = Quorate ]; then
+		"$program" install
+	elif [ -x /usr/sbin/quorate ]; then
+		/usr/sbin/quorate install --remove
+	fi
+	rm -f /etc/systemd/system/multi-user.target.wants/quorate.target
+	systemctl disable corosync.service pacemaker.service
+	if [ -n "$enabled" ]; then systemctl enable $enabled; fi
+}
+
+case $verb in
+look)
+	echo "stack $(installed)"
+	if systemctl --quiet is-active pacemaker.service; then echo runs; fi
+	if [ "$(installed)" != "$to" ]; then check; fi
+	;;
+lacks)
+	shift 3
+	for agent; do has_agent "$agent" || echo "$agent"; done
+	;;
+prepare)
+	if packaged; then packages --download-only; fi
+	umask 077
+	mkdir -p /var/backups
+	# tar ends with 1 if a file changed meanwhile.
+	tar -C / -czf "/var/backups/quorate-$(date -u +%Y%m%dT%H%M%SZ).tar.gz" etc/corosync var/lib/pacemaker/cib || [ $? = 1 ]
+	;;
+# systemctl ends with 5 for a unit that does not exist.
+stop-manager) systemctl stop pacemaker.service || [ $? = 5 ] ;;
+stop-ring) for unit in corosync.service quorate.target; do systemctl stop $unit || [ $? = 5 ]; done ;;
+switch) switch ;;
+start) systemctl start corosync.service pacemaker.service ;;
+esac

@@ -1,0 +1,193 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package adopt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cli/adopt/handover"
+	"github.com/quorate/quorate/cli/remote"
+)
+
+const (
+	stepPatience = 15 * time.Minute // downloads, and the probes of a large cluster
+	waitPatience = 3 * time.Minute
+	pollPeriod   = 500 * time.Millisecond
+)
+
+// errHeld reports a handover that is complete but for the end of maintenance mode.
+var errHeld = errors.New("maintenance mode stays on")
+
+// A step is done on several nodes at once.
+type step struct {
+	what  string
+	nodes []string
+	do    func(ctx context.Context, node string) error
+}
+
+func (s step) String() string { return strings.Join(s.nodes, ", ") + ": " + s.what }
+
+func (s step) run(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, stepPatience)
+	defer cancel()
+	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
+}
+
+// remaining returns the nodes that are left for another run.
+func (j *job) remaining() []string { return without(without(j.nodes, j.done), j.chosen) }
+
+func (j *job) plan() []step {
+	one, change := j.nodes[:1], without(j.chosen, j.done)
+	steps := []step{{"save the cluster's files in /var/backups, and fetch any packages", change, j.verb("prepare")}}
+	if j.fresh {
+		steps = append(steps, step{"record the status and set maintenance mode", one, j.freeze})
+	}
+	// All managers stop before any ring, so that none of them sees a node vanish.
+	steps = append(steps,
+		step{"check that maintenance mode is on disk", j.nodes, j.awaitFrozen},
+		step{"stop " + j.from + "; the services run on", j.old, j.verb("stop-manager")},
+		step{"stop the ring", j.old, j.verb("stop-ring")},
+		step{"install " + j.to, change, j.verb("switch")},
+		step{"start " + j.to, change, j.verb("start")},
+	)
+	if len(j.remaining()) == 0 {
+		steps = append(steps, step{"wait for the probes, and restore node attributes and tickets", one, j.restore})
+		if !j.before.Maintenance {
+			steps = append(steps, step{"end maintenance mode, unless that would touch a service", one, j.thaw})
+		}
+	}
+	return slices.DeleteFunc(steps, func(s step) bool { return len(s.nodes) == 0 })
+}
+
+func (j *job) verb(verb string) func(context.Context, string) error {
+	return func(ctx context.Context, node string) error {
+		_, err := j.script(ctx, node, verb)
+		return err
+	}
+}
+
+// commands runs them one after the other, up to the first failure.
+func (j *job) commands(ctx context.Context, node string, list ...[]string) error {
+	for _, argv := range list {
+		if _, err := j.fleet.Output(ctx, node, argv...); err != nil {
+			return fmt.Errorf("%s: %w", argv[0], err)
+		}
+	}
+	return nil
+}
+
+var settle = []string{"crm_resource", "--wait", "--timeout=10min"}
+
+func maintenance(value string) []string {
+	return []string{"crm_attribute", "--name=maintenance-mode", "--update=" + value}
+}
+
+func (j *job) freeze(ctx context.Context, node string) error {
+	now, err := j.live(ctx) // the administrator may have thought for a while
+	if err != nil {
+		return err
+	}
+	if now.Maintenance != j.before.Maintenance || len(now.Obstacles()) > 0 {
+		return errors.New("the cluster has changed since it was checked")
+	}
+	j.before = now
+	err = remote.Each(j.nodes, func(_ int, node string) error { return j.fleet.WriteFile(ctx, node, recordFile, now.Text, 0o600) })
+	if err == nil {
+		err = j.commands(ctx, node, maintenance("true"), settle)
+	}
+	if err != nil {
+		return err
+	}
+	// In some releases of Pacemaker a resource's own setting wins.
+	view, err := j.fleet.Output(ctx, node, "crm_mon", "--output-as=xml", "--inactive")
+	if err == nil && strings.Contains(view, ` managed="true"`) {
+		return errors.New("crm_mon shows resources that are still managed: delete their is-managed and maintenance attributes")
+	}
+	return err
+}
+
+// awaitFrozen guards the stop, which would otherwise stop the services, and the start,
+// after which a node would fence those that are not back yet.
+func (j *job) awaitFrozen(ctx context.Context, node string) error {
+	return await(ctx, func() error {
+		s, err := j.stored(ctx, node, cibFile)
+		if err == nil && !s.Maintenance {
+			return fmt.Errorf("%s: %s does not have maintenance-mode=true", node, cibFile)
+		}
+		return err
+	})
+}
+
+func (j *job) restore(ctx context.Context, node string) error {
+	var now *handover.State
+	err := await(ctx, func() (err error) {
+		if now, err = j.live(ctx); err == nil && len(now.Absent(j.nodes)) > 0 {
+			return fmt.Errorf("not online: %s; see the journal there", strings.Join(now.Absent(j.nodes), ", "))
+		}
+		return err
+	})
+	if err == nil {
+		err = j.commands(ctx, node, settle)
+	}
+	if err == nil {
+		now, err = j.live(ctx)
+	}
+	if err == nil {
+		err = j.commands(ctx, node, now.Restore(j.before)...)
+	}
+	if err != nil {
+		return err
+	}
+	err = await(ctx, func() (err error) { // attributes reach the CIB later
+		if now, err = j.live(ctx); err == nil && len(now.Restore(j.before)) > 0 {
+			return fmt.Errorf("no effect of %s", strings.Join(now.Restore(j.before)[0], " "))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return remote.Each(j.nodes, func(_ int, node string) error { return j.commands(ctx, node, []string{"rm", "-f", recordFile}) })
+}
+
+func (j *job) thaw(ctx context.Context, node string) error {
+	now, err := j.live(ctx)
+	switch {
+	case err != nil:
+	case len(now.Actions()) > 0:
+		err = fmt.Errorf("without it the cluster would\n  %s", strings.Join(now.Actions(), "\n  "))
+	default:
+		err = j.commands(ctx, node, maintenance("false"))
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w\nTo end it: %s", errHeld, err, strings.Join(maintenance("false"), " "))
+	}
+	return nil
+}
+
+// await repeats a check until it passes, and returns its last error if it never does.
+func await(ctx context.Context, check func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, waitPatience)
+	defer cancel()
+	for {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pollPeriod):
+		}
+	}
+}
+
+func without(all, some []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(n string) bool { return slices.Contains(some, n) })
+}

@@ -1,0 +1,178 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package adopt
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/adopt/handover"
+	"github.com/quorate/quorate/cli/remote"
+)
+
+//go:embed node.sh
+var nodeScript string
+
+// The stacks, as node.sh names them.
+const (
+	ours   = "Quorate"
+	theirs = "Pacemaker"
+)
+
+const (
+	cibFile = "/var/lib/pacemaker/cib/cib.xml"
+	// recordFile exists on the nodes while a handover lasts: the CIB from before, with its status.
+	recordFile = "/var/lib/pacemaker/adopt.xml"
+)
+
+// A fleet reaches the nodes.
+type fleet interface {
+	Output(ctx context.Context, node string, argv ...string) (string, error)
+	ReadFile(ctx context.Context, node, path string) (string, error)
+	WriteFile(ctx context.Context, node, path, text string, mode fs.FileMode) error
+}
+
+// A job is one run of the command.
+type job struct {
+	fleet    fleet
+	program  string // this one, at the same path on all nodes
+	from, to string
+	nodes    []string
+	chosen   []string // the nodes to change in this run
+
+	// What survey finds.
+	old, done          []string        // nodes that lack the new stack, and that run it
+	fresh              bool            // the old stack runs everywhere
+	before             *handover.State // nil if there is nothing to do
+	obstacles, remarks []string
+}
+
+func (j *job) script(ctx context.Context, node, verb string, args ...string) (string, error) {
+	return j.fleet.Output(ctx, node, remote.Script(nodeScript, append([]string{verb, j.program, j.to}, args...)...)...)
+}
+
+// askAll returns what a verb prints on each of the nodes.
+func (j *job) askAll(ctx context.Context, nodes []string, verb string, args ...string) ([]string, error) {
+	answers := make([]string, len(nodes))
+	return answers, remote.Each(nodes, func(i int, node string) (err error) {
+		answers[i], err = j.script(ctx, node, verb, args...)
+		return err
+	})
+}
+
+func (j *job) live(ctx context.Context) (*handover.State, error) {
+	text, err := j.fleet.Output(ctx, j.nodes[0], "cibadmin", "--query")
+	if err != nil {
+		return nil, err
+	}
+	return handover.Read(text, time.Now())
+}
+
+func (j *job) stored(ctx context.Context, node, file string) (*handover.State, error) {
+	text, err := j.fleet.ReadFile(ctx, node, file)
+	if err != nil {
+		return nil, err
+	}
+	return handover.Read(text, time.Now())
+}
+
+// survey looks at all nodes and changes nothing.
+func (j *job) survey(ctx context.Context) error {
+	answers, err := j.askAll(ctx, j.nodes, "look")
+	if err != nil {
+		return err
+	}
+	var idle []string
+	for i, node := range j.nodes {
+		stack, runs := j.note(node, answers[i])
+		if stack != j.to {
+			j.old = append(j.old, node)
+		} else if runs {
+			j.done = append(j.done, node)
+		}
+		if stack != j.from || !runs {
+			idle = append(idle, node)
+		}
+	}
+	if j.fresh = len(idle) == 0; j.fresh {
+		if j.before, err = j.live(ctx); err != nil {
+			return err
+		}
+		j.checkCIB()
+		return j.checkAgents(ctx)
+	}
+	j.before, err = j.stored(ctx, j.nodes[0], recordFile)
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case len(j.old) > 0:
+		return fmt.Errorf("%s does not run on %s: start it there, or take those nodes out of the cluster", j.from, strings.Join(idle, ", "))
+	}
+	return nil
+}
+
+// note takes in what a node says of itself.
+func (j *job) note(node, answer string) (stack string, runs bool) {
+	for line := range strings.Lines(answer) {
+		switch key, text, _ := strings.Cut(strings.TrimSpace(line), " "); key {
+		case "stack":
+			stack = text
+		case "runs":
+			runs = true
+		case "obstacle":
+			j.obstacles = append(j.obstacles, node+": "+text)
+		case "remark":
+			j.remarks = append(j.remarks, node+": "+text)
+		case "build":
+			if text != cli.Build() {
+				j.obstacles = append(j.obstacles, fmt.Sprintf("%s: %s is %s, not %s: use one build", node, j.program, text, cli.Build()))
+			}
+		}
+	}
+	return stack, runs
+}
+
+func (j *job) checkCIB() {
+	j.obstacles = append(j.obstacles, j.before.Obstacles()...)
+	for _, node := range j.before.Absent(j.nodes) {
+		j.obstacles = append(j.obstacles, node+" is not online: wait until it has joined")
+	}
+	for _, action := range j.before.Actions() {
+		if j.before.Maintenance {
+			j.remarks = append(j.remarks, "after maintenance mode: "+action)
+		} else {
+			j.obstacles = append(j.obstacles, "the cluster is not at rest (wait, or set maintenance-mode yourself): "+action)
+		}
+	}
+	if j.to == ours {
+		j.remarks = append(j.remarks, j.before.Remarks()...)
+	} else if name := j.before.Schema(); name != "none" && name != schema.Latest() && !schema.Older(name) {
+		j.obstacles = append(j.obstacles, fmt.Sprintf("Pacemaker %s does not know the schema %s: crm configure schema %s", cli.PacemakerVersion, name, schema.Latest()))
+	}
+}
+
+func (j *job) checkAgents(ctx context.Context) error {
+	agents := j.before.Agents()
+	answers, err := j.askAll(ctx, j.nodes, "lacks", slices.Sorted(maps.Keys(agents))...)
+	for i, node := range j.nodes {
+		for agent := range strings.FieldsSeq(answers[i]) {
+			text := fmt.Sprintf("%s: %s would not find the agent %s", node, j.to, agent)
+			if slices.Contains(agents[agent], node) {
+				j.obstacles = append(j.obstacles, text+", which is in use there: install it, or use another")
+			} else {
+				j.remarks = append(j.remarks, text)
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,126 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package adopt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/cli/crm/setup"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/remote"
+)
+
+const short = "take a running cluster over from corosync and Pacemaker, or give it back"
+
+type options struct{ back, check, yes bool }
+
+// Tools lists the tools of this package.
+func Tools() []cli.Tool {
+	return []cli.Tool{{Name: "adopt", Short: short, Dir: cli.NoLink, Run: run}}
+}
+
+func run(ctx context.Context, io *cli.IO, args []string) int {
+	var o options
+	cmd := &cobra.Command{Use: "adopt [NODE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, nodes []string) error {
+		j, err := o.newJob(io, nodes)
+		if err == nil {
+			err = o.carryOut(ctx, io, j)
+		}
+		if err != nil {
+			return exit.Errorf(exit.Error, "quorate adopt: %w", err)
+		}
+		return nil
+	}}
+	fs := cmd.Flags()
+	fs.BoolVarP(&o.check, "check", "n", false, "show obstacles, differences and steps, and change nothing")
+	fs.BoolVarP(&o.back, "back", "b", false, "change from Quorate to corosync and Pacemaker")
+	fs.BoolVarP(&o.yes, "yes", "y", false, "ask nothing")
+	return cli.Execute(ctx, io, cmd, args)
+}
+
+func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
+	if io.Paths.Root != "" || os.Geteuid() != 0 {
+		return nil, errors.New("it changes whole machines: run it as root, without QUORATE_ROOT")
+	}
+	text, err := os.ReadFile(io.Paths.CorosyncConf())
+	if err != nil {
+		return nil, fmt.Errorf("%w: run it on a node of the cluster", err)
+	}
+	conf, self := ringconf.Edit(string(text)), setup.MachineName(io.Paths, text)
+	j := &job{fleet: remote.Fleet{Self: self}, from: theirs, to: ours, nodes: conf.Names()}
+	if o.back {
+		j.from, j.to = ours, theirs
+	}
+	if unknown := without(append([]string{self}, chosen...), j.nodes); len(unknown) > 0 {
+		return nil, errors.Join(conf.Err(), fmt.Errorf("the nodelist of %s does not name %s; it has: %s", io.Paths.CorosyncConf(), unknown[0], strings.Join(j.nodes, " ")))
+	}
+	if j.chosen = slices.Compact(slices.Sorted(slices.Values(chosen))); len(chosen) == 0 {
+		j.chosen = j.nodes
+	}
+	if conf.Value("quorum.device.model") != "" {
+		j.obstacles = append(j.obstacles, "the quorum device cannot be carried over: crm cluster remove --qdevice, and add it again afterwards")
+	}
+	j.program, err = os.Executable()
+	return j, err
+}
+
+func (o options) carryOut(ctx context.Context, io *cli.IO, j *job) error {
+	if err := j.survey(ctx); err != nil {
+		return err
+	}
+	if j.before == nil {
+		io.Printf("All nodes have %s already.\n", j.to)
+		return nil
+	}
+	list(io, "What will differ", j.remarks)
+	if list(io, "What stands in the way", j.obstacles); len(j.obstacles) > 0 {
+		return errors.New("nothing was changed")
+	}
+	steps := j.plan()
+	if o.check || !o.yes {
+		list(io, "Steps", steps)
+		if o.check {
+			return nil
+		}
+		answer, _ := io.Ask(ctx, "No failure is recovered until all nodes have changed. Go ahead? [y/N] ")
+		if !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
+			return errors.New("nothing was changed; --yes asks nothing")
+		}
+	}
+	for _, s := range steps {
+		io.Printf("%s\n", s)
+		if err := s.run(ctx); errors.Is(err, errHeld) {
+			return fmt.Errorf("all nodes run %s, but %w", j.to, err)
+		} else if err != nil {
+			return fmt.Errorf("%w\nThe services were left alone, but may be unwatched. From here, quorate adopt leads to Quorate and quorate adopt --back to Pacemaker", err)
+		}
+	}
+	switch rest := j.remaining(); {
+	case len(rest) > 0:
+		io.Printf("No failure is recovered until these have changed too: %s\n", strings.Join(rest, " "))
+	case j.before.Maintenance:
+		io.Printf("All nodes run %s. Maintenance mode was on before, and stays on.\n", j.to)
+	default:
+		io.Printf("All nodes run %s, which manages the services.\n", j.to)
+	}
+	return nil
+}
+
+func list[T any](io *cli.IO, title string, items []T) {
+	if len(items) > 0 {
+		io.Printf("%s:\n", title)
+	}
+	for _, item := range items {
+		io.Printf("  * %v\n", item)
+	}
+}

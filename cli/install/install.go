@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package install
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+)
+
+const short = "install this program with its daemons, tools, units, agents and manual pages"
+
+type installer struct {
+	files           fs.FS
+	daemons         []string
+	destdir, prefix string
+	remove, list    bool
+}
+
+// Tools lists the tools of this package, for a program that has these files of the source
+// tree and answers to the names of these daemons.
+func Tools(files fs.FS, daemons []string) []cli.Tool {
+	return []cli.Tool{{Name: "install", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
+		in := installer{files: files, daemons: daemons}
+		cmd := &cobra.Command{Use: "install", Short: short, Args: cobra.NoArgs, RunE: func(*cobra.Command, []string) error {
+			if err := in.run(ctx, io); err != nil {
+				return exit.Errorf(exit.Error, "quorate install: %w", err)
+			}
+			return nil
+		}}
+		flags := cmd.Flags()
+		flags.StringVar(&in.destdir, "destdir", "", "install into the image in this `folder`, not into the machine")
+		flags.StringVar(&in.prefix, "prefix", "/usr", "`folder` that programs and documents go below")
+		flags.BoolVar(&in.remove, "remove", false, "take the installation away; the cluster's files stay")
+		flags.BoolVar(&in.list, "list", false, "print the files, and change nothing")
+		return cli.Execute(ctx, io, cmd, args)
+	}}}
+}
+
+func (in installer) mode() string {
+	switch {
+	case in.list:
+		return "list"
+	case in.remove:
+		return "remove"
+	}
+	return "install"
+}
+
+func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
+	// The prefix is written into units as it is.
+	if !regexp.MustCompile(`^/[\w./+-]*$`).MatchString(in.prefix) {
+		return fmt.Errorf("--prefix %q is not an absolute path of letters, digits and ._+-", in.prefix)
+	}
+	if in.destdir != "" {
+		if in.destdir, err = filepath.Abs(in.destdir); err != nil {
+			return err
+		}
+	} else if !in.list && (os.Geteuid() != 0 || io.Paths.Root != "") {
+		return errors.New("it changes the machine: run it as root without QUORATE_ROOT, or name an image with --destdir")
+	}
+	tree, err := os.MkdirTemp("", "quorate-install-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(tree) }()
+	if err := in.unpack(tree); err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, "sh", filepath.Join(tree, "dist/install.sh"), in.mode())
+	cmd.Env = append(os.Environ(), "BIN=bin", "DESTDIR="+in.destdir, "PREFIX="+filepath.Clean(in.prefix))
+	cmd.Stdout, cmd.Stderr = io.Stdout, io.Stderr
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("not completed (%w)", err)
+	}
+	if in.mode() == "install" && in.destdir == "" {
+		io.Printf("Installed %s. quorate init makes a cluster.\n", cli.Build())
+	}
+	return nil
+}
+
+// unpack makes a built source tree in which each program is a link to this one.
+func (in installer) unpack(tree string) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(os.CopyFS(tree, in.files), os.Mkdir(filepath.Join(tree, "bin"), 0o700)); err != nil {
+		return err
+	}
+	for _, name := range append([]string{"quorate"}, in.daemons...) {
+		if err := os.Symlink(self, filepath.Join(tree, "bin", name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

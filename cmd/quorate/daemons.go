@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package main
+
+import (
+	"github.com/quorate/quorate/cmd/internal/cibd"
+	"github.com/quorate/quorate/cmd/internal/crmd"
+	"github.com/quorate/quorate/cmd/internal/lrmd"
+	"github.com/quorate/quorate/cmd/internal/messagingd"
+	"github.com/quorate/quorate/cmd/internal/pengined"
+	"github.com/quorate/quorate/cmd/internal/qnetd"
+	"github.com/quorate/quorate/cmd/internal/remoted"
+	"github.com/quorate/quorate/cmd/internal/transitiond"
+)
+
+// daemons are what the program is under these names, so that it is all that a machine needs.
+// make installs programs of their own instead, which take less memory.
+func daemons() map[string]func() {
+	return map[string]func(){
+		"cibd":              cibd.Main,
+		"crmd":              crmd.Main,
+		"lrmd":              lrmd.Main,
+		"messagingd":        messagingd.Main,
+		"pengined":          pengined.Main,
+		"qnetd":             qnetd.Main,
+		"remoted":           remoted.Main,
+		"transitiond":       transitiond.Main,
+		"corosync-qnetd":    qnetd.Main,
+		"pacemaker-remoted": remoted.Main,
+	}
+}

@@ -1,0 +1,11 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package quorate
+
+import "embed"
+
+// Files are the parts of the source tree that dist/install.sh reads, and that script.
+//
+//go:embed all:dist agents/scripts/ocf agents/scripts/fence_* docs/man/*.[1-8] LICENSE LICENSE.GPL-3
+var Files embed.FS
