@@ -107,6 +107,9 @@ func (l *simLRM) run(op lrmd.Op, call int, then func(lrmd.Result)) {
 	c, n, gen, life := l.n.c, l.n, l.n.gen, l.life
 	started := c.now
 	rc, forced := c.failures[op.Resource+" "+op.Action+" "+n.name]
+	if !c.certifies(op, n.name) {
+		rc, forced = 1, true
+	}
 	if op.Action == "start" && !forced && !op.Agent.IsConnection() {
 		c.tracef("%s starts %s", n.name, op.Resource)
 		c.check.start(op.Resource, n.name)

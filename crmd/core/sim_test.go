@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/transition/graph"
@@ -73,8 +74,10 @@ type cluster struct {
 	// unanswered reports whether a write counts and its answer is lost.
 	unanswered func() bool
 	graphs     int
-	told       []string // what alert agents were told, each with the node that did
-	change     change   // the last one of a CIB
+	misplans   bool               // so that executors are right to refuse starts
+	grounds    []certificate.Kind // of the last start
+	told       []string           // what alert agents were told, each with the node that did
+	change     change             // the last one of a CIB
 	// computing is how long the policy engine takes over the usual.
 	computing time.Duration
 	// sick are resources whose monitors fail though they run.

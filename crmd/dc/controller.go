@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition"
 )
 
@@ -36,6 +37,7 @@ type Controller struct {
 	needSince  time.Duration
 	awaited    []awaited
 	expectGone map[string]int // node uuid → deletions of our own under way
+	erasing    map[string]int // the same for the histories of nodes that were fenced
 	lastQuorum string
 	doubt      bool            // the document changed since it was verified
 	removing   map[string]bool // names of nodes that left for good and that the CIB may still have
@@ -54,6 +56,9 @@ type Controller struct {
 	released  bool            // this node was told to leave: nothing is decided any more
 	problems  map[string]bool // settings that were warned of
 	faults    map[string]bool // those of fence devices
+	// reading is the document as the policy engine reads it, for the rare certificate that needs that.
+	reading *status.Cluster
+	readAt  cib.Version
 	// devicesRead reports whether the devices of this configuration were looked at.
 	devicesRead bool
 	watched     func(attribute string) bool // what decisions look at, nil while it is not asked for
@@ -64,7 +69,7 @@ type Controller struct {
 func New(c *view.Cluster) *Controller {
 	d := &Controller{
 		Cluster: c, book: join.New(0), waived: map[messaging.MemberID]bool{}, features: map[messaging.MemberID]string{}, entering: map[messaging.MemberID]int{},
-		written: map[messaging.NodeID]string{}, expectGone: map[string]int{}, writes: map[step.Token]func(cib.Version, error){},
+		written: map[messaging.NodeID]string{}, expectGone: map[string]int{}, erasing: map[string]int{}, writes: map[step.Token]func(cib.Version, error){},
 		fences:  c.Fences.Coordinator(c.Cfg.NewID),
 		streaks: map[string]streak{}, removals: map[string]removal{}, failures: map[string]int{}, outdated: map[messaging.NodeID]time.Duration{}, former: map[messaging.NodeID]bool{},
 		settled: c.Settled, missing: map[messaging.NodeID]time.Duration{}, removing: map[string]bool{},

@@ -285,7 +285,7 @@ func (d *Controller) markDown(n *peer.Node, then func(error)) {
 	d.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	d.writeStatus("fencing of "+n.Name, e)
 	d.eraseAttributes(n, nil)
-	d.deleteOwn(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/lrm", n.UUID()), then)
+	d.eraseHistory(n.UUID(), then)
 }
 
 // OnFenceManual takes an operator's word that a node is down.

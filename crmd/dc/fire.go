@@ -62,7 +62,7 @@ func (d *Controller) invoke(a *graph.Action, key string) {
 		d.confirm(a.ID, true, false, false)
 		return
 	}
-	d.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: *a}})
+	d.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: d.certified(*a)}})
 }
 
 // fireShutdown tells a node to leave, now that nothing runs there. It is

@@ -21,7 +21,7 @@ import (
 func (d *Controller) remoteDown(name string, then func(error)) {
 	d.writeStatus("fencing of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(d.Now.Wall.Unix(), 10)))
 	d.deleteOwn(name, view.StatePath(name, "transient_attributes"), nil)
-	d.deleteOwn(name, view.StatePath(name, "lrm"), then)
+	d.eraseHistory(name, then)
 }
 
 // fenceGuests does so for guests whose container was stopped, or whose host was fenced. The

@@ -147,7 +147,7 @@ func (d *Controller) runDone(r *run, done transition.Done) {
 	d.Log(level, fmt.Sprintf("Transition %d (Complete=%d, Pending=%d, Fired=%d, Skipped=%d, Incomplete=%d, Source=%s): %s",
 		r.id, done.Completed, done.Pending, done.Fired, done.Skipped, done.Incomplete, r.source, done.Status), "why", done.Why)
 	d.Emit(step.RunEnded{Done: done, Took: d.Now.Mono - r.began})
-	d.te.run = nil
+	d.te.run, d.reading = nil, nil
 	if done.Follow == transition.FollowRestart && d.te.deferred == 0 {
 		d.want(done.Why)
 	}

@@ -148,6 +148,20 @@ func (d *Controller) deleteOwn(uuid, xpath string, then func(error)) {
 	})
 }
 
+// eraseHistory deletes the history of a node that was fenced.
+func (d *Controller) eraseHistory(uuid string, then func(error)) {
+	d.erasing[uuid]++
+	d.deleteOwn(uuid, view.StatePath(uuid, "lrm"), func(err error) {
+		d.whenSeen(d.need, func() { d.erasing[uuid]-- })
+		if err != nil {
+			d.abort("the history of a fenced node is not erased")
+		}
+		if then != nil {
+			then(err)
+		}
+	})
+}
+
 // setAttr changes a node attribute as the DC.
 func (d *Controller) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	t := d.NextToken()

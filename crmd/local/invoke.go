@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/certificate"
 )
 
 // invoke carries an action of the DC out.
@@ -30,8 +31,23 @@ func (l *machine) invoke(m *wire.Invoke) {
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	default:
-		l.invokeOp(history.Operation(a, m.Key))
+		op := history.Operation(a, m.Key)
+		if a.StartsExclusive() && l.Speakers.Version() >= 2 { // the first release makes no certificates
+			op.Params[certificate.RivalsParam] = certificate.Rivals(l.rivals())
+		}
+		l.invokeOp(op)
 	}
+}
+
+// rivals lists the other cluster nodes that have ever joined.
+func (l *machine) rivals() []string {
+	var names []string
+	for _, n := range l.Peers.All() {
+		if state := l.NodeState(n.UUID()); n.UUID() != l.uuid && document.Child(state, "lrm") != nil {
+			names = append(names, document.Get(state, "uname"))
+		}
+	}
+	return names
 }
 
 // invokeCancel ends a recurring operation and removes its record.

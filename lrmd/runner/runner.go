@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/lrmd/classes"
 	"github.com/quorate/quorate/lrmd/journal"
 	"github.com/quorate/quorate/lrmd/queue"
@@ -248,7 +249,9 @@ func (e *Executor) start(s queue.Start) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	e.cancels[s.Run] = cancel
-	if s.Op.Interval == 0 {
+	if text := s.Op.Params[certificate.Param]; text != "" {
+		e.cfg.Log.Info("executing", append(opAttrs(s.CallID, s.Op), "certificate", text)...)
+	} else if s.Op.Interval == 0 {
 		e.cfg.Log.Info("executing", opAttrs(s.CallID, s.Op)...)
 	} else {
 		e.cfg.Log.Debug("executing", opAttrs(s.CallID, s.Op)...)
@@ -266,6 +269,8 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 	var res agents.Result
 	if c, err := e.cfg.Classes.Class(s.Op.Agent.Class); err != nil {
 		res = agents.NoSuchName(s.Op.Action, "no class of agents is called %q", s.Op.Agent.Class)
+	} else if err := certificate.Check(s.Op); err != nil {
+		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 	} else {
 		res = c.Run(ctx, e.request(s))
 	}

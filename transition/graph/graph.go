@@ -71,6 +71,15 @@ func (a *Action) OfConnection() bool {
 	return p != nil && p.Class == "ocf" && p.Provider == "pacemaker" && p.Type == "remote"
 }
 
+// StartsExclusive reports whether the action starts something that may run only once in the
+// cluster. Fence devices and connections hold no data.
+func (a *Action) StartsExclusive() bool {
+	if a.Operation != "start" || a.Primitive == nil || a.Primitive.Class == "stonith" || a.OfConnection() {
+		return false
+	}
+	return a.Attr("CRM_meta_clone") == "" && a.Primitive.LongID == "" || a.Attr("CRM_meta_globally_unique") == "true"
+}
+
 // Parameters returns what the agent gets: all attributes by name.
 func (a *Action) Parameters() map[string]string {
 	m := make(map[string]string, len(a.Attributes)+len(a.Params))

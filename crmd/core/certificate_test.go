@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// certifies does what an executor does with a certificate, and holds it against the truth.
+func (c *cluster) certifies(op lrmd.Op, node string) bool {
+	if op.Action != "start" || !slices.Contains(all, op.Resource) {
+		return true
+	}
+	if err := certificate.Check(op); err != nil {
+		if !c.misplans {
+			c.check.violation = node + ": " + err.Error()
+		}
+		return false
+	}
+	cert := certificate.Of(op)
+	if cert.Resource != op.Resource {
+		c.check.violation = op.Resource + " starts without a certificate on " + node
+	}
+	c.grounds = nil
+	for _, g := range cert.Grounds {
+		if c.grounds = append(c.grounds, g.Kind); c.check.active[op.Resource][g.Node] {
+			c.check.violation = "untrue certificate: " + cert.String()
+		}
+	}
+	slices.Sort(c.grounds)
+	return true
+}
+
+func TestACertificateSaysWhyAStartIsSafe(t *testing.T) {
+	for _, row := range []struct {
+		config string
+		fault  func(*cluster, int)
+		want   string
+	}{
+		{fencing3(), (*cluster).crash, "[fenced probe-negative]"},
+		{plain(), (*cluster).crash, "[lease-expired probe-negative]"},
+		{plain(), (*cluster).leaves, "[probe-negative stopped]"},
+		{strings.ReplaceAll(fencing3(), "<constraints/>", `<constraints/><rsc_defaults><meta_attributes id="d">
+			<nvpair id="d1" name="requires" value="quorum"/></meta_attributes></rsc_defaults>`), (*cluster).crash, "[probe-negative waived]"},
+	} {
+		c := formed(t, 9, strings.Replace(row.config, "<constraints/>", `<constraints><rsc_location id="l" rsc-pattern="r." node="node1" score="5"/></constraints>`, 1))
+		row.fault(c, 0)
+		if c.runFor(5 * time.Second); fmt.Sprint(c.grounds) != row.want || !c.allRunning() {
+			c.fatalf("the grounds are %v, want %s", c.grounds, row.want)
+		}
+	}
+}
+
+// The witness would see two holders if an executor obeyed.
+func TestAPlanThatWaitsForNothingStartsNothingTwice(t *testing.T) {
+	for _, fault := range []func(*cluster, int){(*cluster).leaves, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
+		c := formed(t, 10, fencing3())
+		c.misplans, c.slow["r0 stop"] = true, 5*time.Second
+		c.schedule = func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply) {
+			g, reply := decide(root, now)
+			for _, s := range g.Synapses {
+				if s.Actions[0].Operation == "start" {
+					s.Inputs = nil
+				}
+			}
+			return g, reply
+		}
+		fault(c, int(c.runningOn("r0")[4]-'1'))
+		if c.runFor(10 * time.Second); !strings.Contains(strings.Join(c.log, ""), "after failed start") {
+			c.fatalf("no start was refused")
+		}
+	}
+}
