@@ -25,21 +25,25 @@ import (
 // most bounds the agents that run at once: a burst of events must not take the machine.
 const most = 64
 
+// mostWaiting bounds the events that wait for their turn.
+const mostWaiting = 4096
+
 // A Runner runs alert agents.
 type Runner struct {
 	env  []string
 	log  *slog.Logger
 	exec exec.Runner
 	free *semaphore.Weighted
+	room *semaphore.Weighted                 // for those that run or wait
 	user func() (*syscall.Credential, error) // whom they run as
 }
 
 // New returns a runner whose agents have env in their environment.
 func New(env []string, clk clock.Clock, log *slog.Logger) *Runner {
-	return &Runner{env: env, log: log, exec: exec.Runner{Clock: clk}, free: semaphore.NewWeighted(most), user: credential}
+	return &Runner{env: env, log: log, exec: exec.Runner{Clock: clk}, free: semaphore.NewWeighted(most), room: semaphore.NewWeighted(most + mostWaiting), user: credential}
 }
 
-// Start starts an agent.
+// Start starts an agent, or queues it.
 func (r *Runner) Start(a lrmd.Alert) error {
 	if !filepath.IsAbs(a.Path) || a.Timeout <= 0 {
 		return fmt.Errorf("%w: alert %s needs the whole path of its agent and a timeout, it has %q and %v", lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
@@ -48,14 +52,16 @@ func (r *Runner) Start(a lrmd.Alert) error {
 	if err != nil {
 		return err
 	}
-	if !r.free.TryAcquire(1) {
-		return fmt.Errorf("%w: %d alert agents run", lrmd.ErrBusy, most)
+	if !r.room.TryAcquire(1) {
+		return fmt.Errorf("%w: %d alerts wait", lrmd.ErrBusy, mostWaiting)
 	}
 	env := slices.Clone(r.env)
 	for k, v := range a.Env {
 		env = append(env, k+"="+v)
 	}
 	go func() {
+		defer r.room.Release(1)
+		_ = r.free.Acquire(context.Background(), 1) // fails only with its context
 		defer r.free.Release(1)
 		out := r.exec.Run(context.Background(), exec.Command{Path: a.Path, Env: env, Timeout: a.Timeout, User: as})
 		if out.Err != nil || out.TimedOut || out.Code != 0 || out.Signal != 0 {

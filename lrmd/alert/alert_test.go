@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/lrmd"
 )
@@ -62,22 +64,24 @@ func TestABurstOfEventsIsBounded(t *testing.T) {
 	log := make(lines, 2*most)
 	r := New(nil, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
+	const taken = most + 3
+	r.room = semaphore.NewWeighted(taken)
 	gate := filepath.Join(t.TempDir(), "gate")
 	if err := syscall.Mkfifo(gate, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	a := lrmd.Alert{ID: "slow", Path: script(t, "read line <"+gate+"; exit 1"), Timeout: time.Minute}
-	for range most {
+	for range taken {
 		if err := r.Start(a); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if err := r.Start(a); !errors.Is(err, lrmd.ErrBusy) {
-		t.Errorf("one more than may run: %v", err)
+		t.Errorf("one more than may run or wait: %v", err)
 	}
 	var end sync.WaitGroup
 	end.Go(func() {
-		for range most {
+		for range taken {
 			<-log
 		}
 	})
@@ -86,7 +90,7 @@ func TestABurstOfEventsIsBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer opened.Close()
-	if _, err := opened.WriteString(strings.Repeat("\n", most)); err != nil {
+	if _, err := opened.WriteString(strings.Repeat("\n", taken)); err != nil {
 		t.Fatal(err)
 	}
 	end.Wait()
