@@ -73,6 +73,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	with("last", "h", "show when a `node` was last fenced")
 	do("list-registered", "L", "list the registered fence devices")
 	with("list", "l", "list the devices that can fence a `node`")
+	do("readiness", "", "show when a way to fence each node was last proven")
 	do("list-installed", "I", "list the installed fence agents")
 	with("list-targets", "s", "list the nodes that a `device` can fence")
 	with("query", "Q", "check that a `device` is registered")
@@ -119,6 +120,8 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	switch o.verb {
 	case "":
 		return exit.Errorf(exit.Usage, "stonith_admin: give a command, such as --history or --reboot; stonith_admin --help lists them")
+	case "readiness":
+		return o.readiness(ctx, io)
 	case "list-installed":
 		return o.installed(ctx, io)
 	case "metadata":

@@ -15,10 +15,12 @@ func (c *Core) handle(ev step.Event) {
 		c.groupJoined(ev.Self)
 	case step.GroupLost:
 		c.groupLost()
+		c.node.AwaitWatchdogs()
 	case step.ConfigChange:
 		c.configChange(ev.Change)
 	case step.Quorum:
 		c.quorum(ev.View)
+		c.node.AwaitWatchdogs()
 	case step.Message:
 		c.message(ev.From, ev.Msg)
 	case step.CIBSnapshot:
@@ -62,6 +64,10 @@ func (c *Core) toNode(ev step.Event) bool {
 		c.node.Answered(ev.Token, 0, ev.Err)
 	case step.GotMetadata:
 		c.node.GotMetadata(ev.Agent, ev.Text, ev.Err)
+	case step.FenceChecked:
+		c.node.FenceChecked(ev.Err)
+	case step.Fed:
+		c.node.Fed(ev)
 	case step.FenceRan:
 		c.node.FenceRan(ev.ID, ev.Op, ev.Err)
 	default:
@@ -107,6 +113,7 @@ func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
 	c.warnUnfenced()
+	c.node.Configured()
 	c.watchTrial(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	if !first && c.dc != nil {
@@ -122,6 +129,7 @@ func (c *Core) cibChanged(ev step.CIBChanged) {
 	if scope.Config {
 		v.ReadOptions()
 		c.warnUnfenced()
+		c.node.Configured()
 		c.watchTrial(true)
 	}
 	if c.dc != nil {

@@ -35,6 +35,9 @@ func (n *simNode) effect(e step.Action) {
 		c.after(c.jitter(5*time.Millisecond), n.joinGroup(n.crmGen))
 	case step.LeaveGroup:
 		was := n.member
+		if e.Disarm {
+			n.feed(step.Feed{})
+		}
 		n.inGroup, n.crm, n.exited = false, false, e.Err
 		n.crmGen++
 		c.groupChange(nil, []messaging.MemberChange{{Member: was, Reason: messaging.ReasonLeave}}, c.part[n.i])
@@ -111,6 +114,10 @@ func (n *simNode) effectMore(e step.Action) {
 		n.later("meta", c.jitter(30*time.Millisecond), step.GotMetadata{Agent: e.Agent, Text: dummyMetadata, Err: nil})
 	case step.RunFence:
 		c.runFence(n, e)
+	case step.CheckFence:
+		n.checkFence(e)
+	case step.Feed:
+		n.feed(e)
 	case step.Alert:
 		env := e.Call.Env
 		c.told = append(c.told, strings.Join([]string{n.name, env["CRM_alert_kind"], env["CRM_alert_node"], env["CRM_alert_rsc"], env["CRM_alert_task"], env["CRM_alert_attribute_name"]}, " "))

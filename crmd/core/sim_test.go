@@ -115,33 +115,35 @@ func (q *eventQueue) Pop() any {
 }
 
 type simNode struct {
-	c        *cluster
-	i        int
-	id       messaging.NodeID
-	name     string
-	up       bool // the machine runs
-	crm      bool // its controller runs
-	gen      int  // of the machine
-	crmGen   int  // of the controller
-	core     *Core
-	member   messaging.MemberID
-	knows    []messaging.MemberID // the members that it was told of
-	inGroup  bool
-	noBus    bool     // its messaging daemon is gone
-	held     []func() // writes that wait for it
-	root     *etree.Element
-	table    attrs.Table
-	lrm      *simLRM
-	m        *machine.Machine
-	mGen     int
-	timers   map[string]int
-	last     map[string]time.Duration
-	ids      int
-	exited   error
-	waits    string // for what, as it said last while it was to stop
-	replies  map[step.Token]error
-	far      *farSide // of a remote node
-	sessions map[step.Machine]*session
+	c          *cluster
+	i          int
+	id         messaging.NodeID
+	name       string
+	up         bool // the machine runs
+	crm        bool // its controller runs
+	gen        int  // of the machine
+	crmGen     int  // of the controller
+	core       *Core
+	member     messaging.MemberID
+	knows      []messaging.MemberID // the members that it was told of
+	inGroup    bool
+	noBus      bool     // its messaging daemon is gone
+	held       []func() // writes that wait for it
+	root       *etree.Element
+	table      attrs.Table
+	lrm        *simLRM
+	m          *machine.Machine
+	mGen       int
+	timers     map[string]int
+	last       map[string]time.Duration
+	ids        int
+	exited     error
+	waits      string // for what, as it said last while it was to stop
+	replies    map[step.Token]error
+	far        *farSide // of a remote node
+	feeds      int      // of its watchdog
+	noWatchdog bool
+	sessions   map[step.Machine]*session
 }
 
 var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

@@ -6,6 +6,7 @@ package dc
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -50,6 +52,9 @@ func (d *Controller) newSettings() {
 func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 	if s.Config {
 		d.newSettings()
+		if d.Options.Bool("have-watchdog") != (fencing.WatchdogWait(d.Options) > 0) {
+			d.writeIdentity()
+		}
 		d.SyncNodeStates() // what they say depends on the options
 		d.reconfigured("configuration change")
 	}
@@ -87,7 +92,7 @@ func (d *Controller) handle(diffs []view.Difference) {
 
 // tellAttribute has alert agents know of an attribute's value. The DC does it for all.
 func (d *Controller) tellAttribute(uuid, name string) {
-	if document.Child(document.Section(d.Root, "alerts"), "alert") == nil {
+	if document.Child(document.Section(d.Root, "alerts"), "alert") == nil || strings.HasPrefix(name, status.ProofPrefix) {
 		return
 	}
 	id, _ := strconv.ParseUint(uuid, 10, 32) // 0 for a remote node

@@ -5,9 +5,11 @@ package dc
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
@@ -20,7 +22,7 @@ func (d *Controller) writeIdentity() {
 		d.write("dc-uuid", cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib dc-uuid="%s"/>`, d.UUID()))})
 	}
 	props := [][2]string{
-		{"have-watchdog", "false"}, {"dc-version", d.Cfg.Version}, {"cluster-infrastructure", "corosync"},
+		{"have-watchdog", strconv.FormatBool(fencing.WatchdogWait(d.Options) > 0)}, {"dc-version", d.Cfg.Version}, {"cluster-infrastructure", "corosync"},
 	}
 	if d.Cfg.Cluster != "" {
 		props = append(props, [2]string{"cluster-name", d.Cfg.Cluster})

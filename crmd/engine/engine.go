@@ -39,7 +39,7 @@ const (
 // that its queue is full. A supervisor starts it anew.
 var errOverflow = errors.New("crmd: too much waits for a daemon that does not answer")
 
-// A Fencer runs a fence device.
+// A Fencer runs a fence device. The action status only checks that it could fence the target.
 type Fencer interface {
 	Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error
 }
@@ -62,6 +62,8 @@ type Config struct {
 	Policy pengine.Engine
 	Engine transition.Engine
 	Fencer Fencer
+	// Feed feeds the watchdog and returns its name; a timeout of 0 disarms it.
+	Feed func(ctx context.Context, timeout time.Duration) (string, error)
 	// Remotes reaches remote nodes.
 	Remotes Remotes
 	// Alert starts an alert agent; nil starts none.
@@ -89,6 +91,7 @@ type Engine struct {
 	// The workers, each with its queue.
 	sends    *queue[*wire.Message]
 	writes   *queue[step.Action]
+	feeding  sync.Mutex // held while the watchdog is fed
 	execs    *keyed
 	machines map[step.Machine]*machine // owned by the loop
 	group    groupHandle
@@ -203,7 +206,12 @@ func (e *Engine) act(a step.Action) {
 	case step.LeaveGroup:
 		e.cfg.Log.Info("leaving the cluster", "cause", x.Why)
 		e.leaving.Store(true)
-		e.wg.Go(func() { e.leave(cmp.Or(x.Err, errLeft)) })
+		e.wg.Go(func() {
+			if x.Disarm {
+				e.disarm()
+			}
+			e.leave(cmp.Or(x.Err, errLeft))
+		})
 	case step.Send:
 		e.full(e.sends.push(x.Msg))
 	case step.Write, step.Attr:
@@ -235,6 +243,10 @@ func (e *Engine) act(a step.Action) {
 		}
 	case step.RunFence:
 		e.wg.Go(func() { e.fence(x) })
+	case step.CheckFence:
+		e.wg.Go(func() { e.checkFence(x) })
+	case step.Feed:
+		e.wg.Go(func() { e.feed(x) })
 	case step.Alert:
 		e.wg.Go(func() { e.alert(x) })
 	case step.SetTimer:

@@ -92,6 +92,9 @@ func (f *AgentFencer) Fence(ctx context.Context, d fencing.Device, action, targe
 	if err := f.check(ctx, j); err != nil {
 		return err
 	}
+	if action == "status" {
+		return f.prove(ctx, j)
+	}
 	res := f.try(ctx, j, d.Options.Remap(action, info), j.deadline-f.Clock.Now())
 	if succeeded(res) {
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/pengine/sched"
 )
 
@@ -41,7 +42,7 @@ func Registered(root *etree.Element, now time.Time, on string) []Device {
 			Banned: d.Banned, Active: active(root, d.ID),
 		})
 	}
-	return list
+	return withWatchdog(list, WatchdogWait(options.Read(root, now)))
 }
 
 // active finds the nodes whose history says that the resource was started last.

@@ -6,6 +6,7 @@ package local
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/crmd/fencing"
@@ -19,11 +20,18 @@ var ErrFenced = errors.New("crmd: this node was fenced; it stays out of the clus
 
 // OnFenceRun runs a device here, for the DC.
 func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
-	if f.To != l.Cfg.Self || from != l.DC || l.Root == nil {
+	if f.To != l.Cfg.Self && !strings.EqualFold(f.Target, l.name) || from != l.DC || l.Root == nil {
 		return
 	}
 	devices := fencing.Registered(l.Root, l.Now.Wall, l.Cfg.Name)
 	at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == f.Device })
+	if at >= 0 && devices[at].Agent == fencing.WatchdogAgent {
+		l.byWatchdog(f)
+		return
+	}
+	if f.To != l.Cfg.Self {
+		return
+	}
 	if at < 0 {
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: "no fence device " + f.Device}})
 		return

@@ -117,7 +117,7 @@ func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 func (l *Node) leave(why string) {
 	l.leaving = true
 	l.Input(fsa.InStop, why)
-	left := step.LeaveGroup{Why: why}
+	left := step.LeaveGroup{Why: why, Disarm: l.watchdog.ticks && !l.watchdog.doomed}
 	if l.fenced {
 		left.Err = ErrFenced
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -17,6 +18,9 @@ import (
 type Node struct {
 	*machine
 	remotes map[string]*remote // whose connections run here, by name
+
+	prover   prover
+	watchdog watchdog
 
 	// Joining.
 	joined    int  // the join id under which the DC accepted this node, 0 for none
@@ -81,6 +85,15 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	}
 }
 
+// Configured takes in that the configuration may be another one.
+func (l *Node) Configured() {
+	l.proveLater()
+	if w := &l.watchdog; !w.ticks {
+		w.armed, w.fedAt = fencing.Armed(l.NodeState(l.uuid)), l.Now.Mono // by a controller that was killed
+		l.watchdogTick()
+	}
+}
+
 // Ready reports whether the executor has told what it knows.
 func (l *Node) Ready() bool { return l.ready }
 
@@ -108,6 +121,10 @@ func (l *Node) Timer(name string) {
 		}
 	case timerFenced:
 		l.outlive("it takes too long")
+	case timerProve:
+		l.prove()
+	case timerWatchdog:
+		l.watchdogTick()
 	case timerCutOff:
 		l.cutOff()
 	case timerDrain:

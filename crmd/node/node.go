@@ -84,7 +84,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
 	}
 	cfg.Fencer = &engine.AgentFencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
-	cfg.Alert = below.executor.Alert
+	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{
 		Name: cfg.Core.Name, Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv)}, Log: env.Log,
@@ -92,7 +92,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	}.Prepare
 	e := engine.New(cfg)
 	lazy.Set(e)
-	env.Metrics.MustRegister(haexporter.New(haexporter.Config{
+	env.Metrics.MustRegister(e.Readiness(), haexporter.New(haexporter.Config{
 		Snapshot: e.Snapshot, Status: cfg.Bus.Status, Now: env.Clock.Wall, Hidden: hidden,
 	}))
 	go drain(ctx, env, e)

@@ -45,8 +45,9 @@ type (
 	JoinGroup struct{}
 	// LeaveGroup ends it, and the controller with it: for good where there is an error.
 	LeaveGroup struct {
-		Why string
-		Err error
+		Why    string
+		Err    error
+		Disarm bool // the watchdog
 	}
 	// Send multicasts a message.
 	Send struct{ Msg *wire.Message }
@@ -122,6 +123,19 @@ type (
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
+	// CheckFence asks a device for the state of a target; FenceChecked answers it.
+	CheckFence struct {
+		Device fencing.Device
+		Target string
+	}
+	// Feed has the machine reset unless it is fed again within Timeout; 0 ends that. Fed
+	// answers it.
+	Feed struct {
+		Timeout time.Duration
+		// IfQuorate: only where the messaging daemon says so right now. One that hangs
+		// reports no loss of quorum.
+		IfQuorate bool
+	}
 	// Alert runs an alert agent; nobody waits for it.
 	Alert struct{ Call alerts.Call }
 	// SetTimer asks for TimerFired at a time of the monotonic clock; a new one of
@@ -193,3 +207,5 @@ func (Panic) action()        {}
 func (Exit) action()         {}
 func (Attach) action()       {}
 func (Detach) action()       {}
+func (CheckFence) action()   {}
+func (Feed) action()         {}

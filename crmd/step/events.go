@@ -121,6 +121,14 @@ type (
 		Text  string
 		Err   error
 	}
+	// FenceChecked answers a [CheckFence].
+	FenceChecked struct{ Err error }
+	// Fed answers a [Feed] that reached the watchdog, or could not.
+	Fed struct {
+		Timeout time.Duration
+		Name    string // of the watchdog
+		Err     error
+	}
 	// FenceRan answers a [RunFence].
 	FenceRan struct {
 		ID, Op string
@@ -229,6 +237,8 @@ func (Shutdown) event()       {}
 func (RemoteSilent) event()   {}
 func (RemoteLost) event()     {}
 func (RemoteLeaves) event()   {}
+func (FenceChecked) event()   {}
+func (Fed) event()            {}
 func (Abandon) event()        {}
 
 // Caller implements [Call].

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/fence"
@@ -207,4 +208,10 @@ func (d *Devices) Reset(ctx context.Context) error {
 	defer cancel()
 	_, err := d.Client.api.Reset(ctx, &lrmdv1.ResetRequest{})
 	return d.Client.errs.FromStatus(err)
+}
+
+// Feed has the executor feed the watchdog, and returns its name. A timeout of 0 disarms it.
+func (c *Client) Feed(ctx context.Context, timeout time.Duration) (string, error) {
+	resp, err := c.api.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout)})
+	return resp.GetName(), c.errs.FromStatus(err)
 }

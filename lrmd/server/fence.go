@@ -6,6 +6,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -23,6 +24,8 @@ type Power struct {
 	Env []string
 	// Reset restarts the machine at once; it returns only where that fails.
 	Reset func() error
+	// Feed feeds the watchdog and returns its name.
+	Feed func(timeout time.Duration) (string, error)
 	// Alert starts an alert agent.
 	Alert func(lrmd.Alert) error
 }
@@ -81,4 +84,10 @@ func (p power) run(ctx context.Context, call fence.Call) *lrmdv1.FenceResponse {
 // Reset restarts the machine.
 func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetResponse, error) {
 	return &lrmdv1.ResetResponse{}, s.power.Reset()
+}
+
+// Feed feeds the watchdog.
+func (s *service) Feed(_ context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.FeedResponse, error) {
+	name, err := s.power.Feed(req.GetTimeout().AsDuration())
+	return &lrmdv1.FeedResponse{Name: name}, err
 }

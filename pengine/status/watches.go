@@ -18,6 +18,10 @@ var (
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 
+// ProofPrefix and the id of a fence device name the attribute in which a node notes how its
+// checks of the device ended.
+const ProofPrefix = "#fence-proof-"
+
 // Watches returns a function that reports whether a decision can depend on the value
 // of a node attribute, by its name, under the configuration of this CIB. It is false
 // only where it is certain that nothing looks at it: no rule, no colocation by
@@ -44,6 +48,9 @@ func Watches(cib *etree.Element) func(name string) bool {
 	}
 	return func(name string) bool {
 		name = strings.ToLower(name)
+		if strings.HasPrefix(name, ProofPrefix) {
+			return named[name]
+		}
 		for _, p := range watchedPrefixes {
 			if strings.HasPrefix(name, p) {
 				return true

@@ -43,6 +43,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		defer func() { _ = executor.Close() }()
 		power := server.Power{
 			Devices: classes.Fence(programs(env)), Env: executor.FenceEnv(), Reset: func() error { return reset.Machine(env.Paths.Root) },
+			Feed:  (&reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}).Feed,
 			Alert: alert.New(os.Environ(), env.Clock, env.Log).Start,
 		}
 		defer executor.EndFencing()

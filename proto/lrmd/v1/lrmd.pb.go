@@ -1436,6 +1436,97 @@ func (*AlertResponse) Descriptor() ([]byte, []int) {
 	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
 }
 
+// FeedRequest sets the watchdog.
+type FeedRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Zero disarms it.
+	Timeout       *durationpb.Duration `protobuf:"bytes,1,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FeedRequest) Reset() {
+	*x = FeedRequest{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedRequest) ProtoMessage() {}
+
+func (x *FeedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedRequest.ProtoReflect.Descriptor instead.
+func (*FeedRequest) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *FeedRequest) GetTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.Timeout
+	}
+	return nil
+}
+
+// FeedResponse names the watchdog.
+type FeedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FeedResponse) Reset() {
+	*x = FeedResponse{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedResponse) ProtoMessage() {}
+
+func (x *FeedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedResponse.ProtoReflect.Descriptor instead.
+func (*FeedResponse) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *FeedResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 var File_lrmd_v1_lrmd_proto protoreflect.FileDescriptor
 
 const file_lrmd_v1_lrmd_proto_rawDesc = "" +
@@ -1535,7 +1626,11 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x0f\n" +
-	"\rAlertResponse2\x97\x05\n" +
+	"\rAlertResponse\"B\n" +
+	"\vFeedRequest\x123\n" +
+	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\"\n" +
+	"\fFeedResponse\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name2\xcc\x05\n" +
 	"\bExecutor\x12<\n" +
 	"\aExecute\x12\x17.lrmd.v1.ExecuteRequest\x1a\x18.lrmd.v1.ExecuteResponse\x129\n" +
 	"\x06Cancel\x12\x16.lrmd.v1.CancelRequest\x1a\x17.lrmd.v1.CancelResponse\x129\n" +
@@ -1547,7 +1642,8 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\aClasses\x12\x17.lrmd.v1.ClassesRequest\x1a\x16.lrmd.v1.NamesResponse\x126\n" +
 	"\x05Fence\x12\x15.lrmd.v1.FenceRequest\x1a\x16.lrmd.v1.FenceResponse\x126\n" +
 	"\x05Reset\x12\x15.lrmd.v1.ResetRequest\x1a\x16.lrmd.v1.ResetResponse\x126\n" +
-	"\x05Alert\x12\x15.lrmd.v1.AlertRequest\x1a\x16.lrmd.v1.AlertResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
+	"\x05Alert\x12\x15.lrmd.v1.AlertRequest\x1a\x16.lrmd.v1.AlertResponse\x123\n" +
+	"\x04Feed\x12\x14.lrmd.v1.FeedRequest\x1a\x15.lrmd.v1.FeedResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
 
 var (
 	file_lrmd_v1_lrmd_proto_rawDescOnce sync.Once
@@ -1561,7 +1657,7 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
@@ -1587,62 +1683,67 @@ var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*ResetResponse)(nil),         // 21: lrmd.v1.ResetResponse
 	(*AlertRequest)(nil),          // 22: lrmd.v1.AlertRequest
 	(*AlertResponse)(nil),         // 23: lrmd.v1.AlertResponse
-	nil,                           // 24: lrmd.v1.Op.ParamsEntry
-	nil,                           // 25: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 26: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 27: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 28: google.protobuf.Timestamp
+	(*FeedRequest)(nil),           // 24: lrmd.v1.FeedRequest
+	(*FeedResponse)(nil),          // 25: lrmd.v1.FeedResponse
+	nil,                           // 26: lrmd.v1.Op.ParamsEntry
+	nil,                           // 27: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 28: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 29: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	27, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	27, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	27, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
-	24, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
+	29, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	29, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	29, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	26, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	28, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	28, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	27, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	27, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	30, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	30, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	29, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	29, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
 	1,  // 13: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	27, // 14: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	29, // 14: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
 	3,  // 15: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
 	2,  // 16: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
 	0,  // 17: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	25, // 18: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	27, // 19: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	26, // 20: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	27, // 21: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	4,  // 22: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	6,  // 23: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	8,  // 24: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	10, // 25: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	12, // 26: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	14, // 27: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	15, // 28: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	16, // 29: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	18, // 30: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	20, // 31: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	22, // 32: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	5,  // 33: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	7,  // 34: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	9,  // 35: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	11, // 36: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	13, // 37: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	17, // 38: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	17, // 39: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	17, // 40: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	19, // 41: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	21, // 42: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	23, // 43: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	33, // [33:44] is the sub-list for method output_type
-	22, // [22:33] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	27, // 18: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	29, // 19: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	28, // 20: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	29, // 21: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	29, // 22: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	4,  // 23: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	6,  // 24: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	8,  // 25: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	10, // 26: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	12, // 27: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	14, // 28: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	15, // 29: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	16, // 30: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	18, // 31: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	20, // 32: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	22, // 33: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	24, // 34: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	5,  // 35: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	7,  // 36: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	9,  // 37: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	11, // 38: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	13, // 39: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	17, // 40: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	17, // 41: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	17, // 42: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	19, // 43: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	21, // 44: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	23, // 45: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	25, // 46: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	35, // [35:47] is the sub-list for method output_type
+	23, // [23:35] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }
@@ -1660,7 +1761,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,6 +37,7 @@ const (
 	Executor_Fence_FullMethodName     = "/lrmd.v1.Executor/Fence"
 	Executor_Reset_FullMethodName     = "/lrmd.v1.Executor/Reset"
 	Executor_Alert_FullMethodName     = "/lrmd.v1.Executor/Alert"
+	Executor_Feed_FullMethodName      = "/lrmd.v1.Executor/Feed"
 )
 
 // ExecutorClient is the client API for Executor service.
@@ -79,6 +80,8 @@ type ExecutorClient interface {
 	// Alert starts an alert agent as user hacluster and answers at once; how it ends is in
 	// the log alone. Errors: INVALID, BUSY.
 	Alert(ctx context.Context, in *AlertRequest, opts ...grpc.CallOption) (*AlertResponse, error)
+	// Feed has the watchdog reset this machine unless it is fed again in time.
+	Feed(ctx context.Context, in *FeedRequest, opts ...grpc.CallOption) (*FeedResponse, error)
 }
 
 type executorClient struct {
@@ -208,6 +211,16 @@ func (c *executorClient) Alert(ctx context.Context, in *AlertRequest, opts ...gr
 	return out, nil
 }
 
+func (c *executorClient) Feed(ctx context.Context, in *FeedRequest, opts ...grpc.CallOption) (*FeedResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FeedResponse)
+	err := c.cc.Invoke(ctx, Executor_Feed_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ExecutorServer is the server API for Executor service.
 // All implementations must embed UnimplementedExecutorServer
 // for forward compatibility.
@@ -248,6 +261,8 @@ type ExecutorServer interface {
 	// Alert starts an alert agent as user hacluster and answers at once; how it ends is in
 	// the log alone. Errors: INVALID, BUSY.
 	Alert(context.Context, *AlertRequest) (*AlertResponse, error)
+	// Feed has the watchdog reset this machine unless it is fed again in time.
+	Feed(context.Context, *FeedRequest) (*FeedResponse, error)
 	mustEmbedUnimplementedExecutorServer()
 }
 
@@ -290,6 +305,9 @@ func (UnimplementedExecutorServer) Reset(context.Context, *ResetRequest) (*Reset
 }
 func (UnimplementedExecutorServer) Alert(context.Context, *AlertRequest) (*AlertResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Alert not implemented")
+}
+func (UnimplementedExecutorServer) Feed(context.Context, *FeedRequest) (*FeedResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Feed not implemented")
 }
 func (UnimplementedExecutorServer) mustEmbedUnimplementedExecutorServer() {}
 func (UnimplementedExecutorServer) testEmbeddedByValue()                  {}
@@ -503,6 +521,24 @@ func _Executor_Alert_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Executor_Feed_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FeedRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ExecutorServer).Feed(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Executor_Feed_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ExecutorServer).Feed(ctx, req.(*FeedRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Executor_ServiceDesc is the grpc.ServiceDesc for Executor service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -549,6 +585,10 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Alert",
 			Handler:    _Executor_Alert_Handler,
+		},
+		{
+			MethodName: "Feed",
+			Handler:    _Executor_Feed_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

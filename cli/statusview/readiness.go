@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package statusview
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+// readiness lists the nodes that cannot be fenced, and with details all.
+func (v *View) readiness(s sink) {
+	if !fencing.Checked(v.Cluster) {
+		return
+	}
+	chosen := v.shown().Nodes
+	list := slices.DeleteFunc(fencing.Ready(v.Cluster), func(r fencing.Readiness) bool { return !chosen.Has(r.Node) || r.Fault == "" && !v.Options.Detail })
+	if len(list) == 0 {
+		return
+	}
+	s.Begin("Fencing Readiness")
+	for _, r := range list {
+		s.Item(r.Text(v.Cluster.Now))
+	}
+	s.End()
+}

@@ -1,0 +1,110 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+func (n *simNode) feed(e step.Feed) {
+	if n.noWatchdog {
+		n.later("feed", 0, step.Fed{Err: errors.New("no such device")})
+		return
+	}
+	if e.IfQuorate && (n.noBus || !n.core.View().Quorate) {
+		return
+	}
+	n.feeds++
+	gen, feeds := n.gen, n.feeds
+	n.later("feed", 0, step.Fed{Timeout: e.Timeout, Name: "/dev/watchdog"})
+	n.c.after(e.Timeout, func() {
+		if e.Timeout > 0 && n.gen == gen && n.feeds == feeds {
+			n.c.resets++
+			n.c.crash(n.i)
+		}
+	})
+}
+
+func (n *simNode) checkFence(e step.CheckFence) {
+	var err error
+	if e.Device.ID == n.c.deadDevice {
+		err = errors.New("timed out")
+	}
+	n.later("check", 100*time.Millisecond, step.FenceChecked{Err: err})
+}
+
+func byWatchdogs() string {
+	return withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "10s")
+}
+
+func (c *cluster) wantReadiness(text string) {
+	c.t.Helper()
+	now, err := status.Unpack(c.dc().root, status.Settings{Now: c.time().Wall})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	if got := fencing.Ready(now)[0].Text(now.Now); !strings.Contains(got, text) {
+		c.fatalf("%q, want %q", got, text)
+	}
+}
+
+func TestAWatchdogFencesOnlyWhereItIsArmed(t *testing.T) {
+	for _, armed := range []bool{true, false} {
+		c := newCluster(t, 11, 3, byWatchdogs())
+		for i, n := range c.nodes {
+			n.noWatchdog = !armed
+			c.boot(i)
+		}
+		c.runFor(5 * time.Second)
+		c.wantReadiness(map[bool]string{true: "by /dev/watchdog", false: "cannot be fenced: no such device"}[armed])
+		on := c.runningOn("r0")
+		c.hangs["r0 stop "+on] = true
+		c.split(map[int]int{int(on[4] - '1'): 1})
+		if c.runFor(13 * time.Second); (c.runningOn("r0") != on) != armed || c.runningOn("r0") == "" {
+			c.fatalf("armed: %t; r0 ran on %s, and runs on %q", armed, on, c.runningOn("r0"))
+		}
+	}
+}
+
+func TestAWatchdogSparesANodeThatBehaves(t *testing.T) {
+	c := formed(t, 12, byWatchdogs())
+	for _, event := range []func(){
+		func() { c.killCRM(0, time.Second) }, func() { c.split(map[int]int{0: 1}) }, c.heal, func() { c.leaves(1) },
+	} {
+		c.runFor(20 * time.Second)
+		event()
+	}
+	if c.runFor(20 * time.Second); c.resets > 0 || !c.allRunning() {
+		c.fatalf("%d resets", c.resets)
+	}
+}
+
+func TestRandomFaultsWithWatchdogsNeverMakeAResourceActiveTwice(t *testing.T) {
+	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
+		c := newCluster(t, seed, 3+int(seed%3), byWatchdogs())
+		c.breakAtRandom(c.fault)
+	})
+}
+
+func TestADeviceThatDiesIsFoundBeforeItIsNeeded(t *testing.T) {
+	c := formed(t, 13, fencing3())
+	graphs := c.graphs
+	c.wantReadiness("is not proven")
+	c.runFor(2 * time.Minute)
+	c.wantReadiness("last proven able to fence")
+	c.deadDevice = "fence"
+	c.runFor(12 * time.Minute)
+	c.wantReadiness("cannot be fenced: timed out")
+	if c.graphs != graphs || len(c.fenced) > 0 {
+		c.fatalf("checks caused %d computations, and fenced %v", c.graphs-graphs, c.fenced)
+	}
+}

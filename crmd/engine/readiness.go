@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+func (e *Engine) checkFence(x step.CheckFence) {
+	e.post(step.FenceChecked{Err: e.cfg.Fencer.Fence(e.ctx, x.Device, "status", x.Target, x.Device.Options.Timeout("status", askTimeout))})
+}
+
+// prove asks a device for the state of a node that runs. Of one that knows no status, an
+// answer is all that can be had.
+func (f *AgentFencer) prove(ctx context.Context, j *job) error {
+	action, target := "status", j.call.Target
+	if !j.info.Supports(action) {
+		action, j.call.Target = "monitor", ""
+	}
+	switch res := f.try(ctx, j, action, j.deadline-f.Clock.Now()); {
+	case succeeded(res):
+		return nil
+	case action == "status" && fence.Answers(res):
+		return fmt.Errorf("device %s says that %s is off: is it set up for another machine?", j.device.ID, target)
+	default:
+		return failure(res, "device %s: %s: %s", j.device.ID, action, words(res))
+	}
+}
+
+// Readiness returns the metrics of whether nodes can be fenced.
+func (e *Engine) Readiness() prometheus.Collector {
+	return readiness{
+		e:      e,
+		proven: prometheus.NewDesc("quorate_fencing_proven_timestamp_seconds", "When a way to fence the node was last proven; 0 where none is.", []string{"node"}, nil),
+		broken: prometheus.NewDesc("quorate_fencing_impossible", "1 where no way to fence the node is left.", []string{"node"}, nil),
+	}
+}
+
+type readiness struct {
+	e              *Engine
+	proven, broken *prometheus.Desc
+}
+
+func (r readiness) Describe(ch chan<- *prometheus.Desc) {
+	ch <- r.proven
+	ch <- r.broken
+}
+
+func (r readiness) Collect(ch chan<- prometheus.Metric) {
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	root, _, err := r.e.Snapshot(ctx)
+	if err != nil || root == nil {
+		return
+	}
+	c, err := status.Unpack(root, status.Settings{Now: r.e.cfg.Clock.Wall()})
+	if err != nil {
+		return
+	}
+	for _, n := range fencing.Ready(c) {
+		ch <- prometheus.MustNewConstMetric(r.proven, prometheus.GaugeValue, float64(max(n.Proven.Unix(), 0)), n.Node)
+		ch <- prometheus.MustNewConstMetric(r.broken, prometheus.GaugeValue, float64(min(len(n.Fault), 1)), n.Node)
+	}
+}

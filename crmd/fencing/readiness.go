@@ -1,0 +1,140 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A Proof is how one node's last check of a device for one target ended.
+type Proof struct {
+	At  int64  `json:"at"`            // Unix time
+	Why string `json:"why,omitempty"` // it failed
+}
+
+// ProofText returns the value of a node's attribute for a device: proofs by target.
+func ProofText(proofs map[string]Proof) string {
+	text, _ := json.Marshal(proofs) // of strings and numbers
+	return string(text)
+}
+
+// Readiness is whether a node could be fenced now.
+type Readiness struct {
+	Node   string
+	Proven time.Time // zero where it is not
+	By     string    // the devices of that proof
+	// Fault says why no way is left; it is "" while one is proven or has not been tried.
+	Fault string
+}
+
+// Text is one line for people.
+func (r Readiness) Text(now time.Time) string {
+	switch {
+	case r.Fault != "":
+		return r.Node + " cannot be fenced: " + r.Fault
+	case r.Proven.IsZero():
+		return "fencing of " + r.Node + " is not proven"
+	}
+	return fmt.Sprintf("last proven able to fence %s: %.0f s ago, by %s", r.Node, max(now.Sub(r.Proven).Seconds(), 0), r.By)
+}
+
+// Checked reports whether any node has checked a device or its watchdog.
+func Checked(c *status.Cluster) bool {
+	for _, n := range c.Nodes {
+		for name := range n.Attrs {
+			if strings.HasPrefix(name, status.ProofPrefix) {
+				return true
+			}
+		}
+		if document.Get(stateOf(c, n), WatchdogNote) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+func stateOf(c *status.Cluster, n *status.Node) *etree.Element {
+	return document.ChildWith(document.Section(c.Root, "status"), "node_state", "id", string(n.ID))
+}
+
+// Ready returns the readiness of each node that is online and needs a device.
+func Ready(c *status.Cluster) []Readiness {
+	if !c.Options.FencingEnabled {
+		return nil
+	}
+	devices := Registered(c.Root, c.Now, "")
+	var list []Readiness
+	for _, n := range c.Nodes {
+		if !n.Online || n.IsGuest() {
+			continue
+		}
+		best := Readiness{Fault: "no fence device is configured for it"}
+		for _, level := range slices.Backward(Levels(c.Root, devices, n.Name)) {
+			if r := levelReady(c, level, n); r.rank() >= best.rank() {
+				best = r
+			}
+		}
+		best.Node = n.Name
+		list = append(list, best)
+	}
+	return list
+}
+
+func (r Readiness) rank() int64 {
+	if r.Fault != "" {
+		return -1
+	}
+	return max(r.Proven.Unix(), 0)
+}
+
+// levelReady is as good as the worst of its devices.
+func levelReady(c *status.Cluster, level []Device, target *status.Node) (worst Readiness) {
+	var by []string
+	for i, d := range level {
+		r := deviceReady(c, d, target)
+		if by = append(by, r.By); i == 0 || r.rank() < worst.rank() {
+			worst = r
+		}
+	}
+	worst.By = strings.Join(by, " and ")
+	return worst
+}
+
+// deviceReady is as good as the best of the nodes that may run it.
+func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
+	if d.Agent == WatchdogAgent {
+		state := stateOf(c, target)
+		if Armed(state) == 0 {
+			return Readiness{Fault: cmp.Or(document.Get(state, WatchdogNote), "it has no watchdog")}
+		}
+		return Readiness{Proven: c.Now, By: document.Get(state, WatchdogNote)}
+	}
+	best := Readiness{Fault: "no other node that may run " + d.ID + " is online"}
+	for _, n := range c.Nodes {
+		if !n.Online || n.Remote || n == target || d.Banned[n.Name] {
+			continue
+		}
+		var proofs map[string]Proof
+		_ = json.Unmarshal([]byte(n.Attrs[status.ProofPrefix+d.ID]), &proofs) // else it has not tried
+		p, tried := proofs[target.Name]
+		r := Readiness{Fault: p.Why}
+		if tried && p.Why == "" {
+			r = Readiness{Proven: time.Unix(p.At, 0), By: d.ID + " from " + n.Name}
+		}
+		if r.rank() >= best.rank() {
+			best = r
+		}
+	}
+	return best
+}

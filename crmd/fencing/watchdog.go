@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
+)
+
+// WatchdogAgent is the type of the device that fences by waiting: a node without quorum
+// stops feeding its watchdog.
+const WatchdogAgent = "fence_watchdog"
+
+// What a node's state says of its watchdog.
+const (
+	// WatchdogTimeout is in seconds; 0 or none says that it is not armed.
+	WatchdogTimeout = "watchdog"
+	// WatchdogNote names the watchdog, or says why there is none.
+	WatchdogNote = "watchdog-note"
+)
+
+// WatchdogWait returns how long a lost node is waited for, 0 where watchdogs are not in use.
+// They are set to half of it.
+func WatchdogWait(o options.Cluster) time.Duration {
+	switch wait := o.Duration("stonith-watchdog-timeout"); {
+	case wait == 0 || !o.Bool("stonith-enabled"):
+		return 0
+	case wait < 0:
+		return 10 * time.Second // twice what sbd sets by default
+	default:
+		return max(wait, 4*time.Second).Truncate(2 * time.Second)
+	}
+}
+
+// withWatchdog adds the watchdog as the last device.
+func withWatchdog(list []Device, wait time.Duration) []Device {
+	if wait == 0 {
+		return list
+	}
+	params := map[string]string{}
+	d := Device{ID: "watchdog", Agent: WatchdogAgent}
+	if i := slices.IndexFunc(list, func(d Device) bool { return d.Agent == WatchdogAgent }); i >= 0 {
+		d = list[i]
+		list = slices.Delete(list, i, i+1)
+		maps.Copy(params, d.Params)
+	}
+	limit := strconv.Itoa(int((2*wait + 20*time.Second).Seconds())) // the target may have to leave the ring first
+	params["pcmk_action_limit"], params["pcmk_off_timeout"], params["pcmk_reboot_timeout"] = "-1", limit, limit
+	d.Options, _ = fence.ParseOptions(params)
+	return append(list, d)
+}
+
+// Armed returns the timeout of a node's watchdog by its state.
+func Armed(state *etree.Element) time.Duration {
+	seconds, _ := strconv.ParseUint(document.Get(state, WatchdogTimeout), 10, 31)
+	return time.Duration(seconds) * time.Second
+}

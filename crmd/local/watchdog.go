@@ -1,0 +1,153 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A node feeds its watchdog while it has quorum, or runs nothing. So a node that has had
+// quorum without another one for twice the watchdog's time knows that nothing runs there.
+
+const (
+	timerWatchdog = "watchdog"
+	feedEvery     = 500 * time.Millisecond
+)
+
+type watchdog struct {
+	ticks  bool
+	doomed bool          // this node is being fenced by it
+	armed  time.Duration // its timeout
+	fedAt  time.Duration
+	note   string
+	waits  []watchdogWait
+}
+
+// A watchdogWait is the fencing of another node.
+type watchdogWait struct {
+	run   wire.FenceRun
+	lasts time.Duration
+	away  time.Duration // since when this node has had quorum without the target, 0 for not
+	until time.Duration
+}
+
+// unsafeWatchdog returns why a lost node might go on feeding its watchdog, or "".
+func (l *Node) unsafeWatchdog() string {
+	switch {
+	case slices.Contains(l.Quorum.Flags, "2Node"):
+		return "a watchdog cannot fence with two_node, where both halves have quorum: use a quorum device"
+	case l.Options.Text("no-quorum-policy") == "ignore":
+		return "a watchdog cannot fence with no-quorum-policy=ignore"
+	}
+	return ""
+}
+
+func (l *Node) watchdogTick() {
+	w, timeout := &l.watchdog, fencing.WatchdogWait(l.Options)/2
+	if why := l.unsafeWatchdog(); timeout == 0 {
+		w.note = ""
+	} else if why != "" {
+		w.note, timeout = why, 0
+	}
+	runs := !l.ready || len(l.handed)+len(l.accepted) > 0 || slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
+	switch {
+	case w.doomed:
+	case timeout > 0:
+		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
+	case w.armed > 0:
+		l.Emit(step.Feed{})
+	}
+	shown := l.showWatchdog()
+	l.AwaitWatchdogs()
+	if w.ticks = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown; w.ticks {
+		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedEvery})
+	}
+}
+
+// Fed takes in what became of feeding the watchdog.
+func (l *Node) Fed(ev step.Fed) {
+	switch w := &l.watchdog; {
+	case ev.Err == nil:
+		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
+	case w.armed == 0 || l.Now.Mono > w.fedAt+w.armed: // else it still counts down
+		if w.note != ev.Err.Error() {
+			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
+		}
+		w.armed, w.note = 0, ev.Err.Error()
+	}
+}
+
+// showWatchdog reports whether the CIB says how the watchdog is, and else writes that. It is
+// no attribute: those of a lost node go before the wait for it ends.
+func (l *Node) showWatchdog() bool {
+	w, state := &l.watchdog, l.NodeState(l.uuid)
+	if fencing.Armed(state) == w.armed && document.Get(state, fencing.WatchdogNote) == w.note {
+		return true
+	}
+	if l.joined > 0 && len(l.writes) < maxHeld {
+		l.ownWrite(update(document.New("node_state", "id", l.uuid, "uname", l.name,
+			fencing.WatchdogTimeout, strconv.Itoa(int(w.armed.Seconds())), fencing.WatchdogNote, w.note)), nil)
+	}
+	return false
+}
+
+// byWatchdog takes in that the watchdog is to fence a node, on the target and on who waits.
+func (l *Node) byWatchdog(f *wire.FenceRun) {
+	n, why, lasts := l.Peers.ByName(f.Target), l.unsafeWatchdog(), fencing.WatchdogWait(l.Options)
+	switch {
+	case n == nil || f.Action == "on" || lasts == 0:
+		why = "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
+	case why == "" && fencing.Armed(l.NodeState(n.UUID())) == 0 && document.Child(l.NodeState(n.UUID()), "lrm") != nil:
+		// One that has not joined since the cluster began is taken to have one.
+		why = f.Target + " has no watchdog that is armed"
+	}
+	if why == "" && n.ID == l.Cfg.Self {
+		l.Log(step.Error, "this node is being fenced: its watchdog is not fed any more")
+		l.watchdog.doomed = true
+	}
+	switch {
+	case f.To != l.Cfg.Self:
+	case why != "":
+		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
+	default:
+		lasts = max(lasts, 2*fencing.Armed(l.NodeState(n.UUID())))
+		l.Log(step.Warn, "waiting for the watchdog of a node", "target", f.Target, "wait", lasts)
+		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{run: *f, lasts: lasts, until: l.Now.Mono + f.Timeout})
+		l.AwaitWatchdogs()
+	}
+}
+
+// AwaitWatchdogs ends the waits that are over. It has to see each view of the ring: a node
+// that is back for a moment feeds its watchdog.
+func (l *Node) AwaitWatchdogs() {
+	var left []watchdogWait
+	for _, w := range l.watchdog.waits {
+		n := l.Peers.ByName(w.run.Target)
+		away := l.Quorum.Quorate && l.Member != (messaging.MemberID{}) && (n == nil || !n.Ring)
+		if away && w.away == 0 {
+			w.away = l.Now.Mono
+		}
+		ran := &wire.FenceRan{ID: w.run.ID, Op: w.run.Op}
+		switch {
+		case away && l.Now.Mono >= w.away+w.lasts:
+			ran.OK = true
+		case !away && w.away > 0, l.Now.Mono >= w.until:
+			ran.Why, ran.Cause = w.run.Target+" is in the ring, or there is no quorum without it", string(fencing.NotItsTarget)
+		default:
+			left = append(left, w)
+			continue
+		}
+		l.Send(&wire.Message{FenceRan: ran})
+	}
+	l.watchdog.waits = left
+}

@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/clock"
+)
+
+// Software is the name of the watchdog that is only a timer of this process.
+const Software = "software"
+
+// A Watchdog resets the machine unless it is fed. It is safe for concurrent use.
+type Watchdog struct {
+	// Root is as for [Machine]. Device is a path or [Software]; "" is /dev/watchdog.
+	Root, Device string
+	Clock        clock.Clock
+
+	mu      sync.Mutex
+	file    *os.File      // guarded by mu
+	timeout time.Duration // guarded by mu; of file
+	timer   clock.Timer   // guarded by mu
+}
+
+// Feed arms the watchdog again and returns its name. A timeout of 0 disarms it.
+func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	path := cmp.Or(w.Device, "/dev/watchdog")
+	switch {
+	case w.Root != "" && w.Root != "/":
+		return "", ErrRelocated
+	case path == Software:
+		return "a software watchdog, which a hung kernel or executor defeats", w.feedTimerLocked(timeout)
+	}
+	if err := w.feedDeviceLocked(path, timeout); err != nil {
+		return "", fmt.Errorf("watchdog: %w; load its driver or softdog, or set WATCHDOG_DEVICE in /etc/default/quorate", err)
+	}
+	return path, nil
+}
+
+func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
+	if w.timer != nil {
+		w.timer.Stop()
+	}
+	if timeout == 0 {
+		return nil
+	}
+	var caps [2]unix.CapUserData
+	if err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0]); err != nil || caps[0].Effective&(1<<unix.CAP_SYS_BOOT) == 0 {
+		return errors.New("the software watchdog may not restart this machine: it lacks CAP_SYS_BOOT")
+	}
+	w.timer = w.Clock.AfterFunc(timeout, func() {
+		_ = Machine(w.Root)
+		_ = unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART) // for a kernel without sysrq; nothing else is left to try
+	})
+	return nil
+}
+
+// feedDeviceLocked opens the device also to disarm it: an executor that died may have armed it.
+func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
+	if w.file == nil {
+		f, err := os.OpenFile(path, os.O_WRONLY|unix.O_NONBLOCK, 0)
+		if err != nil {
+			return err
+		}
+		if _, err := unix.IoctlGetWatchdogInfo(int(f.Fd())); err != nil {
+			return errors.Join(fmt.Errorf("%s is no watchdog", path), f.Close())
+		}
+		w.file, w.timeout = f, 0
+	}
+	fd := int(w.file.Fd())
+	if timeout == 0 {
+		return w.disarmLocked()
+	}
+	if timeout != w.timeout {
+		want := int(timeout.Seconds())
+		err := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, want)
+		if got, _ := unix.IoctlGetUint32(fd, unix.WDIOC_GETTIMEOUT); err != nil || got == 0 || int(got) > want {
+			return errors.Join(fmt.Errorf("%s does not take a timeout of %v", path, timeout), w.disarmLocked())
+		}
+		w.timeout = timeout
+	}
+	return unix.IoctlWatchdogKeepalive(fd)
+}
+
+func (w *Watchdog) disarmLocked() error {
+	f := w.file
+	w.file = nil
+	_, err := f.WriteString("V") // tells the driver that the close is meant
+	return errors.Join(err, f.Close())
+}

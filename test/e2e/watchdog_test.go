@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// Two nodes, an arbiter and no fence device. A reset ends only the processes of a node, whose
+// kernel is not its own; the test cuts the power then.
+func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
+	if os.Getenv("E2E_WATCHDOG") == "" {
+		t.Skip("set E2E_WATCHDOG=1")
+	}
+	c := newCluster(t, 2)
+	one, server := c.Node(1), c.Node(3)
+	for _, n := range c.members() {
+		c.configureNode(n, lab.CorosyncConf(2, netDevice(server)...))
+		c.run(n, "sh", "-c", "echo WATCHDOG_DEVICE=software >>/etc/default/quorate")
+	}
+	c.startArbiter(server)
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
+	c.awaitVotes(3, c.members()...)
+	c.configure(one, options{"fencing-check-interval": "1s"}, fenceDevice)
+	c.awaitLine(one, "stonith_admin --readiness", "last proven able to fence node2: .* by fence from node1")
+	c.run(one, "sh", "-c", "printf '#!/bin/sh\nexit 1\n' >/usr/sbin/fence_lab")
+	c.awaitLine(one, "crm_mon -1", "node2 cannot be fenced")
+
+	active := c.startWeb(options{"stonith-watchdog-timeout": "10s"})
+	c.awaitLine(one, "crm_mon -1R", "fence "+active.Name+": .* software watchdog")
+	hung := time.Now()
+	active.Signal("messagingd", syscall.SIGSTOP)
+	c.figure("messaging hangs: to the reset by the watchdog", lab.Until(t, settleTimeout, "a reset", func() error {
+		if len(active.Processes("cibd")) > 0 {
+			return errors.New("the node runs")
+		}
+		return nil
+	}))
+	active.Kill()
+	c.moved(active, formTimeout)
+	c.figure("messaging hangs: to the group whole elsewhere", time.Since(hung))
+}
