@@ -57,6 +57,11 @@ func (s *Scene) Proofs(node string) []Proof {
 }
 
 func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
+	for _, r := range s.ready {
+		if r.Node == node && r.Fault != "" {
+			return Proof{Mark: Mark{Tone: Bad, Word: "fails its check"}, Detail: r.Fault}
+		}
+	}
 	v := s.Service(device)
 	for _, f := range s.Failures {
 		if f.Resource == device && v != nil && !v.Up {

@@ -28,4 +28,8 @@ func TestAProofHoldsForItsLevelUntilFencingFails(t *testing.T) {
 			t.Errorf("after %q: %q", step[:2], got)
 		}
 	}
+	s.ready = []fencing.Readiness{{Node: "n", Fault: "no answer"}}
+	if p := s.Proofs("n")[0]; p.Tone != Bad || p.Detail != "no answer" {
+		t.Errorf("after all devices have failed their checks: %+v", p)
+	}
 }

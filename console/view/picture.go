@@ -79,6 +79,7 @@ type Picture struct {
 
 	byID     map[string]*Service
 	unfenced []string // nodes that no device is for
+	ready    []fencing.Readiness
 	levels   map[string][][]fencing.Device
 }
 
@@ -115,6 +116,9 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 		p.Tickets = append(p.Tickets, c.Tickets[id])
 	}
 	p.findLevels()
+	if fencing.Checked(c) {
+		p.ready = fencing.Ready(c)
+	}
 	return p, nil
 }
 
