@@ -42,7 +42,7 @@ func TestWhoIsToldOfWhat(t *testing.T) {
 		want string
 	}{
 		{NodeEvent("n1", 1, "lost"), "plain mail:one@site nodes"},
-		{FencingEvent("n1", "reboot", "ok", 0), "plain mail:one@site"},
+		{FencingEvent("n1", "ok", 0), "plain mail:one@site"},
 		{AttributeEvent("n1", 1, "load", "3"), "mail:three@site"},
 		{AttributeEvent("n1", 1, "ping", "3"), ""},
 	} {

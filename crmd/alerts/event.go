@@ -35,9 +35,9 @@ func NodeEvent(name string, id uint32, state string) Event {
 }
 
 // FencingEvent says how a fencing ended; rc is 0 where it succeeded.
-func FencingEvent(target, action, text string, rc int) Event {
+func FencingEvent(target, text string, rc int) Event {
 	return Event{Fencing, map[string]string{
-		"CRM_alert_node": target, "CRM_alert_task": action, "CRM_alert_desc": text, "CRM_alert_rc": strconv.Itoa(rc),
+		"CRM_alert_node": target, "CRM_alert_task": "st_notify_fence", "CRM_alert_desc": text, "CRM_alert_rc": strconv.Itoa(rc),
 	}}
 }
 

@@ -36,7 +36,7 @@ func TestAlertAgentsAreToldOfWhatHappens(t *testing.T) {
 		if count[f[1]]++; f[1] == "resource" && f[0] != f[2] {
 			t.Errorf("%s tells of an operation on %s", f[0], f[2])
 		}
-		if f[0] == victim.name || (f[1] == "node" || f[1] == "fencing") && f[2] != victim.name {
+		if f[0] == victim.name || (f[1] == "node" || f[1] == "fencing") && f[2] != victim.name || f[1] == "fencing" && !slices.Contains(f, "st_notify_fence") {
 			t.Errorf("%q: %s died", line, victim.name)
 		}
 	}

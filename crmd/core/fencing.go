@@ -56,7 +56,7 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	if e.State == fencing.StateFailed {
 		rc = outcome.GenericError
 	}
-	v.Tell(alerts.FencingEvent(e.Target, e.Action, text, int(rc)))
+	v.Tell(alerts.FencingEvent(e.Target, text, int(rc)))
 	if n := v.Peers.ByName(e.Target); n != nil && e.Action != "on" && !e.Back {
 		c.fenced(n, e)
 	}

@@ -130,7 +130,7 @@ func (l *machine) tell(res lrmd.Result) {
 		return
 	}
 	key, _ := graph.ParseKey(res.Op.UserData) // 0, success, is expected where it names nothing else
-	text := res.ExitCode.String()
+	text := res.ExitCode.Word()
 	if res.Status != lrmd.StatusDone {
 		text = res.Status.String()
 	}
