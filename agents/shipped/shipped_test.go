@@ -76,7 +76,11 @@ func TestEachScriptIsOfAnAgent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !names[filepath.Base(s)] || !strings.Contains(string(b), " ocf "+filepath.Base(s)) {
+		if filepath.Base(s) == "remote" { // the executor is that agent
+			if !strings.Contains(string(b), "--show-metadata ocf:pacemaker:remote") {
+				t.Errorf("%s does not describe the executor's agent", s)
+			}
+		} else if !names[filepath.Base(s)] || !strings.Contains(string(b), " ocf "+filepath.Base(s)) {
 			t.Errorf("%s runs no agent of its name", s)
 		}
 		if st, _ := os.Stat(s); st.Mode().Perm()&0o111 == 0 {
