@@ -4,6 +4,7 @@
 package alerts
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -71,6 +72,9 @@ func TestAnAgentGetsPacemakersEnvironment(t *testing.T) {
 		"CRM_alert_rc": "7", "CRM_alert_target_rc": "0", "CRM_alert_status": "0", "CRM_alert_exec_time": "35", "CRM_alert_desc": "not running",
 		"CRM_alert_version": "2.1.5", "CRM_alert_recipient": "you", "CRM_alert_node_sequence": "42", "CRM_alert_timestamp": "2026-12-24 123",
 		"CRM_alert_timestamp_epoch": "1798117507", "CRM_alert_timestamp_usec": "123456", "server": "two", "debug": "1",
+	}
+	for name, value := range maps.Clone(want) {
+		want[strings.Replace(name, "_alert_", "_notify_", 1)] = value
 	}
 	if diff := cmp.Diff(want, calls[0].Env); diff != "" {
 		t.Error(diff)

@@ -6,6 +6,7 @@ package alerts
 import (
 	"maps"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -41,7 +42,7 @@ func FencingEvent(target, text string, rc int) Event {
 	}}
 }
 
-// AttributeEvent says that a node attribute has another value.
+// AttributeEvent says that a node attribute has another value, "" if it was deleted.
 func AttributeEvent(node string, id uint32, name, value string) Event {
 	return Event{Attribute, map[string]string{
 		"CRM_alert_node": node, "CRM_alert_nodeid": strconv.FormatUint(uint64(id), 10), "CRM_alert_attribute_name": name, "CRM_alert_attribute_value": value,
@@ -91,6 +92,9 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 		env["CRM_alert_timestamp"] = Stamp(a.format, at)
 		env["CRM_alert_timestamp_epoch"] = strconv.FormatInt(at.Unix(), 10)
 		env["CRM_alert_timestamp_usec"] = fraction(at, 6)
+		for name, value := range maps.Clone(env) { // the names that older agents read
+			env["CRM_notify_"+strings.TrimPrefix(name, "CRM_alert_")] = value
+		}
 		maps.Copy(env, a.env)
 		list = append(list, Call{ID: a.id, Path: a.path, Env: env, Timeout: a.timeout})
 	}

@@ -26,6 +26,12 @@ func TestAlertAgentsAreToldOfWhatHappens(t *testing.T) {
 	if want := []string{dc + " attribute node1   load"}; !slices.Equal(c.told, want) {
 		t.Errorf("told of an attribute: %q, want %q", c.told, want)
 	}
+	c.dc().write(0, func(o *simNode) (cib.Version, error) {
+		return o.attr(cib.AttrUpdate{Node: "node1", Name: "load", Delete: true})
+	})
+	if c.runFor(time.Second); len(c.told) != 2 || c.told[1] != c.told[0] {
+		t.Errorf("told of an attribute and its deletion: %q", c.told)
+	}
 	c.told = nil
 	victim := c.nodes[(c.dc().i+1)%3]
 	c.crash(victim.i)

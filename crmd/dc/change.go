@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -84,20 +85,28 @@ func (d *Controller) handle(diffs []view.Difference) {
 				d.want("transient attribute change: " + name)
 			}
 		}
+		for _, name := range diff.GoneAttrs {
+			d.tellAttribute(diff.UUID, name)
+		}
 		if i := slices.IndexFunc(diff.GoneAttrs, d.watches); i >= 0 && !expected {
 			d.want("transient attribute removal: " + diff.GoneAttrs[i])
 		}
 	}
 }
 
-// tellAttribute has alert agents know of an attribute's value. The DC does it for all.
+// tellAttribute has alert agents know of an attribute's value or deletion. The DC does it for all.
 func (d *Controller) tellAttribute(uuid, name string) {
 	if document.Child(document.Section(d.Root, "alerts"), "alert") == nil || strings.HasPrefix(name, status.ProofPrefix) {
 		return
 	}
 	id, _ := strconv.ParseUint(uuid, 10, 32) // 0 for a remote node
-	for _, nv := range attrs.Find(d.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: uuid, Name: name}) {
-		d.Tell(alerts.AttributeEvent(attrs.NodeName(d.Root, uuid), uint32(id), name, document.Get(nv, "value")))
+	node := cmp.Or(attrs.NodeName(d.Root, uuid), uuid)
+	found := attrs.Find(d.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: uuid, Name: name})
+	if len(found) == 0 {
+		d.Tell(alerts.AttributeEvent(node, uint32(id), name, ""))
+	}
+	for _, nv := range found {
+		d.Tell(alerts.AttributeEvent(node, uint32(id), name, document.Get(nv, "value")))
 	}
 }
 
