@@ -19,8 +19,8 @@ type Controller interface {
 	// Peers lists the nodes that the controller knows.
 	Peers(ctx context.Context) ([]Peer, error)
 	// Fence asks for a node to be fenced by the cluster: action off, reboot or on.
-	// It returns when the fencing is confirmed or has failed.
-	Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error
+	// It returns when the fencing is confirmed or has failed. A tag names the caller in the history.
+	Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error
 	// ConfirmFenced is the operator's word that a node is off (stonith_admin -C).
 	ConfirmFenced(ctx context.Context, node string) error
 	// FenceHistory lists fencing operations, newest first; "" and "*" are all

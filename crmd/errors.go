@@ -24,3 +24,15 @@ var (
 	// ErrBusy: too many calls wait.
 	ErrBusy = errors.New("crmd: too many calls at once")
 )
+
+// A FenceError is [ErrFencing] with the kind of failure.
+type FenceError struct {
+	Err error
+	// Cause is "timeout", "no device", or "" where a device tried and failed.
+	Cause string
+}
+
+func (e *FenceError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the error without its cause.
+func (e *FenceError) Unwrap() error { return e.Err }

@@ -166,11 +166,16 @@ func (c *Class) env(more []string) []string {
 	return append(env, more...)
 }
 
-// complaint is the last line with something in it.
-func complaint(stderr []byte) string {
-	s := strings.TrimSpace(exec.Printable(stderr))
-	if i := strings.LastIndexByte(s, '\n'); i >= 0 {
-		s = strings.TrimSpace(s[i+1:])
+// complaint is the last line that says what is wrong. The library of fence-agents ends
+// with a pointer to its help, and puts the time and the level before each line.
+func complaint(stderr []byte) (s string) {
+	for line := range strings.Lines(exec.Printable(stderr)) {
+		if before, text, ok := strings.Cut(line, " ERROR: "); ok && strings.Trim(before, "0123456789-:, ") == "" {
+			line = text
+		}
+		if line = strings.TrimSpace(line); line != "" && !strings.Contains(line, "Please use '-h' for usage") {
+			s = line
+		}
 	}
 	if len(s) > maxReason {
 		s = strings.ToValidUTF8(s[:maxReason], "")

@@ -98,6 +98,7 @@ type xmlAgent struct {
 		Depth     string `xml:"depth,attr"`
 		Timeout   string `xml:"timeout,attr"`
 		Interval  string `xml:"interval,attr"`
+		Required  string `xml:"required,attr"` // the old name of automatic
 		Automatic string `xml:"automatic,attr"`
 		OnTarget  string `xml:"on_target,attr"`
 	} `xml:"actions>action"`
@@ -194,7 +195,7 @@ func (x xmlAgent) agent() Agent {
 		a.Actions = append(a.Actions, Action{
 			Name: c.Name, Role: c.Role, Depth: c.Depth,
 			Timeout: span(c.Timeout), Interval: span(c.Interval),
-			Automatic: isTrue(c.Automatic), OnTarget: isTrue(c.OnTarget),
+			Automatic: isTrue(c.Automatic) || isTrue(c.Required), OnTarget: isTrue(c.OnTarget),
 		})
 	}
 	return a

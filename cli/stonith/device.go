@@ -4,43 +4,39 @@
 package stonith
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/beevik/etree"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
 // targets lists the nodes that a device can fence: as configured, else as the device
 // itself says when this machine asks it.
 func (o *options) targets(ctx context.Context, io *cli.IO) error {
-	store, err := cibsource.Open(io)
+	d, err := o.device(ctx, io)
 	if err != nil {
-		return exit.Errorf(cibsource.Code(err), "stonith_admin: %w", err)
+		return err
 	}
-	defer func() { _ = store.Close() }()
-	root, err := cibsource.Read(ctx, store)
-	if err != nil {
-		return exit.Errorf(cibsource.Code(err), "stonith_admin: %w", err)
-	}
-	devices := fencing.Registered(root, time.Now(), "")
-	at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == o.arg })
-	if at < 0 {
-		return exit.Errorf(exit.NoSuch, "stonith_admin: there is no fence device %s, or it is stopped", o.arg)
-	}
-	d := devices[at]
 	names := d.Options.Hosts()
 	if len(names) == 0 {
 		call := fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params, Timeout: d.Options.Timeout("list", askTimeout)}
@@ -52,6 +48,85 @@ func (o *options) targets(ctx context.Context, io *cli.IO) error {
 	}
 	o.list(io, "Fence Targets", names, "fence target")
 	return nil
+}
+
+// devicesHere lists the devices as they are configured for this machine.
+func devicesHere(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	root, err := cibsource.Load(ctx, io)
+	if err != nil {
+		return nil, exit.Errorf(cibsource.Code(err), "stonith_admin: %w", err)
+	}
+	var self crmd.Status
+	if c, err := cibsource.Controller(io); err == nil {
+		self, _ = c.Status(ctx) // without a name, parameters for single nodes are left out
+		_ = c.Close()
+	}
+	return fencing.Registered(root, time.Now(), self.Node), nil
+}
+
+// device returns the device that the command line names.
+func (o *options) device(ctx context.Context, io *cli.IO) (fencing.Device, error) {
+	devices, err := devicesHere(ctx, io)
+	if at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == o.arg }); at >= 0 {
+		return devices[at], nil
+	}
+	if err == nil {
+		err = exit.Errorf(exit.NoSuch, "stonith_admin: there is no fence device %s, or it is stopped", o.arg)
+	}
+	return fencing.Device{}, err
+}
+
+// query has this machine ask a device whether it works.
+func (o *options) query(ctx context.Context, io *cli.IO) error {
+	d, err := o.device(ctx, io)
+	if err != nil || d.Agent == fencing.WatchdogAgent { // which has nobody to ask
+		return err
+	}
+	if err := fencerHere(io).Monitor(ctx, d, d.Options.Timeout("monitor", o.agentTimeout())); err != nil {
+		return exit.Errorf(codeOf(fencing.CauseOf(err)), "stonith_admin: %w", err)
+	}
+	return nil
+}
+
+// maxAsked bounds the devices that are asked at once.
+const maxAsked = 8
+
+// knowing asks the named devices whose configuration does not say whom they can fence,
+// and drops those that do not confirm the node.
+func (o *options) knowing(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
+	devices, err := devicesHere(ctx, io)
+	f, faults := fencerHere(io), make([]error, len(devices))
+	var g errgroup.Group
+	g.SetLimit(maxAsked)
+	for i, d := range devices {
+		if _, sure := d.Targets(node); !sure && d.Agent != fencing.WatchdogAgent && slices.Contains(names, d.ID) {
+			g.Go(func() error { faults[i] = f.Knows(ctx, d, node, min(o.agentTimeout(), askTimeout)); return nil })
+		}
+	}
+	_ = g.Wait()
+	for i, fault := range faults {
+		if fault == nil {
+			continue
+		}
+		names = slices.DeleteFunc(names, func(id string) bool { return id == devices[i].ID })
+		if fencing.CauseOf(fault) != fencing.NotItsTarget && !o.quiet && o.as != "xml" {
+			_, _ = fmt.Fprintln(io.Stderr, "stonith_admin:", quote.Line(fault.Error()))
+		}
+	}
+	return names, err
+}
+
+func (o *options) agentTimeout() time.Duration {
+	if o.timeout <= 0 {
+		return fencer.AskTimeout
+	}
+	return time.Duration(o.timeout) * time.Second
+}
+
+func fencerHere(io *cli.IO) *fencer.Fencer {
+	return &fencer.Fencer{Class: agentsHere(io), Clock: clock.Boottime()}
 }
 
 // agentsHere are the fence agents of this machine.
@@ -69,13 +144,16 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 		return err
 	}
 	res := agentsHere(io).Call(ctx, fence.Call{
-		Agent: o.agent, Params: params, Action: "validate-all", Timeout: time.Duration(o.timeout) * time.Second,
+		Agent: o.agent, Params: params, Action: "validate-all", Timeout: o.agentTimeout(),
+		Target: "node1", // agents insist on a plug, which the cluster adds when it fences
 	})
 	valid := res.Status == agents.StatusDone && res.Exit == agents.OK
 	if o.as == "xml" {
 		e := document.New("validate", "agent", o.agent, "valid", map[bool]string{true: "true", false: "false"}[valid])
 		if !valid {
-			document.Add(e, "command", "code", "1").SetText(res.Reason)
+			// pcs shows the text of output.
+			said := cmp.Or(exec.Printable(res.Stderr), res.Reason)
+			document.Add(document.Add(e, "command", "code", "1"), "output", "source", "stderr").SetText(said)
 		}
 		o.body = []*etree.Element{e}
 	} else if !o.quiet {

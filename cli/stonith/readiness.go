@@ -5,13 +5,17 @@ package stonith
 
 import (
 	"context"
-	"strconv"
+	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -26,16 +30,36 @@ func (o *options) readiness(ctx context.Context, io *cli.IO) error {
 	switch {
 	case err != nil:
 		return err
-	case o.as == "xml":
-		return exit.Errorf(exit.Usage, "stonith_admin: --readiness has no XML form; programs read the metrics")
 	case !c.Options.FencingEnabled:
 		return exit.Errorf(exit.Error, "stonith_admin: no node is fenced: stonith-enabled is false")
 	}
+	list := document.New("fencing-readiness")
+	var lost []string
 	for _, r := range fencing.Ready(c) {
-		line := strconv.QuoteToGraphic(r.Text(c.Now)) // agents' words are in it
-		if io.Printf("%s\n", line[1:len(line)-1]); r.Fault != "" {
-			err = exit.Silent(exit.Error)
+		list.AddChild(readinessXML(r))
+		if o.as != "xml" {
+			io.Printf("%s\n", quote.Line(r.Text(c.Now))) // agents' words are in it
+		}
+		if r.Fault != "" {
+			lost = append(lost, r.Node)
 		}
 	}
-	return err
+	o.body = append(o.body, list)
+	switch {
+	case len(lost) == 0:
+		return nil
+	case o.as == "xml":
+		return exit.Errorf(exit.Error, "stonith_admin: cannot be fenced: %s", strings.Join(lost, ", "))
+	}
+	return exit.Silent(exit.Error)
+}
+
+func readinessXML(r fencing.Readiness) *etree.Element {
+	switch {
+	case r.Fault != "":
+		return document.New("node", "name", r.Node, "state", "impossible", "reason", quote.Line(r.Fault))
+	case r.Proven.IsZero():
+		return document.New("node", "name", r.Node, "state", "unproven")
+	}
+	return document.New("node", "name", r.Node, "state", "proven", "when", r.Proven.UTC().Format(time.RFC3339), "by", r.By)
 }

@@ -6,7 +6,6 @@ package stonith
 import (
 	"context"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +21,7 @@ import (
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/statusview"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/lrmd"
@@ -38,9 +38,9 @@ const askTimeout = 30 * time.Second
 
 // options are the command line; the last verb given counts.
 type options struct {
-	verb, arg, agent, as      string
+	verb, arg, agent, as, tag string
 	timeout, delay, tolerance int
-	quiet, cleanup            bool
+	quiet, cleanup, byID      bool
 	params                    []string // name=value
 	fromEnv                   []string // names
 	members                   []string // devices of a level
@@ -76,7 +76,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	do("readiness", "", "show when a way to fence each node was last proven")
 	do("list-installed", "I", "list the installed fence agents")
 	with("list-targets", "s", "list the nodes that a `device` can fence")
-	with("query", "Q", "check that a `device` is registered")
+	with("query", "Q", "check that a `device` answers this node")
 	do("metadata", "M", "show the metadata of --agent")
 	do("validate", "K", "check the configuration of --agent")
 	with("register", "R", "add a `device` with --agent and its --option to the configuration")
@@ -84,17 +84,17 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	with("register-level", "r", "add each --device to level --index of a `target`: node, @pattern or attribute=value")
 	with("deregister-level", "d", "remove level --index of a `target`, or all its levels")
 	fs.StringVarP(&o.agent, "agent", "a", "", "fence `agent`")
-	fs.IntVarP(&o.timeout, "timeout", "t", 120, "`seconds` that fencing may take")
+	fs.IntVarP(&o.timeout, "timeout", "t", 120, "`seconds` that a device may take")
 	fs.IntVarP(&o.delay, "delay", "y", 0, "`seconds` to wait before fencing")
 	fs.IntVar(&o.tolerance, "tolerance", 0, "do nothing if the node was fenced within this many `seconds`")
 	fs.StringArrayVarP(&o.params, "option", "o", nil, "`name=value` parameters of the agent")
 	fs.StringArrayVarP(&o.fromEnv, "env-option", "e", nil, "`name` of a parameter whose value is in OCF_RESKEY_name")
-	fs.StringP("tag", "T", "", "accepted for compatibility")
+	fs.StringVarP(&o.tag, "tag", "T", "", "`name` of the caller, for the history")
 	fs.StringArrayVarP(&o.members, "device", "v", nil, "a `device` of the level")
 	fs.IntVarP(&o.index, "index", "i", 0, "`number` of the level")
-	fs.BoolP("as-node-id", "n", false, "accepted for compatibility")
+	fs.BoolVarP(&o.byID, "as-node-id", "n", false, "with --last: the node is given by its id")
 	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history: forget it, on all nodes")
-	fs.BoolP("broadcast", "b", false, "accepted for compatibility")
+	fs.BoolP("broadcast", "b", false, "not needed: every node has the whole history")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show more")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show less")
@@ -128,6 +128,8 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 		return o.metadata(ctx, io)
 	case "validate":
 		return o.validate(ctx, io)
+	case "query":
+		return o.query(ctx, io)
 	case "list-targets":
 		return o.targets(ctx, io)
 	case "register":
@@ -174,8 +176,6 @@ func (o *options) ask(ctx context.Context, io *cli.IO, c crmd.Controller) error 
 		return o.devices(ctx, io, c, "")
 	case "list":
 		return o.devices(ctx, io, c, o.arg)
-	case "query":
-		return o.query(ctx, c)
 	case "last":
 		return o.last(ctx, io, c)
 	}
@@ -191,24 +191,42 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		}
 	}
 	timeout, delay := time.Duration(o.timeout)*time.Second, time.Duration(o.delay)*time.Second
-	err := c.Fence(ctx, o.arg, action, timeout, delay)
-	switch {
-	case err == nil, errors.Is(err, ipc.ErrUnavailable), errors.Is(err, ipc.ErrDenied), errors.Is(err, crmd.ErrDenied):
+	err := c.Fence(ctx, o.arg, action, o.tag, timeout, delay)
+	if err == nil || errors.Is(err, ipc.ErrUnavailable) || errors.Is(err, ipc.ErrDenied) || errors.Is(err, crmd.ErrDenied) {
 		return err
-	case errors.Is(err, context.DeadlineExceeded):
-		return &exit.ErrorCode{Code: exit.Timeout, Err: err, Msg: "stonith_admin: Couldn't fence " + o.arg + ": Timer expired"}
 	}
-	code := cibsource.Code(err)
-	if code == exit.Error && strings.Contains(err.Error(), "no fence device") {
+	verb, why, code := "fence", err.Error(), cibsource.Code(err)
+	if action == "on" {
+		verb = "unfence"
+	}
+	switch failed, ok := errors.AsType[*crmd.FenceError](err); {
+	case errors.Is(err, context.DeadlineExceeded):
+		why, code = "Timer expired", exit.Timeout
+	case ok && failed.Cause != "":
+		code = codeOf(fencing.Cause(failed.Cause))
+	case ok && strings.Contains(why, "no fence device"): // a DC of an earlier release names no cause
 		code = exit.NoSuch
 	}
-	return &exit.ErrorCode{Code: code, Err: err, Msg: "stonith_admin: Couldn't fence " + o.arg + ": " + err.Error()}
+	return &exit.ErrorCode{Code: code, Err: err, Msg: "stonith_admin: Couldn't " + verb + " " + o.arg + ": " + why}
+}
+
+func codeOf(cause fencing.Cause) exit.Code {
+	switch cause {
+	case fencing.TimedOut:
+		return exit.Timeout
+	case fencing.NoDevice:
+		return exit.NoSuch
+	}
+	return exit.Error
 }
 
 // fencedLately reports whether the same was done within the tolerance.
 func (o *options) fencedLately(ctx context.Context, c crmd.Controller, action string) (bool, error) {
 	events, err := c.FenceHistory(ctx, o.arg)
 	for _, e := range events {
+		if e.State == "success" && (e.Action == "on") != (action == "on") {
+			break // what came before has been undone
+		}
 		if e.State == "success" && e.Action == action && time.Since(e.Completed) < time.Duration(o.tolerance)*time.Second {
 			return true, nil
 		}
@@ -219,6 +237,9 @@ func (o *options) fencedLately(ctx context.Context, c crmd.Controller, action st
 // devices lists registered devices.
 func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, node string) error {
 	names, err := c.FenceDevices(ctx, node)
+	if err == nil && node != "" {
+		names, err = o.knowing(ctx, io, names, node)
+	}
 	if err != nil {
 		return err
 	}
@@ -231,7 +252,7 @@ func (o *options) list(io *cli.IO, header string, names []string, what string) {
 	if o.as == "xml" {
 		e := document.New("list", "name", header, "count", strconv.Itoa(len(names)))
 		for _, n := range names {
-			document.Add(e, "item").SetText(n)
+			document.Add(e, "item", "name", strings.TrimPrefix(what, "fence ")).SetText(n)
 		}
 		o.body = []*etree.Element{e}
 		return
@@ -251,26 +272,33 @@ func plural(n int, what string) string {
 	return strconv.Itoa(n) + " " + what + "s"
 }
 
-func (o *options) query(ctx context.Context, c crmd.Controller) error {
-	names, err := c.FenceDevices(ctx, "")
-	if err != nil {
-		return err
+// nodeName returns the node that the command line means.
+func (o *options) nodeName(ctx context.Context, c crmd.Controller) (string, error) {
+	if !o.byID {
+		return o.arg, nil
 	}
-	if !slices.Contains(names, o.arg) {
-		return exit.Silent(exit.NoSuch)
+	peers, err := c.Peers(ctx)
+	for _, p := range peers {
+		if strconv.FormatUint(uint64(p.ID), 10) == o.arg {
+			return p.Name, nil
+		}
 	}
-	return nil
+	return o.arg, err
 }
 
 // last shows when a node was last fenced.
 func (o *options) last(ctx context.Context, io *cli.IO, c crmd.Controller) error {
-	events, err := c.FenceHistory(ctx, o.arg)
+	node, err := o.nodeName(ctx, c)
+	if err != nil {
+		return err
+	}
+	events, err := c.FenceHistory(ctx, node)
 	if err != nil {
 		return err
 	}
 	var when time.Time
 	for _, e := range events {
-		if e.State == "success" && e.Completed.After(when) {
+		if e.State == "success" && e.Action != "on" && e.Completed.After(when) {
 			when = e.Completed
 		}
 	}
@@ -363,7 +391,7 @@ func (o *options) metadata(ctx context.Context, io *cli.IO) error {
 	}
 	if o.as == "xml" {
 		e := document.New("metadata", "type", o.agent)
-		e.SetText(text)
+		e.SetCData(text)
 		o.body = []*etree.Element{e}
 		return nil
 	}

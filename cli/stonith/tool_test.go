@@ -12,11 +12,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/server"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
@@ -30,8 +32,8 @@ type double struct {
 
 func (d *double) As(acl.User) crmd.Controller { return d }
 
-func (d *double) FenceHistory(context.Context, string) ([]crmd.FenceEvent, error) {
-	return d.events, nil
+func (d *double) FenceHistory(_ context.Context, node string) ([]crmd.FenceEvent, error) {
+	return slices.DeleteFunc(slices.Clone(d.events), func(e crmd.FenceEvent) bool { return node != "*" && e.Target != node }), nil
 }
 
 func (d *double) ClearFenceHistory(_ context.Context, node string) error {
@@ -39,16 +41,37 @@ func (d *double) ClearFenceHistory(_ context.Context, node string) error {
 	return nil
 }
 
-const devices = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources>
+func (d *double) Status(context.Context) (crmd.Status, error) { return crmd.Status{Node: "node1"}, nil }
+
+func (d *double) Peers(context.Context) ([]crmd.Peer, error) {
+	return []crmd.Peer{{ID: 7, Name: "node7"}}, nil
+}
+
+func (d *double) FenceDevices(context.Context, string) ([]string, error) { return []string{"ups"}, nil }
+
+// Fence works for node7 alone.
+func (d *double) Fence(_ context.Context, node, action, tag string, _, _ time.Duration) error {
+	if node != "node7" {
+		cause := map[string]fencing.Cause{"slow": fencing.TimedOut, "stranger": fencing.NoDevice}[node]
+		return &crmd.FenceError{Err: crmd.ErrFencing, Cause: string(cause)}
+	}
+	d.events = slices.Insert(d.events, 0, crmd.FenceEvent{Target: node, Action: action, Client: tag, State: "success", Completed: time.Now()})
+	return nil
+}
+
+const devices = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes><resources>
 <primitive id="pdu" class="stonith" type="fence_pdu"><instance_attributes id="i"><nvpair id="i1" name="pcmk_host_map" value="node1:1;node2:2"/></instance_attributes></primitive>
-<primitive id="ups" class="stonith" type="fence_ups"/></resources><constraints/></configuration><status/></cib>`
+<primitive id="good" class="stonith" type="fence_ups"><instance_attributes id="g"><nvpair id="g1" name="ip" value="192.0.2.1"/></instance_attributes></primitive>
+<primitive id="ups" class="stonith" type="fence_ups"><instance_attributes id="u"><nvpair id="u1" name="pcmk_monitor_retries" value="1"/></instance_attributes></primitive></resources><constraints/></configuration><status>
+<node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
 // agent lists two nodes and wants an address.
 const agent = `#!/bin/sh
 case "$(cat)" in
 *action=list*) echo node7,; echo node8, ;;
-*validate-all*ip=*) ;;
-*) echo "no address" >&2; exit 1 ;;
+*action=metadata*) echo '<resource-agent name="fence_ups"><parameters><parameter name="plug"/></parameters><actions><action name="list"/></actions></resource-agent>' ;;
+*validate-all*ip=*plug=* | *monitor*ip=*) ;;
+*) printf '2026-01-02 03:04:05,678 ERROR: %s\n\n' "no address" "Please use '-h' for usage" >&2; exit 1 ;;
 esac
 `
 
@@ -80,7 +103,7 @@ func TestStonithAdmin(t *testing.T) {
 	for _, tc := range []struct {
 		args string
 		code exit.Code
-		want string // at the end of what it prints
+		want string // at the end of what it prints, or anywhere in XML
 	}{
 		{"--history * --verbose", exit.OK, "2 events found"},
 		{"--cleanup --history node1", exit.OK, "cleaning up fencing-history for node node1"},
@@ -93,11 +116,35 @@ func TestStonithAdmin(t *testing.T) {
 		{"--validate --agent fence_ups --option ip=192.0.2.1", exit.OK, "Validation of fence_ups succeeded"},
 		{"--validate --agent fence_ups", exit.Error, "Validation of fence_ups failed\nno address"},
 		{"--validate --agent fence_ups --option ip", exit.Usage, "stonith_admin: --option ip: it is name=value"},
+		{"--validate --agent fence_ups --output-as=xml", exit.Error, `<output source="stderr">2026`},
+		{"--metadata --agent fence_ups --output-as=xml", exit.OK, `<![CDATA[<resource-agent`},
+		{"--readiness --output-as=xml", exit.Error, `<node name="node1" state="impossible" reason="no other node`},
+		{"-Q good", exit.OK, ""},
+		{"-Q ups", exit.Error, "device ups: monitor: no address"},
+		{"-Q pdu", exit.NoSuch, ""},
+		{"--list node7", exit.OK, "ups\n1 fence device found"},
+		{"--list node9", exit.OK, "0 fence devices found"},
+		{"-F slow", exit.Timeout, "Couldn't fence slow: crmd: fencing failed"},
+		{"-U stranger", exit.NoSuch, "Couldn't unfence stranger: crmd: fencing failed"},
+		{"-B node1", exit.Error, "fencing failed"},
+		{"-U node7", exit.OK, ""},
+		{"--last node7", exit.OK, "has never been fenced"},
+		{"-F node7 --tag drbd", exit.OK, ""},
+		{"-F node7 --tolerance 600 --tag needless", exit.OK, ""},
+		{"-H node7 --output-as=xml", exit.OK, `client="drbd"`},
+		{"--last 7 --as-node-id --output-as=xml", exit.OK, `target="7" when=`},
+		{"-U node7", exit.OK, ""},
+		{"-F node7 --tolerance 600 --tag again", exit.OK, ""},
+		{"-H node7 --output-as=xml", exit.OK, `client="again"`},
 	} {
 		var out bytes.Buffer
 		io.Stdout, io.Stderr = &out, &out
+		has := strings.HasSuffix
+		if strings.Contains(tc.args, "=xml") {
+			has = strings.Contains
+		}
 		code := Run(t.Context(), io, strings.Fields(tc.args))
-		if got := strings.TrimSpace(out.String()); code != int(tc.code) || !strings.HasSuffix(got, tc.want) {
+		if got := strings.TrimSpace(out.String()); code != int(tc.code) || !has(got, tc.want) {
 			t.Errorf("%s: code %d, prints\n%s\nwant code %d,\n%s", tc.args, code, got, tc.code, tc.want)
 		}
 	}

@@ -12,8 +12,12 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/messaging"
 )
+
+// maxTag bounds what a caller adds to the history of all nodes.
+const maxTag = 64
 
 // fence asks the DC, now or when there is one, for a node to be fenced.
 func (b *Book) fence(ev step.Fence) error {
@@ -23,6 +27,9 @@ func (b *Book) fence(ev step.Fence) error {
 	req := wire.FenceRequest{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
 		Timeout: ev.Timeout, Delay: ev.Delay,
+	}
+	if ev.Tag != "" {
+		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))
 	}
 	b.fences[req.ID] = fenceCall{ev.Token, req}
 	if b.DC != (messaging.MemberID{}) {
@@ -65,7 +72,7 @@ func (b *Book) Cleared(id string) {
 func (b *Book) Fenced(e fencing.Event) {
 	var err error
 	if e.State == fencing.StateFailed {
-		err = fmt.Errorf("%w: %s of %s: %s", crmd.ErrFencing, e.Action, e.Target, e.Why)
+		err = &crmd.FenceError{Cause: e.Cause, Err: fmt.Errorf("%w: %s of %s: %s", crmd.ErrFencing, e.Action, e.Target, e.Why)}
 	}
 	if f, ok := b.fences[e.ID]; ok {
 		delete(b.fences, e.ID)

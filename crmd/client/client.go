@@ -53,11 +53,11 @@ func (c *Client) Peers(ctx context.Context) ([]crmd.Peer, error) {
 }
 
 // Fence implements [crmd.Controller].
-func (c *Client) Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error {
+func (c *Client) Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error {
 	_, err := c.svc.Fence(ctx, &crmdv1.FenceRequest{
-		Node: node, Action: action, Timeout: wire.Duration(timeout), Delay: wire.Duration(delay),
+		Node: node, Action: action, Timeout: wire.Duration(timeout), Delay: wire.Duration(delay), Tag: tag,
 	})
-	return c.errs.FromStatus(err)
+	return wire.ToFenceError(err)
 }
 
 // ConfirmFenced implements [crmd.Controller].

@@ -60,7 +60,7 @@ func (c *Core) fenced(n *peer.Node, e fencing.Event) {
 // cutsOff reports whether a device cuts nodes off from disks or network, and leaves them
 // running.
 func (c *Core) cutsOff(device string) bool {
-	return c.view.Root != nil && slices.ContainsFunc(fencing.Registered(c.view.Root, c.view.Now.Wall, ""), func(d fencing.Device) bool {
+	return c.view.Root != nil && slices.ContainsFunc(c.view.Devices(""), func(d fencing.Device) bool {
 		return d.ID == device && d.Unfences
 	})
 }

@@ -64,6 +64,8 @@ func (c *Core) toNode(ev step.Event) bool {
 		c.node.Answered(ev.Token, 0, ev.Err)
 	case step.GotMetadata:
 		c.node.GotMetadata(ev.Agent, ev.Text, ev.Err)
+	case step.FenceDescribed:
+		c.fenceDescribed(ev)
 	case step.FenceChecked:
 		c.node.FenceChecked(ev.Err)
 	case step.Fed:
@@ -113,6 +115,7 @@ func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
 	c.warnUnfenced()
+	c.describeAgents()
 	c.node.Configured()
 	c.watchTrial(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
@@ -129,6 +132,7 @@ func (c *Core) cibChanged(ev step.CIBChanged) {
 	if scope.Config {
 		v.ReadOptions()
 		c.warnUnfenced()
+		c.describeAgents()
 		c.node.Configured()
 		c.watchTrial(true)
 	}
@@ -146,6 +150,9 @@ func (c *Core) timer(name string) {
 		c.graceOver()
 	case timerTrial:
 		c.trialOver()
+	case timerDescribe:
+		c.view.FenceAgents.Retry()
+		c.describeAgents()
 	case timerDoubt:
 		c.settleDoubts()
 	default:

@@ -193,12 +193,12 @@ func (c *cluster) cibIsTrue() {
 		}
 		state := document.ChildWith(document.Section(root, "status"), "node_state", "uname", n.name)
 		for r := range document.All(state, "lrm_resource") {
-			if document.ID(r) != "fence" && history.Runs(history.Last(r)) {
+			if !isDevice(document.ID(r)) && history.Runs(history.Last(r)) {
 				said[document.ID(r)] = true
 			}
 		}
 		is := maps.Clone(n.lrm.active)
-		delete(is, "fence")
+		maps.DeleteFunc(is, func(rsc string, _ bool) bool { return isDevice(rsc) })
 		if fmt.Sprint(is) != fmt.Sprint(said) {
 			c.fatalf("on %s runs %v, and the CIB says %v", n.name, is, said)
 		}

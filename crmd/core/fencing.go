@@ -4,6 +4,8 @@
 package core
 
 import (
+	"time"
+
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/peer"
@@ -81,5 +83,29 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 		if e.State != fencing.StatePending && !e.Manual() {
 			c.calls.Fenced(e) // its answer may have passed while this node was away
 		}
+	}
+}
+
+const (
+	timerDescribe = "describe"
+	// describeAgain is the pause before an agent that gave no metadata is asked again.
+	describeAgain = 30 * time.Second
+)
+
+// describeAgents asks for the metadata of the fence agents that are new in the configuration.
+func (c *Core) describeAgents() {
+	for _, agent := range c.view.FenceAgents.Track(c.view.Root) {
+		c.view.Emit(step.DescribeFence{Agent: agent})
+	}
+}
+
+func (c *Core) fenceDescribed(ev step.FenceDescribed) {
+	v := c.view
+	v.FenceAgents.Learn(ev.Agent, ev.Info, ev.Err)
+	if ev.Err != nil {
+		v.Emit(step.SetTimer{Name: timerDescribe, At: v.Now.Mono + describeAgain})
+	}
+	if c.dc != nil {
+		c.dc.FenceDescribed()
 	}
 }

@@ -114,6 +114,8 @@ func (n *simNode) effectMore(e step.Action) {
 		n.later("meta", c.jitter(30*time.Millisecond), step.GotMetadata{Agent: e.Agent, Text: dummyMetadata, Err: nil})
 	case step.RunFence:
 		c.runFence(n, e)
+	case step.DescribeFence:
+		n.describeFence(e)
 	case step.CheckFence:
 		n.checkFence(e)
 	case step.Feed:
@@ -192,6 +194,7 @@ func (n *simNode) joinGroup(crm int) func() {
 
 func (c *cluster) runFence(n *simNode, e step.RunFence) {
 	gen := n.gen
+	c.fenceRuns = append(c.fenceRuns, e)
 	if e.Device.ID == c.deadDevice {
 		err := &fencing.Failure{Cause: fencing.TimedOut, Err: errors.New("timed out")}
 		c.after(e.Run.Delay+e.Run.Timeout, func() { n.later("fence", 0, step.FenceRan{ID: e.Run.ID, Op: e.Run.Op, Err: err}) })

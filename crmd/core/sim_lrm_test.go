@@ -283,7 +283,7 @@ type checker struct {
 func newChecker() checker { return checker{active: map[string]map[string]bool{}} }
 
 func (k *checker) start(rsc, node string) {
-	if rsc == "fence" {
+	if isDevice(rsc) {
 		return // may run on the way to fence a node that had it
 	}
 	k.starts++

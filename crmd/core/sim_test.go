@@ -51,6 +51,8 @@ type cluster struct {
 	// fenceOK tells whether a fence device works.
 	fenceOK func(target string) bool
 	fenced  map[string]int
+	// fenceRuns are the actions that devices were asked for.
+	fenceRuns []step.RunFence
 	// fenceLate is how long after its effect a fence device answers.
 	fenceLate time.Duration
 	reboots   bool // a machine that was fenced boots again soon

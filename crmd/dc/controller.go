@@ -44,18 +44,20 @@ type Controller struct {
 	// missing is since when nodes are in the ring without a controller that joins.
 	missing map[messaging.NodeID]time.Duration
 
-	fences    *fencing.Coordinator
-	te        cycle
-	streaks   map[string]streak                  // by operation and node
-	removals  map[string]removal                 // by transition key
-	failures  map[string]int                     // attributes of failures that are being written
-	outdated  map[messaging.NodeID]time.Duration // nodes whose transient attributes may be of a former life, and until when that is waited for
-	former    map[messaging.NodeID]bool          // nodes whose transient attributes are of a former life, and not deleted yet
-	recheckBy time.Time
-	settled   bool            // a computation has begun, in this cluster's life
-	released  bool            // this node was told to leave: nothing is decided any more
-	problems  map[string]bool // settings that were warned of
-	faults    map[string]bool // those of fence devices
+	fences *fencing.Coordinator
+	// unfencings wait for the metadata of fence agents.
+	unfencings []fencing.Request
+	te         cycle
+	streaks    map[string]streak                  // by operation and node
+	removals   map[string]removal                 // by transition key
+	failures   map[string]int                     // attributes of failures that are being written
+	outdated   map[messaging.NodeID]time.Duration // nodes whose transient attributes may be of a former life, and until when that is waited for
+	former     map[messaging.NodeID]bool          // nodes whose transient attributes are of a former life, and not deleted yet
+	recheckBy  time.Time
+	settled    bool            // a computation has begun, in this cluster's life
+	released   bool            // this node was told to leave: nothing is decided any more
+	problems   map[string]bool // settings that were warned of
+	faults     map[string]bool // those of fence devices
 	// reading is the document as the policy engine reads it, for the rare certificate that needs that.
 	reading *status.Cluster
 	readAt  cib.Version

@@ -37,12 +37,12 @@ func (d *Controller) isFenced(n *peer.Node) bool {
 	return n != nil && d.ExpectDown[n.ID] && (!n.Ring || d.Left[n.ID]) && !n.Online() && d.Fences.Fenced(n.Name)
 }
 
-// levels lists the devices for a target; see [fencing.Levels].
-func (d *Controller) levels(target string) [][]fencing.Device {
+// levels lists the devices for a target; see [fencing.LevelsTo].
+func (d *Controller) levels(action, target string) [][]fencing.Device {
 	if d.Root == nil {
 		return nil
 	}
-	return fencing.Levels(d.Root, fencing.Registered(d.Root, d.Now.Wall, ""), target)
+	return fencing.LevelsTo(action, d.Root, d.Devices(""), target)
 }
 
 // runners lists the nodes that may run fence devices, this one first. A node that
@@ -78,9 +78,9 @@ func (d *Controller) fireFencing(a *graph.Action) {
 		d.Log(step.Info, "a node was fenced just now, and is to leave", "target", target)
 		return // what comes of that is the answer
 	}
-	if wait, failed := d.Fences.Pause(d.Now.Mono, target); wait > 0 {
+	if wait, failed := d.Fences.Pause(d.Now.Mono, action, target); wait > 0 {
 		d.Log(step.Warn, "fencing is held back after failures", "target", target, "failed", failed, "wait", wait)
-		d.fenceAgain(target)
+		d.fenceAgain(action, target)
 		d.confirm(a.ID, true, false, true)
 		return
 	}
@@ -101,8 +101,8 @@ func delayOf(a *graph.Action) time.Duration {
 
 // fenceAgain has a target fenced again after the pause that its failures ask for, as
 // often as the cluster is to try by itself.
-func (d *Controller) fenceAgain(target string) (wait time.Duration, again bool) {
-	wait, failed := d.Fences.Pause(d.Now.Mono, target)
+func (d *Controller) fenceAgain(action, target string) (wait time.Duration, again bool) {
+	wait, failed := d.Fences.Pause(d.Now.Mono, action, target)
 	if failed >= d.Options.Int("stonith-max-attempts") {
 		return 0, false
 	}
@@ -111,9 +111,47 @@ func (d *Controller) fenceAgain(target string) (wait time.Duration, again bool) 
 	return wait, true
 }
 
+// maxUnfencings bounds the requests that wait for the metadata of agents.
+const maxUnfencings = 1024
+
+// FenceDescribed goes on with what waited for the metadata of a fence agent.
+func (d *Controller) FenceDescribed() {
+	if d.devicesRead {
+		d.devicesRead = false
+		d.warnOfDevices()
+	}
+	held := d.unfencings
+	d.unfencings = nil
+	for _, req := range held {
+		d.startFencing(req)
+	}
+}
+
+// dropUnfencings fails the waiting requests to let in a node that is to be fenced now.
+// Carried out later, they would undo that.
+func (d *Controller) dropUnfencings(target string) {
+	var kept []fencing.Request
+	for _, req := range d.unfencings {
+		if strings.EqualFold(req.Target, target) {
+			d.fenceOut(fencing.Refuse(req, "the node is being fenced", d.Now.Wall))
+		} else {
+			kept = append(kept, req)
+		}
+	}
+	d.unfencings = kept
+}
+
+// startFencing begins an operation. Unfencing waits for the agents to say whether it needs
+// their devices; fencing never waits.
 func (d *Controller) startFencing(req fencing.Request) {
+	if req.Action != "on" {
+		d.dropUnfencings(req.Target)
+	} else if d.FenceAgents.Awaited() && len(d.unfencings) < maxUnfencings {
+		d.unfencings = append(d.unfencings, req)
+		return
+	}
 	req.Hint = fencing.Hint(d.Root, req.Target)
-	d.fenceOut(d.fences.Start(d.Now.Mono, d.Now.Wall, req, d.levels(req.Target), d.runners()))
+	d.fenceOut(d.fences.Start(d.Now.Mono, d.Now.Wall, req, d.levels(req.Action, req.Target), d.runners()))
 }
 
 // fenceOut turns the coordinator's outputs into messages.
@@ -129,6 +167,7 @@ func (d *Controller) fenceOut(out fencing.Output) {
 		}
 		d.Send(&wire.Message{FenceRun: &wire.FenceRun{
 			To: n.ID, ID: r.ID, Op: r.Op, Device: r.Device.ID, Target: r.Target, Action: r.Action, Timeout: r.Timeout, Delay: delay,
+			AdminEpoch: d.Version.AdminEpoch, Epoch: d.Version.Epoch,
 		}})
 	}
 	for _, e := range out.Events {
@@ -184,7 +223,9 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	}
 	if e.State == fencing.StateFailed {
 		d.confirmFencing(e, true)
-		if wait, again := d.fenceAgain(e.Target); again {
+		if wait, again := d.fenceAgain(e.Action, e.Target); e.Action == "on" {
+			d.Log(step.Error, "nothing that requires unfencing starts on the node until it is let in", "target", e.Target, "will_retry", again)
+		} else if again {
 			d.Log(step.Error, "nothing of the node starts elsewhere until it is fenced", "target", e.Target, "retry_in", wait)
 		} else {
 			d.Log(step.Error, "fencing is given up until something changes: fence the node by hand, or confirm that it is off",

@@ -31,7 +31,7 @@ func (d *Controller) warnOfSettings() {
 func (d *Controller) warnOfDevices() {
 	if !d.devicesRead {
 		d.devicesRead = true
-		d.faults = d.warnOf(fencing.Problems(d.Root, d.Now.Wall), d.faults)
+		d.faults = d.warnOf(append(fencing.Problems(d.Root, d.Now.Wall), d.FenceAgents.Problems(d.Root, d.Now.Wall)...), d.faults)
 	}
 }
 

@@ -73,7 +73,7 @@ func (d *Controller) awaitsFencing(r *run, a *graph.Action) bool {
 	if d.fences.TakesDown(name) {
 		return true
 	}
-	if _, failed := d.Fences.Pause(d.Now.Mono, name); failed > 0 || !a.OfConnection() {
+	if _, failed := d.Fences.Pause(d.Now.Mono, "off", name); failed > 0 || !a.OfConnection() {
 		return false // a machine that cannot be fenced may come back by itself
 	}
 	for id, f := range r.actions {

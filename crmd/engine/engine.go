@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/core"
 	"github.com/quorate/quorate/crmd/fencing"
@@ -41,6 +42,7 @@ var errOverflow = errors.New("crmd: too much waits for a daemon that does not an
 
 // A Fencer runs a fence device. The action status only checks that it could fence the target.
 type Fencer interface {
+	Describe(ctx context.Context, agent string) (fence.Info, error)
 	Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error
 }
 
@@ -243,6 +245,8 @@ func (e *Engine) act(a step.Action) {
 		}
 	case step.RunFence:
 		e.wg.Go(func() { e.fence(x) })
+	case step.DescribeFence:
+		e.wg.Go(func() { e.describeFence(x) })
 	case step.CheckFence:
 		e.wg.Go(func() { e.checkFence(x) })
 	case step.Feed:

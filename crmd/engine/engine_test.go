@@ -18,6 +18,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/cibtest"
 	"github.com/quorate/quorate/cib/document"
@@ -215,7 +216,7 @@ func TestNodesAnswerForEachOther(t *testing.T) {
 		if err != nil || len(peers) != 3 || !peers[2].Controller {
 			t.Errorf("%+v %v", peers, err)
 		}
-		if err := l.nodes[0].eng.Fence(t.Context(), "node2", "reboot", time.Second, 0); !errors.Is(err, crmd.ErrFencing) {
+		if err := l.nodes[0].eng.Fence(t.Context(), "node2", "reboot", "", time.Second, 0); !errors.Is(err, crmd.ErrFencing) {
 			t.Errorf("fencing without a device: %v", err)
 		}
 		var list []crmd.FenceEvent
@@ -277,6 +278,8 @@ func (silent) Abort(context.Context, transition.Abort) error     { return nil }
 // --- what the nodes stand on
 
 type noFencer struct{}
+
+func (noFencer) Describe(context.Context, string) (fence.Info, error) { return fence.Info{}, nil }
 
 func (noFencer) Fence(context.Context, fencing.Device, string, string, time.Duration) error {
 	return errors.New("no device")

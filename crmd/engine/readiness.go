@@ -5,35 +5,22 @@ package engine
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 func (e *Engine) checkFence(x step.CheckFence) {
-	e.post(step.FenceChecked{Err: e.cfg.Fencer.Fence(e.ctx, x.Device, "status", x.Target, x.Device.Options.Timeout("status", askTimeout))})
+	e.post(step.FenceChecked{Err: e.cfg.Fencer.Fence(e.ctx, x.Device, "status", x.Target, x.Device.Options.Timeout("status", fencer.AskTimeout))})
 }
 
-// prove asks a device for the state of a node that runs. Of one that knows no status, an
-// answer is all that can be had.
-func (f *AgentFencer) prove(ctx context.Context, j *job) error {
-	action, target := "status", j.call.Target
-	if !j.info.Supports(action) {
-		action, j.call.Target = "monitor", ""
-	}
-	switch res := f.try(ctx, j, action, j.deadline-f.Clock.Now()); {
-	case succeeded(res):
-		return nil
-	case action == "status" && fence.Answers(res):
-		return fmt.Errorf("device %s says that %s is off: is it set up for another machine?", j.device.ID, target)
-	default:
-		return failure(res, "device %s: %s: %s", j.device.ID, action, words(res))
-	}
+func (e *Engine) describeFence(x step.DescribeFence) {
+	info, err := e.cfg.Fencer.Describe(e.ctx, x.Agent)
+	e.post(step.FenceDescribed{Agent: x.Agent, Info: info, Err: err})
 }
 
 // Readiness returns the metrics of whether nodes can be fenced.

@@ -24,7 +24,7 @@ type leftover struct {
 // waited for. One that was not begun is closed, unless its sender asks again.
 // timeout is the usual one of a device's action.
 func (c *Coordinator) Adopt(
-	now time.Duration, wall time.Time, levels func(target string) [][]Device, timeout time.Duration, runners []Runner,
+	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
 ) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
@@ -39,7 +39,7 @@ func (c *Coordinator) Adopt(
 			c.left[e.ID] = leftover{req, now + leftoverPatience}
 			continue
 		}
-		c.resume(m, c.begin(m, req, levels(e.Target)), tries)
+		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
 	}
 	return out
 }

@@ -19,6 +19,9 @@ const (
 	// OnTargetOnly is an action that only the target itself can do, such as to
 	// register its own key with a disk.
 	OnTargetOnly Cause = "on target only"
+	// NoDevice is an agent that is not installed and, of a whole operation, that no
+	// device came to try.
+	NoDevice Cause = "no device"
 )
 
 // A Failure is an error with its cause.

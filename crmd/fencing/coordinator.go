@@ -112,11 +112,18 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	case len(c.ops) >= maxOps:
 		m.event(failure(req, "too many fencing operations at once", wall))
 	case len(levels) == 0:
-		m.event(failure(req, joinWhy("no fence device can fence "+req.Target, req.Hint), wall))
+		e := failure(req, joinWhy("no fence device can fence "+req.Target, req.Hint), wall)
+		e.Cause = string(NoDevice)
+		m.event(e)
 	default:
 		c.next(m, c.begin(m, req, levels))
 	}
 	return out
+}
+
+// Refuse fails a request that was not begun.
+func Refuse(req Request, why string, wall time.Time) Output {
+	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
 func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
@@ -188,6 +195,9 @@ func (c *Coordinator) next(m moment, o *op) {
 		}
 		node, ok := l.pick(st, o.req.Target, m.runners)
 		switch {
+		case !ok && st.onTarget && len(l.tried) == 0:
+			o.blame(Answer{Cause: OnTargetOnly, Why: "device " + st.device.ID + " has to run on " + o.req.Target + " itself, which is no member or is banned from it"})
+			o.skip()
 		case !ok:
 			o.skip()
 		case c.full(st.device):
@@ -197,6 +207,9 @@ func (c *Coordinator) next(m moment, o *op) {
 			c.run(m, o, st, node)
 			return
 		}
+	}
+	if o.cause == "" && m.now-o.began >= o.req.Timeout {
+		o.cause = TimedOut // the devices have used up the time between them
 	}
 	c.finish(m, o, cmp.Or(o.lastWhy, "no node may run a fence device for "+o.req.Target))
 }
@@ -317,6 +330,8 @@ func (c *Coordinator) finish(m moment, o *op, why string) {
 		e.Delegate, e.Joined = o.node, i > 0
 		if why == "" {
 			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, m.isBack(o)
+		} else {
+			e.Cause = string(o.cause)
 		}
 		c.ending = append(c.ending, e)
 		m.event(e)

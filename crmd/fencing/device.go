@@ -22,8 +22,12 @@ type Device struct {
 	Options fence.Options // what the cluster itself reads of Params
 	// Unfences is set where a node has to be let in by the device.
 	Unfences bool
-	Banned   map[string]bool // nodes that must not run it, by name
-	Active   map[string]bool // nodes where it runs, by name
+	// OnTarget is set where only the target can run the action on, OffOnly where the agent
+	// has no such action; see [Agents.Devices].
+	OnTarget, OffOnly bool
+
+	Banned map[string]bool // nodes that must not run it, by name
+	Active map[string]bool // nodes where it runs, by name
 }
 
 // Registered lists the fence devices that may be used, sorted by id, as they are

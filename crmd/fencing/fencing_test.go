@@ -58,7 +58,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 			fmt.Fprintf(&b, "%s %s params=%v banned=%v active=%v\n", dev.ID, dev.Agent, dev.Params, dev.Banned, dev.Active)
 		}
 	case "levels":
-		for i, l := range s.levels(arg(t, d, "target")) {
+		for i, l := range s.levels("off", arg(t, d, "target")) {
 			fmt.Fprintf(&b, "%d:", i+1)
 			for _, dev := range l {
 				fmt.Fprintf(&b, " %s", dev.ID)
@@ -77,7 +77,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 			s.runners = append(s.runners, r)
 		}
 	case "pause":
-		wait, failed := s.log.Pause(s.now, arg(t, d, "target"))
+		wait, failed := s.log.Pause(s.now, "off", arg(t, d, "target"))
 		fmt.Fprintf(&b, "wait %v after %d failures, busy %v\n", wait, failed, s.c.Busy(arg(t, d, "target")))
 	case "history":
 		for _, e := range s.log.History("*") {
@@ -102,7 +102,7 @@ func (s *script) step(t *testing.T, d *datadriven.TestData) string {
 		req := Request{ID: arg(t, d, "id"), Target: arg(t, d, "target"), Action: "reboot", Client: "crmd", Origin: "node1", Timeout: time.Minute}
 		d.MaybeScanArgs(t, "action", &req.Action)
 		d.MaybeScanArgs(t, "client", &req.Client)
-		return s.show(s.c.Start(s.now, wall, req, s.levels(req.Target), s.runners))
+		return s.show(s.c.Start(s.now, wall, req, s.levels(req.Action, req.Target), s.runners))
 	case "ran":
 		a := Answer{ID: arg(t, d, "id")}
 		d.MaybeScanArgs(t, "why", &a.Why)
@@ -129,8 +129,8 @@ func (s *script) step(t *testing.T, d *datadriven.TestData) string {
 	return "unknown command\n"
 }
 
-func (s *script) levels(target string) [][]Device {
-	return Levels(s.root, Registered(s.root, wall, ""), target)
+func (s *script) levels(action, target string) [][]Device {
+	return LevelsTo(action, s.root, Registered(s.root, wall, ""), target)
 }
 
 func arg(t *testing.T, d *datadriven.TestData, name string) string {
@@ -154,6 +154,9 @@ func (s *script) show(out Output) string {
 		back := ""
 		if e.Back {
 			back = "(back already)"
+		}
+		if e.Cause != "" {
+			back = " (" + e.Cause + ")"
 		}
 		fmt.Fprintf(&b, "event %s %s of %s: %s %s%s\n", e.ID, e.Action, e.Target, e.State, e.Why, back)
 		s.log.Record(s.now, e)

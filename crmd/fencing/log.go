@@ -40,6 +40,8 @@ type Event struct {
 	// shares the operation of an earlier one. Back is a success whose target has
 	// booted and come back before the device answered: it is not down.
 	Abandoned, Joined, Back bool
+	// Cause is the [Cause] of a failure: TimedOut, NoDevice or none.
+	Cause string
 }
 
 // An Attempt is a node's run of a device.
@@ -65,7 +67,16 @@ type attempt struct {
 	answer  *Answer
 }
 
-// failures are those of a target in a row.
+// A goal is to fence a target or to let it in. Failures to let it in must not hold its
+// fencing back.
+type goal struct {
+	target string
+	on     bool
+}
+
+func goalOf(action, target string) goal { return goal{strings.ToLower(target), action == "on"} }
+
+// failures are those of a goal in a row.
 type failures struct {
 	number int
 	until  time.Duration
@@ -78,14 +89,14 @@ type failures struct {
 type Log struct {
 	history  []Event // oldest first
 	attempts []attempt
-	failures map[string]failures
+	failures map[goal]failures
 	fenced   map[string]bool // targets whose fencing was reported
 	assumed  map[string]bool // ids of operations that ended for want of news
 }
 
 // NewLog returns an empty log.
 func NewLog() *Log {
-	return &Log{failures: map[string]failures{}, fenced: map[string]bool{}, assumed: map[string]bool{}}
+	return &Log{failures: map[goal]failures{}, fenced: map[string]bool{}, assumed: map[string]bool{}}
 }
 
 // Began notes that a node was asked to run a device.
@@ -141,12 +152,13 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 		return true
 	}
 	l.attempts = slices.DeleteFunc(l.attempts, func(a attempt) bool { return a.Op == e.ID })
-	key := strings.ToLower(e.Target)
+	key := goalOf(e.Action, e.Target)
 	switch {
 	case e.State == StateSuccess:
 		delete(l.failures, key)
 		if e.Action != "on" && !e.Back {
-			l.fenced[key] = true
+			l.fenced[key.target] = true
+			delete(l.failures, goalOf("on", e.Target))
 		}
 	case !e.Abandoned && !e.Joined && !e.Manual():
 		l.failed(now, key)
@@ -177,7 +189,7 @@ func (l *Log) put(e Event) bool {
 	return true
 }
 
-func (l *Log) failed(now time.Duration, key string) {
+func (l *Log) failed(now time.Duration, key goal) {
 	f := l.failures[key]
 	f.number++
 	pause := longPause
@@ -258,9 +270,9 @@ func about(e Event, target string) bool {
 // came back since is for the membership to say.
 func (l *Log) Fenced(target string) bool { return l.fenced[strings.ToLower(target)] }
 
-// Pause returns how long the cluster itself is to wait before it fences a target
+// Pause returns how long the cluster itself is to wait before it tries an action
 // again, and how often in a row that failed.
-func (l *Log) Pause(now time.Duration, target string) (wait time.Duration, failed int) {
-	f := l.failures[strings.ToLower(target)]
+func (l *Log) Pause(now time.Duration, action, target string) (wait time.Duration, failed int) {
+	f := l.failures[goalOf(action, target)]
 	return max(f.until-now, 0), f.number
 }

@@ -42,11 +42,14 @@ type op struct {
 	waits    bool      // for the device, which has enough to do
 	deadline time.Duration
 	lastWhy  string
+	cause    Cause // of that failure
 }
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
-	o := &op{number: number, req: req}
-	if req.Action == "on" && slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) }) {
+	o := &op{number: number, req: req, cause: NoDevice}
+	// The cluster asks only for nodes that are up, remote ones among them.
+	up := req.own() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
+	if req.Action == "on" && up {
 		levels = unfencing(levels)
 	}
 	for _, devices := range levels {
@@ -72,7 +75,8 @@ func unfencing(levels [][]Device) [][]Device {
 
 // plan returns the steps of a level. Where several devices must cut a node off
 // together, a reboot is off on all of them and then on, but for those that are
-// configured to leave it off.
+// configured to leave it off. A device that cuts it off from its disks stays off as well:
+// the machine may still run, and is let in when it has joined again.
 func plan(devices []Device, action string) []step {
 	var steps []step
 	first := action
@@ -80,11 +84,11 @@ func plan(devices []Device, action string) []step {
 		first = "off"
 	}
 	for _, d := range devices {
-		steps = append(steps, step{device: d, action: first})
+		steps = append(steps, step{device: d, action: first, onTarget: first == "on" && d.OnTarget})
 	}
 	if first != action {
 		for _, d := range devices {
-			if d.Options.Verb("reboot") != "off" {
+			if d.Options.Verb("reboot") != "off" && !d.Unfences && !d.OnTarget && !d.OffOnly {
 				steps = append(steps, step{device: d, action: "on", lenient: true})
 			}
 		}
@@ -107,7 +111,7 @@ func (l *level) advance() {
 
 // pick chooses the node to run a step against target: one where the device is
 // active, then the order of the runners. The target itself only acts where nobody
-// else could try, or where nobody else can.
+// else could try, or to let itself in, but never to undo its own fencing.
 func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
 	const self = 2
 	rank := func(r Runner) int {
@@ -125,7 +129,7 @@ func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
 		isTarget := rank(r) == self
 		switch {
 		case l.tried[r.Name], st.device.Banned[r.Name], st.onTarget && !isTarget:
-		case isTarget && !st.onTarget && (st.action == "on" || len(l.tried) > 0):
+		case isTarget && (st.lenient || st.action != "on" && len(l.tried) > 0):
 		default:
 			return r.Name, true
 		}
@@ -163,7 +167,18 @@ func (o *op) take(a Answer) {
 	case OnTargetOnly:
 		st.onTarget = true
 	}
-	o.lastWhy = a.Why
+	o.blame(a)
+}
+
+// blame keeps the reason of a failure. That of a device that tried says more than that of
+// one that could not.
+func (o *op) blame(a Answer) {
+	switch {
+	case a.Cause != NotItsTarget && a.Cause != OnTargetOnly && a.Cause != NoDevice:
+		o.lastWhy, o.cause = a.Why, a.Cause
+	case o.cause == NoDevice:
+		o.lastWhy = a.Why
+	}
 }
 
 // postpone leaves a device that does not answer in time for later: another node

@@ -113,6 +113,9 @@ func levelReady(c *status.Cluster, level []Device, target *status.Node) (worst R
 
 // deviceReady is as good as the best of the nodes that may run it.
 func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
+	if can, _ := d.Targets(target.Name); !can {
+		return Readiness{Fault: "it is not among the hosts of " + d.ID}
+	}
 	if d.Agent == WatchdogAgent {
 		state := stateOf(c, target)
 		if Armed(state) == 0 {

@@ -38,6 +38,20 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	return append(sure, maybe...)
 }
 
+// LevelsTo is [Levels] for an action. A device that lets nodes in is needed for on even
+// where no usable level has it.
+func LevelsTo(action string, root *etree.Element, devices []Device, target string) [][]Device {
+	levels := Levels(root, devices, target)
+	used := slices.Concat(levels...)
+	for _, d := range devices {
+		can, _ := d.Targets(target)
+		if action == "on" && d.Unfences && can && !slices.ContainsFunc(used, func(u Device) bool { return u.ID == d.ID }) {
+			levels = append(levels, []Device{d})
+		}
+	}
+	return levels
+}
+
 // topology returns the levels that fencing-topology has for a target, and reports
 // whether it has any. A level with a device that is missing or stopped is left out:
 // the other devices may cut off one of two power supplies only, and a node that

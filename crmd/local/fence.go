@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -23,7 +24,10 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	if f.To != l.Cfg.Self && !strings.EqualFold(f.Target, l.name) || from != l.DC || l.Root == nil {
 		return
 	}
-	devices := fencing.Registered(l.Root, l.Now.Wall, l.Cfg.Name)
+	if l.holdEarly(from, f) {
+		return
+	}
+	devices := l.Devices(l.Cfg.Name)
 	at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == f.Device })
 	if at >= 0 && devices[at].Agent == fencing.WatchdogAgent {
 		l.byWatchdog(f)
@@ -38,6 +42,38 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	}
 	l.Log(step.Warn, "fencing", "target", f.Target, "device", f.Device, "action", f.Action, "delay", f.Delay)
 	l.Emit(step.RunFence{Run: *f, Device: devices[at]})
+}
+
+// An earlyRun is an order to let a node in that came before the configuration that it is
+// for. With the old parameters the node would count as let in to a disk that it is not.
+type earlyRun struct {
+	from  messaging.MemberID
+	run   wire.FenceRun
+	since time.Duration
+}
+
+const maxEarly = 256
+
+// holdEarly reports whether a run has to wait for this node's copy of the CIB. The DC times
+// out those that are never run.
+func (l *Node) holdEarly(from messaging.MemberID, f *wire.FenceRun) bool {
+	if f.Action != "on" || f.To != l.Cfg.Self || cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
+		return false
+	}
+	if len(l.early) < maxEarly {
+		l.early = append(l.early, earlyRun{from, *f, l.Now.Mono})
+	}
+	return true
+}
+
+func (l *Node) runEarly() {
+	held := l.early
+	l.early = nil
+	for _, e := range held {
+		if e.run.Timeout -= l.Now.Mono - e.since; e.run.Timeout > 0 && !l.fenced {
+			l.OnFenceRun(e.from, &e.run)
+		}
+	}
 }
 
 // FenceRan answers a RunFence.

@@ -19,6 +19,7 @@ type Node struct {
 	*machine
 	remotes map[string]*remote // whose connections run here, by name
 
+	early    []earlyRun
 	prover   prover
 	watchdog watchdog
 
@@ -87,6 +88,7 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 
 // Configured takes in that the configuration may be another one.
 func (l *Node) Configured() {
+	l.runEarly()
 	l.proveLater()
 	if w := &l.watchdog; !w.ticks {
 		w.armed, w.fedAt = fencing.Armed(l.NodeState(l.uuid)), l.Now.Mono // by a controller that was killed

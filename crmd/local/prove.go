@@ -59,7 +59,7 @@ func (l *Node) prove() {
 	}
 	var round []step.CheckFence
 	var subject strings.Builder
-	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
+	for _, d := range l.Devices(l.name) {
 		for _, target := range targets {
 			if can, _ := d.Targets(target); can && !d.Banned[l.name] && d.Agent != fencing.WatchdogAgent {
 				round = append(round, step.CheckFence{Device: d, Target: target})

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	cibclient "github.com/quorate/quorate/cib/client"
 	"github.com/quorate/quorate/crmd/engine"
+	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/haexporter"
 	"github.com/quorate/quorate/crmd/local"
 	"github.com/quorate/quorate/crmd/remote"
@@ -83,7 +84,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		Client: below.executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
 	}
-	cfg.Fencer = &engine.AgentFencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
+	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
 	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{

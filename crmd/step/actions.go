@@ -123,6 +123,8 @@ type (
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
+	// DescribeFence asks what a fence agent can do; FenceDescribed answers it.
+	DescribeFence struct{ Agent string }
 	// CheckFence asks a device for the state of a target; FenceChecked answers it.
 	CheckFence struct {
 		Device fencing.Device
@@ -209,3 +211,5 @@ func (Attach) action()       {}
 func (Detach) action()       {}
 func (CheckFence) action()   {}
 func (Feed) action()         {}
+
+func (DescribeFence) action() {}

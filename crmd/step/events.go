@@ -8,6 +8,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/wire"
@@ -121,6 +122,12 @@ type (
 		Text  string
 		Err   error
 	}
+	// FenceDescribed answers a [DescribeFence].
+	FenceDescribed struct {
+		Agent string
+		Info  fence.Info
+		Err   error
+	}
 	// FenceChecked answers a [CheckFence].
 	FenceChecked struct{ Err error }
 	// Fed answers a [Feed] that reached the watchdog, or could not.
@@ -168,6 +175,7 @@ type (
 	Fence struct {
 		Token          Token
 		Node, Action   string
+		Tag            string
 		Timeout, Delay time.Duration
 	}
 	// ConfirmFenced is an operator's word that a node is down.
@@ -237,6 +245,7 @@ func (Shutdown) event()       {}
 func (RemoteSilent) event()   {}
 func (RemoteLost) event()     {}
 func (RemoteLeaves) event()   {}
+func (FenceDescribed) event() {}
 func (FenceChecked) event()   {}
 func (Fed) event()            {}
 func (Abandon) event()        {}

@@ -100,6 +100,8 @@ type Cluster struct {
 
 	// Fences is what every node knows of fencing operations.
 	Fences *fencing.Log
+	// FenceAgents is what the fence agents of this node say of themselves.
+	FenceAgents fencing.Agents
 
 	out   []step.Action
 	token step.Token
@@ -166,6 +168,11 @@ func (c *Cluster) Input(in fsa.Input, cause string) {
 
 // ReadOptions reads the cluster's options from the document again.
 func (c *Cluster) ReadOptions() { c.Options = options.Read(c.Root, c.Now.Wall) }
+
+// Devices lists the fence devices as they are configured for a node, or for none in particular.
+func (c *Cluster) Devices(on string) []fencing.Device {
+	return c.FenceAgents.Devices(c.Root, c.Now.Wall, on)
+}
 
 // UUID is the id that the CIB knows this node by.
 func (c *Cluster) UUID() string { return strconv.FormatUint(uint64(c.Cfg.Self), 10) }

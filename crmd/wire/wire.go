@@ -149,6 +149,8 @@ type FenceRun struct {
 	ID, Op                 string // of this run, and of the operation that it is part of
 	Device, Target, Action string
 	Timeout, Delay         time.Duration
+	// AdminEpoch and Epoch are those of the DC's CIB; earlier releases pass over them.
+	AdminEpoch, Epoch uint64
 }
 
 // A FenceRan is the result of a FenceRun.
@@ -169,6 +171,8 @@ type FenceEvent struct {
 	// request shared the operation of an earlier one, Back that the target has booted
 	// since. The first release passes over them.
 	Abandoned, Joined, Back bool
+	// Cause is the kind of a failure; earlier releases pass over it.
+	Cause string
 }
 
 // A FenceManual is an operator's word that a node is down.

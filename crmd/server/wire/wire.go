@@ -6,6 +6,7 @@
 package wire
 
 import (
+	"errors"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -24,11 +25,30 @@ func Errors() ipc.ErrorTable {
 		{Err: crmd.ErrNoDC, Code: codes.FailedPrecondition, Reason: "CRMD_NO_DC"},
 		{Err: crmd.ErrNoNode, Code: codes.NotFound, Reason: "CRMD_NO_NODE"},
 		{Err: crmd.ErrInvalid, Code: codes.InvalidArgument, Reason: "CRMD_INVALID"},
-		{Err: crmd.ErrFencing, Code: codes.Aborted, Reason: "CRMD_FENCING"},
+		{Err: crmd.ErrFencing, Code: codes.Aborted, Reason: fencingFailed},
 		{Err: crmd.ErrNotDrained, Code: codes.Aborted, Reason: "CRMD_NOT_DRAINED"},
 		{Err: crmd.ErrDenied, Code: codes.PermissionDenied, Reason: "CRMD_DENIED"},
 		{Err: crmd.ErrBusy, Code: codes.ResourceExhausted, Reason: "CRMD_BUSY"},
 	}
+}
+
+const fencingFailed = "CRMD_FENCING"
+
+// FromFenceError returns the status of a failed fencing with its cause, and other errors as they are.
+func FromFenceError(err error) error {
+	if e, ok := errors.AsType[*crmd.FenceError](err); ok {
+		return ipc.StatusError(codes.Aborted, fencingFailed, err.Error(), map[string]string{"cause": e.Cause})
+	}
+	return err
+}
+
+// ToFenceError returns the error that a status of Fence stands for.
+func ToFenceError(status error) error {
+	err := Errors().FromStatus(status)
+	if reason, values, _ := ipc.ErrorInfo(status); reason == fencingFailed {
+		return &crmd.FenceError{Err: err, Cause: values["cause"]}
+	}
+	return err
 }
 
 // FromStatus gives the protobuf form of a status.

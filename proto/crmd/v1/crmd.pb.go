@@ -429,7 +429,9 @@ type FenceRequest struct {
 	Action  string               `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Before the first device; negative leaves the devices' own delays out too.
-	Delay         *durationpb.Duration `protobuf:"bytes,4,opt,name=delay,proto3" json:"delay,omitempty"`
+	Delay *durationpb.Duration `protobuf:"bytes,4,opt,name=delay,proto3" json:"delay,omitempty"`
+	// Names the caller in the history, after "stonith_admin.".
+	Tag           string `protobuf:"bytes,5,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -490,6 +492,13 @@ func (x *FenceRequest) GetDelay() *durationpb.Duration {
 		return x.Delay
 	}
 	return nil
+}
+
+func (x *FenceRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // FenceResponse tells of success.
@@ -1497,12 +1506,13 @@ const file_crmd_v1_crmd_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x1e\n" +
 	"\n" +
 	"controller\x18\x04 \x01(\bR\n" +
-	"controller\"\xa0\x01\n" +
+	"controller\"\xb2\x01\n" +
 	"\fFenceRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12/\n" +
-	"\x05delay\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x05delay\"\x0f\n" +
+	"\x05delay\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x05delay\x12\x10\n" +
+	"\x03tag\x18\x05 \x01(\tR\x03tag\"\x0f\n" +
 	"\rFenceResponse\"*\n" +
 	"\x14ConfirmFencedRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x17\n" +

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package engine
+package fencer
 
 import (
 	"context"
@@ -106,7 +106,7 @@ func TestADeviceWhoseListFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := &fakeAgents{info: c.info, answers: c.answers, takes: c.takes}
-				f := &AgentFencer{Class: a, Clock: clock.Runtime()}
+				f := &Fencer{Class: a, Clock: clock.Runtime()}
 				began := time.Now()
 				err := f.Fence(t.Context(), fenceDevice(nil), "reboot", "node2", time.Minute)
 				if (err != nil) != c.fails || fencing.CauseOf(err) != c.cause {
@@ -139,7 +139,7 @@ func TestADeviceWhoseAgentDoesNotDescribeItself(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := &fakeAgents{mute: c.mute}
-			f := &AgentFencer{Class: a, Clock: clock.Runtime()}
+			f := &Fencer{Class: a, Clock: clock.Runtime()}
 			err := f.Fence(t.Context(), fenceDevice(c.params), c.action, "node2", time.Minute)
 			if got := strings.Join(a.ran, " "); got != c.want || (err == nil) != (c.want != "") {
 				t.Errorf("it ran %q: %v", got, err)
@@ -151,7 +151,7 @@ func TestADeviceWhoseAgentDoesNotDescribeItself(t *testing.T) {
 func TestTheLastGoodListIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &fakeAgents{info: fence.Info{Actions: []string{"list", "status", "reboot"}}, answers: map[string][]agents.Result{"list": {listed, broken}}}
-		f := &AgentFencer{Class: a, Clock: clock.Runtime()}
+		f := &Fencer{Class: a, Clock: clock.Runtime()}
 		fenceAll := func(params map[string]string, want string) {
 			t.Helper()
 			a.ran = nil
@@ -184,7 +184,7 @@ END
 esac
 `
 
-func scsiFencer(t *testing.T, node string) (f *AgentFencer, log func() string) {
+func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 	t.Helper()
 	dir := t.TempDir()
 	agent := filepath.Join(dir, "fence_scsi")
@@ -198,7 +198,7 @@ func scsiFencer(t *testing.T, node string) (f *AgentFencer, log func() string) {
 		t.Fatal(err)
 	}
 	class := fence.New(fence.Config{Dirs: []string{dir}, Secrets: dir, Env: os.Environ(), Exec: exec.Runner{Clock: clock.Runtime()}})
-	return &AgentFencer{Class: class, Clock: clock.Runtime(), Node: node}, func() string {
+	return &Fencer{Class: class, Clock: clock.Runtime(), Node: node}, func() string {
 		b, _ := os.ReadFile(agent + ".log")
 		return strings.TrimSpace(string(b))
 	}

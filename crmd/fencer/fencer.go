@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package engine
+package fencer
 
 import (
 	"context"
@@ -18,16 +18,16 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// FenceAgents runs fence agents; [fence.Class] is one.
-type FenceAgents interface {
+// Agents runs fence agents; [fence.Class] is one.
+type Agents interface {
 	Info(ctx context.Context, agent string) (fence.Info, error)
 	Call(ctx context.Context, call fence.Call) agents.Result
 	Hosts(ctx context.Context, call fence.Call) ([]string, agents.Result)
 }
 
-// AgentFencer runs fence agents of this machine. It is safe for concurrent use.
-type AgentFencer struct {
-	Class FenceAgents
+// Fencer runs fence agents of this machine. It is safe for concurrent use.
+type Fencer struct {
+	Class Agents
 	Clock clock.Clock
 	// Node is this node's name. Without it an action that only its target can do is
 	// done here whatever the target is.
@@ -49,8 +49,8 @@ const (
 	retryPause = time.Second
 	// listAge is for how long a device's list is not asked for again.
 	listAge = time.Minute
-	// askTimeout is how long a list or status may take where nothing is configured.
-	askTimeout = time.Minute
+	// AskTimeout is how long a list or status may take where nothing is configured.
+	AskTimeout = time.Minute
 )
 
 // job is one fencing by a device.
@@ -61,49 +61,59 @@ type job struct {
 	deadline time.Duration
 }
 
-// Fence implements [Fencer]: it finds out whether the device can fence the
+// Fence finds out whether the device can fence the
 // target, where its configuration does not say, and tries the action as often as
-// configured. All that takes no longer than timeout.
-func (f *AgentFencer) Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error {
-	// Nobody waits for the answer any longer than that: the node may be fenced by
-	// another device by then, and be back.
-	deadline := f.Clock.Now() + timeout
-	info, err := f.Class.Info(ctx, d.Agent)
+// configured. All that takes no longer than timeout. The action status only checks
+// that the target could be fenced.
+func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error {
+	j, err := f.prepare(ctx, d, action, target, timeout)
 	if err != nil {
-		// A machine with too much to do may fail to ask the agent. Without its answer
-		// nobody knows who may let a node in, or whom a device can fence by itself.
-		if can, sure := d.Targets(target); errors.Is(err, fence.ErrNotFound) || action == "on" || !can || !sure {
-			return fmt.Errorf("device %s: %w", d.ID, err)
-		}
-		info = fence.Info{Undescribed: true}
-	}
-	if action == "on" && info.OnTarget && f.Node != "" && !strings.EqualFold(f.Node, target) {
-		return &fencing.Failure{
-			Cause: fencing.OnTargetOnly, Err: fmt.Errorf("device %s: only %s itself can be let in by %s", d.ID, target, d.Agent),
-		}
-	}
-	if f.Clock.Now() >= deadline {
-		return &fencing.Failure{Cause: fencing.TimedOut, Err: fmt.Errorf("device %s: %s did not describe itself in time", d.ID, d.Agent)}
-	}
-	j := &job{
-		device: d, info: info, deadline: deadline,
-		call: fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params, Target: target},
-	}
-	if err := f.check(ctx, j); err != nil {
 		return err
 	}
 	if action == "status" {
 		return f.prove(ctx, j)
 	}
-	res := f.try(ctx, j, d.Options.Remap(action, info), j.deadline-f.Clock.Now())
+	res := f.try(ctx, j, d.Options.Remap(action, j.info), j.deadline-f.Clock.Now())
 	if succeeded(res) {
 		return nil
 	}
 	return failure(res, "device %s: %s of %s: %s", d.ID, action, target, words(res))
 }
 
+// prepare makes sure that the device can do an action to the target from this node.
+func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) (*job, error) {
+	// Nobody waits for the answer any longer than that: the node may be fenced by
+	// another device by then, and be back.
+	deadline := f.Clock.Now() + timeout
+	info, err := f.Class.Info(ctx, d.Agent)
+	if errors.Is(err, fence.ErrNotFound) {
+		return nil, &fencing.Failure{Cause: fencing.NoDevice, Err: fmt.Errorf("device %s: %w", d.ID, err)}
+	}
+	if err != nil {
+		// A machine with too much to do may fail to ask the agent. Without its answer
+		// nobody knows who may let a node in, or whom a device can fence by itself.
+		if can, sure := d.Targets(target); action == "on" || !can || !sure {
+			return nil, fmt.Errorf("device %s: %w", d.ID, err)
+		}
+		info = fence.Info{Undescribed: true}
+	}
+	if action == "on" && info.OnTarget && f.Node != "" && !strings.EqualFold(f.Node, target) {
+		return nil, &fencing.Failure{
+			Cause: fencing.OnTargetOnly, Err: fmt.Errorf("device %s: only %s itself can be let in by %s", d.ID, target, d.Agent),
+		}
+	}
+	if f.Clock.Now() >= deadline {
+		return nil, &fencing.Failure{Cause: fencing.TimedOut, Err: fmt.Errorf("device %s: %s did not describe itself in time", d.ID, d.Agent)}
+	}
+	j := &job{
+		device: d, info: info, deadline: deadline,
+		call: fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params, Target: target},
+	}
+	return j, f.check(ctx, j)
+}
+
 // try runs an action as often as configured within a time.
-func (f *AgentFencer) try(ctx context.Context, j *job, action string, timeout time.Duration) agents.Result {
+func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Duration) agents.Result {
 	return f.repeat(ctx, j.device.Options.Retries(action), timeout, func(left time.Duration) agents.Result {
 		call := j.call
 		call.Action, call.Timeout = action, left
@@ -113,7 +123,7 @@ func (f *AgentFencer) try(ctx context.Context, j *job, action string, timeout ti
 
 // repeat does something until it succeeds, the time is up or the number of tries
 // is reached.
-func (f *AgentFencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
+func (f *Fencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {
 		res := do(max(left, time.Millisecond))
@@ -125,7 +135,7 @@ func (f *AgentFencer) repeat(ctx context.Context, tries int, timeout time.Durati
 	}
 }
 
-func (f *AgentFencer) sleep(ctx context.Context) bool {
+func (f *Fencer) sleep(ctx context.Context) bool {
 	t := f.Clock.NewTimer(retryPause)
 	defer t.Stop()
 	select {
@@ -137,7 +147,7 @@ func (f *AgentFencer) sleep(ctx context.Context) bool {
 }
 
 // check refuses a target that the device cannot fence.
-func (f *AgentFencer) check(ctx context.Context, j *job) error {
+func (f *Fencer) check(ctx context.Context, j *job) error {
 	o, target := j.device.Options, j.call.Target
 	known := true
 	switch o.Check(j.info) {
@@ -161,7 +171,7 @@ func (f *AgentFencer) check(ctx context.Context, j *job) error {
 
 // checkStatus asks for the target's state: a device that knows it can fence the
 // node. One that cannot tell has to try.
-func (f *AgentFencer) checkStatus(ctx context.Context, j *job) error {
+func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil
 	}
@@ -182,14 +192,14 @@ func (f *AgentFencer) checkStatus(ctx context.Context, j *job) error {
 
 // share is the time for a question: at most half of what is left, so that there is
 // some for the action itself.
-func (f *AgentFencer) share(j *job, action string) time.Duration {
-	return min(j.device.Options.Timeout(action, askTimeout), (j.deadline-f.Clock.Now())/2)
+func (f *Fencer) share(j *job, action string) time.Duration {
+	return min(j.device.Options.Timeout(action, AskTimeout), (j.deadline-f.Clock.Now())/2)
 }
 
 // hosts returns the nodes that a device lists: what it said a moment ago, else what
 // it says now, else what it said last. ok is false where that says nothing of the
 // target.
-func (f *AgentFencer) hosts(ctx context.Context, j *job) (hosts []string, ok bool) {
+func (f *Fencer) hosts(ctx context.Context, j *job) (hosts []string, ok bool) {
 	last, known := f.lastList(j.device)
 	if known && f.Clock.Now()-last.at < listAge && j.device.Options.InDynamic(j.call.Target, last.hosts) {
 		return last.hosts, true
@@ -207,7 +217,7 @@ func (f *AgentFencer) hosts(ctx context.Context, j *job) (hosts []string, ok boo
 	return hosts, true
 }
 
-func (f *AgentFencer) lastList(d fencing.Device) (hostList, bool) {
+func (f *Fencer) lastList(d fencing.Device) (hostList, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	l, ok := f.lists[d.ID]
@@ -217,7 +227,7 @@ func (f *AgentFencer) lastList(d fencing.Device) (hostList, bool) {
 // maxLists bounds the devices whose lists are remembered.
 const maxLists = 1000
 
-func (f *AgentFencer) keepList(d fencing.Device, hosts []string) {
+func (f *Fencer) keepList(d fencing.Device, hosts []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.lists == nil || len(f.lists) >= maxLists {
@@ -228,11 +238,13 @@ func (f *AgentFencer) keepList(d fencing.Device, hosts []string) {
 
 func succeeded(r agents.Result) bool { return r.Status == agents.StatusDone && r.Exit == agents.OK }
 
-// failure makes an error of a result, which says where it was the time that ran
-// out.
+// failure makes an error of a result, with its cause.
 func failure(r agents.Result, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	if r.Status == agents.StatusTimeout {
+	switch r.Status {
+	case agents.StatusNotInstalled:
+		return &fencing.Failure{Cause: fencing.NoDevice, Err: err}
+	case agents.StatusTimeout:
 		return &fencing.Failure{Cause: fencing.TimedOut, Err: err}
 	}
 	return err

@@ -1,0 +1,152 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// describeFence answers for the agents: fence_disk has the metadata of fence_scsi, and
+// fence_port those of a switch, which any node can open again.
+func (n *simNode) describeFence(e step.DescribeFence) {
+	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk"}
+	info.OnAutomatic = info.OnTarget || e.Agent == "fence_port"
+	n.later("describe "+e.Agent, n.c.slow[e.Agent+" metadata"], step.FenceDescribed{Agent: e.Agent, Info: info})
+}
+
+// fabric has two devices that cut nodes off, of which only the first says so in the CIB.
+func fabric(level string) string {
+	return strings.NewReplacer("fence_sim", "fence_disk",
+		"</resources>", `<primitive id="port" class="stonith" type="fence_port"/></resources>`,
+		"<constraints/>", `<constraints/><fencing-topology><fencing-level id="l" target-pattern="node.*" index="1" devices="`+level+`"/></fencing-topology>`,
+	).Replace(cutsOff(fencing3()))
+}
+
+// isDevice reports whether a resource is a fence device, which moves without waiting for fencing.
+func isDevice(rsc string) bool { return rsc == "fence" || rsc == "port" }
+
+func deviceParameter(name, value string) string {
+	return `<resources><primitive id="fence"><instance_attributes id="fi"><nvpair id="` + name + `" name="` + name + `" value="` + value + `"/></instance_attributes></primitive></resources>`
+}
+
+func (c *cluster) bootAndRest() *cluster {
+	c.t.Helper()
+	for i := range c.nodes {
+		c.boot(i)
+	}
+	c.waitFor("start", time.Minute, func() bool { return c.idle() && c.allRunning() })
+	return c
+}
+
+// wantRuns compares what the devices were asked to do to a node.
+func (c *cluster) wantRuns(n *simNode, want string) {
+	c.t.Helper()
+	var got []string
+	for _, e := range c.fenceRuns {
+		if e.Run.Target != n.name {
+			continue
+		}
+		line := e.Device.ID + e.Device.Params["devices"] + " " + e.Run.Action
+		if e.Run.To == n.id {
+			line += " by itself"
+		}
+		got = append(got, line)
+	}
+	if strings.Join(got, ", ") != want {
+		c.fatalf("%s: %q, want %q", n.name, got, want)
+	}
+}
+
+func TestAnAutomaticDeviceLetsEachNodeIn(t *testing.T) {
+	c := newCluster(t, 2600, 3, fabric("fence"))
+	c.slow["fence_port metadata"] = 5 * time.Second
+	for _, n := range c.bootAndRest().nodes {
+		c.wantRuns(n, "fence on by itself, port on")
+	}
+	if n := c.logged("port: fence_port has to let each node in"); n != 1 {
+		c.fatalf("%d warnings", n)
+	}
+}
+
+func TestARebootDoesNotLetARunningNodeInAgain(t *testing.T) {
+	c := newCluster(t, 2601, 3, fabric("fence,port")).bootAndRest()
+	n := c.nodes[(c.dc().i+1)%3]
+	c.fenceRuns = nil
+	c.dc().do(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Tag: "drbd"})
+	c.runFor(20 * time.Second)
+	c.wantRuns(n, "fence off, port off")
+	if e := c.dc().core.FenceHistory(n.name)[0]; e.Client != "stonith_admin.drbd" {
+		c.fatalf("%+v", e)
+	}
+	n.startCRM()
+	c.runFor(20 * time.Second)
+	c.wantRuns(n, "fence off, port off, fence on by itself, port on")
+}
+
+func TestNodesAreLetInAgainWithNewParameters(t *testing.T) {
+	c := newCluster(t, 2602, 3, fabric("fence")).bootAndRest()
+	c.fenceRuns = nil
+	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second // it hears of the change late
+	c.configure("resources", deviceParameter("devices", "/new"))
+	c.runFor(20 * time.Minute)
+	for _, n := range c.nodes {
+		c.wantRuns(n, "fence/new on by itself, port on")
+	}
+}
+
+func TestRandomFaultsWithFabricFencingNeverMakeAResourceActiveTwice(t *testing.T) {
+	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
+		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
+		c.breakAtRandom(c.fault)
+	})
+}
+
+// Both halves of two nodes fence; the delay decides which survives.
+func TestADelayDecidesTheRaceOfTwoNodes(t *testing.T) {
+	for seed := range uint64(8) {
+		c := newCluster(t, 2610+seed, 2, withOption(fencing3(), "no-quorum-policy", "ignore")).bootAndRest()
+		winner := c.nodes[seed%2].name
+		if seed < 4 {
+			c.configure("resources", deviceParameter("pcmk_delay_base", winner+":5s"))
+		} else {
+			c.configure("crm_config", `<crm_config><cluster_property_set id="o"><nvpair id="p" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>`)
+			c.configure("resources", `<resources><primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="priority" value="9"/></meta_attributes></primitive></resources>`)
+			c.configure("constraints", `<constraints><rsc_location id="home" rsc="r0" score="100" node="`+winner+`"/></constraints>`)
+		}
+		c.split(map[int]int{0: 1})
+		if c.runFor(20 * time.Second); c.fenced[winner] > 0 || len(c.fenced) != 1 || !c.allRunning() {
+			c.fatalf("%s was to survive; fenced: %v", winner, c.fenced)
+		}
+	}
+}
+
+func TestDelaysAddUp(t *testing.T) {
+	c := formed(t, 2620, fencing3())
+	c.fenceOK = func(string) bool { return false }
+	c.configure("resources", deviceParameter("pcmk_delay_base", "2s"))
+	c.configure("resources", deviceParameter("pcmk_delay_max", "4s"))
+	for _, row := range []struct {
+		asked time.Duration
+		want  string
+	}{{0, "[2s 3s 4s]"}, {5 * time.Second, "[7s 8s 9s]"}, {-1, "[0s]"}} {
+		seen := map[time.Duration]bool{}
+		for range 20 {
+			c.fenceRuns = nil
+			c.dc().do(step.Fence{Token: 7777, Node: "node2", Action: "off", Delay: row.asked})
+			c.runFor(20 * time.Second)
+			seen[c.fenceRuns[0].Run.Delay] = true
+		}
+		if got := fmt.Sprint(slices.Sorted(maps.Keys(seen))); got != row.want {
+			c.fatalf("with a delay of %v: %s, want %s", row.asked, got, row.want)
+		}
+	}
+}

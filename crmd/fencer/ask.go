@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencer
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+// Describe returns what an agent's metadata say.
+func (f *Fencer) Describe(ctx context.Context, agent string) (fence.Info, error) {
+	return f.Class.Info(ctx, agent)
+}
+
+// Monitor returns an error unless a device answers.
+func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Duration) error {
+	j := &job{device: d, call: fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params}}
+	if res := f.try(ctx, j, "monitor", timeout); !succeeded(res) {
+		return failure(res, "device %s: monitor: %s", d.ID, words(res))
+	}
+	return nil
+}
+
+// Knows returns an error unless [Fencer.Fence] would use a device against a target.
+func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error {
+	_, err := f.prepare(ctx, d, "off", target, timeout)
+	return err
+}
+
+// prove asks a device for the state of a node that runs. Of one that knows no status, an
+// answer is all that can be had.
+func (f *Fencer) prove(ctx context.Context, j *job) error {
+	action, target := "status", j.call.Target
+	if !j.info.Supports(action) {
+		action, j.call.Target = "monitor", ""
+	}
+	switch res := f.try(ctx, j, action, j.deadline-f.Clock.Now()); {
+	case succeeded(res):
+		return nil
+	case action == "status" && fence.Answers(res) && j.device.Unfences:
+		return fmt.Errorf("device %s says that %s is cut off: let it in with stonith_admin --unfence", j.device.ID, target)
+	case action == "status" && fence.Answers(res):
+		return fmt.Errorf("device %s says that %s is off: is it set up for another machine?", j.device.ID, target)
+	default:
+		return failure(res, "device %s: %s: %s", j.device.ID, action, words(res))
+	}
+}
