@@ -22,7 +22,7 @@ import (
 
 // The commands of the scripts:
 //
-//	cluster nodes=N [online=N]  a CIB with the input as its configuration
+//	cluster nodes=N [online=N]  a CIB with the input as its configuration; armed=N nodes have a watchdog
 //	ring nodes=N [links=N]      a corosync.conf with the input as its quorum section
 //	survives, crm               the tool, with the input as its arguments
 func TestScripts(t *testing.T) {
@@ -59,7 +59,8 @@ func TestScripts(t *testing.T) {
 func cluster(t *testing.T, d *datadriven.TestData) []byte {
 	var nodes int
 	d.ScanArgs(t, "nodes", &nodes)
-	online := nodes
+	online, armed := nodes, 0
+	d.MaybeScanArgs(t, "armed", &armed)
 	d.MaybeScanArgs(t, "online", &online)
 	root := document.Empty("pacemaker-3.9")
 	document.Set(root, "have-quorum", "1")
@@ -67,6 +68,9 @@ func cluster(t *testing.T, d *datadriven.TestData) []byte {
 		attrs := []string{"id", fmt.Sprint(i), "uname", fmt.Sprint("n", i)}
 		document.Add(document.Section(root, "nodes"), "node", attrs...)
 		state := "in_ccm true crmd online join member expected member"
+		if i <= armed {
+			state += " watchdog 5"
+		}
 		if i > online {
 			state = "in_ccm false crmd offline join down expected down"
 		}

@@ -7,7 +7,8 @@
 // Each failure is played through on a copy of the CIB by the code that would handle the
 // real one: messaging/quorum counts the votes, crmd/fencing chooses devices, and the policy
 // engine decides until nothing is left to do. Agents are assumed to succeed, and node
-// attributes to stay as they are.
+// attributes to stay as they are, but for the promotion score that MariaDB's agents give
+// to the successor they elect.
 //
 // The package is pure, and changes none of its inputs.
 package survival

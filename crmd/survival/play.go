@@ -40,8 +40,9 @@ type baseline struct {
 	Input
 	*state
 
-	devices []fencing.Device
-	disks   map[string][]string
+	devices  []fencing.Device
+	disks    map[string][]string
+	electing []string
 }
 
 func newBaseline(in Input) (*baseline, error) {
@@ -60,7 +61,7 @@ func newBaseline(in Input) (*baseline, error) {
 	if b.members = members(b.cluster); len(b.members) == 0 {
 		return nil, ErrNoNodes
 	}
-	b.disks = disks(b.cluster)
+	b.disks, b.electing = disks(b.cluster), electing(b.cluster)
 	return b, b.narrow()
 }
 
@@ -87,7 +88,10 @@ func (b *baseline) play(p partition) (*state, error) {
 	for _, id := range p.broken {
 		explain.Edit{Kind: explain.SetMeta, Resource: id, Name: "target-role", Value: "Stopped"}.Apply(s.cib)
 	}
-	return s, b.settle(s)
+	if err := b.settle(s); err != nil {
+		return nil, err
+	}
+	return b.holdElections(s)
 }
 
 // monitorInterval returns the interval of a resource's monitor. Any will do where it has
@@ -102,7 +106,9 @@ func monitorInterval(r *status.Resource) uint {
 
 // settle carries transitions out until none changes anything.
 func (b *baseline) settle(s *state) error {
-	s.restarted = map[string]bool{}
+	if s.restarted == nil {
+		s.restarted = map[string]bool{}
+	}
 	for range maxTransitions {
 		res, err := sched.Schedule(sched.Input{CIB: s.cib, Now: b.Now, Canceled: b.Canceled})
 		if err != nil {
@@ -142,12 +148,22 @@ func (b *baseline) canFence(s *state, target string) bool {
 	runners := members(s.cluster)
 	unusable := func(d fencing.Device) bool {
 		can, _ := d.Targets(target)
-		return !can || slices.Contains(s.broken, d.ID) ||
+		return !can || slices.Contains(s.broken, d.ID) || d.Agent == fencing.WatchdogAgent && !b.resetsItself(s, target) ||
 			!slices.ContainsFunc(runners, func(n *status.Node) bool { return n.Name != target && !d.Banned[n.Name] })
 	}
 	return slices.ContainsFunc(fencing.Levels(s.cib, b.devices, target), func(level []fencing.Device) bool {
 		return !slices.ContainsFunc(level, unusable)
 	})
+}
+
+// resetsItself reports whether a partition can count on the watchdog of a node that it has
+// lost: the watchdog is armed, and the node cannot go on as if it had quorum.
+func (b *baseline) resetsItself(s *state, target string) bool {
+	n := s.cluster.FindNode(target)
+	if n == nil || n.Remote || !s.cluster.Quorate || s.cluster.Options.NoQuorum == status.NoQuorumIgnore || b.voting(ringID(n)).TwoNode {
+		return false
+	}
+	return fencing.Armed(document.ChildWith(document.Section(b.CIB, "status"), "node_state", "id", string(n.ID))) > 0
 }
 
 func up(n *status.Node) bool { return n.Online && !n.Unclean }

@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package survival
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// holdElections plays what the agents of MariaDB do when their primary is gone. No replica
+// has a promotion score until they give one to that with the newest data.
+func (b *baseline) holdElections(s *state) (*state, error) {
+	for _, id := range b.electing {
+		before := s
+		for _, node := range candidates(before, id) {
+			next := *before
+			next.cib, next.restarted = document.Clone(before.cib), maps.Clone(before.restarted)
+			explain.Edit{Kind: explain.SetNodeAttr, Node: node, Name: "master-" + id, Value: "100", Lifetime: "reboot"}.Apply(next.cib)
+			if err := b.settle(&next); err != nil {
+				return nil, err
+			}
+			// Any of them may win, so the worst ending counts.
+			if s == before || breadth(&next) < breadth(s) {
+				s = &next
+			}
+		}
+	}
+	return s, nil
+}
+
+// breadth counts the instances that run and, once more, those that are promoted.
+func breadth(s *state) (n int) {
+	for _, service := range s.services {
+		n += len(service.nodes) + len(service.promoted)
+	}
+	return n
+}
+
+// electing returns the promoted resources whose agents elect a successor.
+func electing(c *status.Cluster) (ids []string) {
+	for _, r := range primitives(c.Resources) {
+		if r.Role == status.RolePromoted && document.Get(r.XML, "provider") == "heartbeat" && document.Get(r.XML, "type") == "mariadb" {
+			ids = append(ids, r.XMLID())
+		}
+	}
+	return ids
+}
+
+// candidates returns the nodes that may be elected. The agents elect nobody while a node has
+// a score, or while more than one instance is missing.
+func candidates(s *state, id string) []string {
+	instances := slices.DeleteFunc(primitives(s.cluster.Resources), func(r *status.Resource) bool { return r.XMLID() != id || r.Is(status.Removed) })
+	var nodes []string
+	for _, r := range instances {
+		n := r.CurrentNode()
+		if n == nil || !up(n) || !slices.Contains(strings.Fields(s.cluster.Params(r, n)["node_list"]), n.Name) {
+			continue
+		}
+		if _, has := n.Attrs["master-"+id]; has {
+			return nil
+		}
+		nodes = append(nodes, n.Name)
+	}
+	if len(nodes) < len(instances)-1 {
+		return nil
+	}
+	slices.Sort(nodes)
+	return nodes
+}
