@@ -6,6 +6,7 @@ package shipped
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -22,7 +23,17 @@ func dummyActions() map[string]action {
 	}
 }
 
-func (c *Call) dummyState() string { return c.param("state", c.stateFile("state")) }
+// dummyState is the state file. Under Pacemaker's name the agent keeps it where Pacemaker's
+// does, since people remove it to try a failure, unless an earlier release started the resource.
+func (c *Call) dummyState() string {
+	file := c.stateFile("state")
+	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {
+		if _, err := os.Stat(file); err != nil {
+			file = filepath.Join("/run", filepath.Base(file))
+		}
+	}
+	return c.param("state", file)
+}
 
 // noted reports whether a file that notes the start of a resource is there. Where
 // that cannot be found out it returns the exit code to answer with.

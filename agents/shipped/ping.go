@@ -72,14 +72,14 @@ func pingStart(ctx context.Context, c *Call) agents.ExitCode {
 	if err != nil {
 		return c.fail(agents.NotConfigured, "%v", err)
 	}
-	if err := writeFile(c.dummyState(), nil); err != nil {
+	if err := writeFile(c.pingState(), nil); err != nil {
 		return c.fail(agents.GenericError, "state file: %v", err)
 	}
 	return c.pingUpdate(ctx, p)
 }
 
 func pingStop(ctx context.Context, c *Call) agents.ExitCode {
-	if rc := c.forget(c.dummyState()); rc != agents.OK {
+	if rc := c.forget(c.pingState()); rc != agents.OK {
 		return rc
 	}
 	c.attrd(ctx, "-D", "-n", c.param("name", "pingd"), "-d", c.param("dampen", "5s"))
@@ -87,7 +87,7 @@ func pingStop(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func pingMonitor(ctx context.Context, c *Call) agents.ExitCode {
-	if there, rc := c.noted(c.dummyState()); rc != agents.OK {
+	if there, rc := c.noted(c.pingState()); rc != agents.OK {
 		return rc
 	} else if !there {
 		return agents.NotRunning
@@ -199,3 +199,5 @@ func awaitReply(conn *icmp.PacketConn, buf []byte, proto int, want icmp.Type, pa
 		}
 	}
 }
+
+func (c *Call) pingState() string { return c.param("state", c.stateFile("state")) }

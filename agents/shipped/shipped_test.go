@@ -265,3 +265,12 @@ func TestFenceAgentOfTheLab(t *testing.T) {
 		t.Error(text, err)
 	}
 }
+
+func TestDummyKeepsItsStateWhereItsProviderDoes(t *testing.T) {
+	for provider, want := range map[string]string{"pacemaker": "/run/Dummy-unused.state", "quorate": "/run/resource-agents/Dummy-unused.state"} {
+		env := map[string]string{"OCF_RESOURCE_PROVIDER": provider, "OCF_RESOURCE_INSTANCE": "unused"}
+		if got := (&Call{name: "Dummy", Getenv: func(k string) string { return env[k] }}).dummyState(); got != want {
+			t.Errorf("%s: %s, want %s", provider, got, want)
+		}
+	}
+}

@@ -282,7 +282,7 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 		c.disarm(e)
 		r.delay = remove(r.delay, e)
 	}
-	c.emit(Report{cancelled(e.op, e.call, res)})
+	c.emit(Report{e.cancellation(res)})
 	c.drop(e)
 }
 
@@ -291,6 +291,14 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 func cancelled(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	r.Op, r.CallID = op, call
 	r.Status, r.ExitCode = lrmd.StatusCancelled, 0
+	return r
+}
+
+// cancellation keeps the exit code that was reported last: a monitor that has failed does
+// not end with OK.
+func (e *entry) cancellation(r lrmd.Result) lrmd.Result {
+	r = cancelled(e.op, e.call, r)
+	r.ExitCode = e.last.exit
 	return r
 }
 
@@ -383,7 +391,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	res.Op, res.CallID, res.Queued = e.op, e.call, e.waited
 	switch {
 	case e.cancelled:
-		c.emit(Report{cancelled(e.op, e.call, res)})
+		c.emit(Report{e.cancellation(res)})
 		c.drop(e)
 	case e.again:
 		e.again = false

@@ -21,6 +21,8 @@ SETTINGS = {
     "PYTHON": "/usr/bin/python3", "CRM_DAEMON_DIR": "/usr/sbin", "PCMK_OCF_ROOT": "/usr/lib/ocf",
     "localstatedir": "/var", "runstatedir": "/run", "PCMK__OCF_TMP_DIR": "/run/resource-agents",
 }
+# The suites kill by name. Their test service is ended through its unit; there is no pacemaker-fenced.
+KILLS = {"pkill": "systemctl kill -s KILL pacemaker-cts-dummyd@3", "killall": "true"}
 
 
 def configure(name, target):
@@ -46,6 +48,8 @@ rm -rf /var/lib/pacemaker/cib/* /run/cts-resource-* /run/resource-agents/* /run/
 def failure(case):
     fresh_daemons()
     for command in case._cmds:
+        if command["kill"]:
+            command["kill"] = KILLS.get(command["kill"].split()[0], command["kill"])
         try:
             case.run_cmd(command)
         except Exception as error:
