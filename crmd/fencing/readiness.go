@@ -21,6 +21,8 @@ import (
 type Proof struct {
 	At  int64  `json:"at"`            // Unix time
 	Why string `json:"why,omitempty"` // it failed
+	// Foreign is set where it failed because the device does not know the target.
+	Foreign bool `json:"foreign,omitempty"`
 }
 
 // ProofText returns the value of a node's attribute for a device: proofs by target.
@@ -36,6 +38,8 @@ type Readiness struct {
 	By     string    // the devices of that proof
 	// Fault says why no way is left; it is "" while one is proven or has not been tried.
 	Fault string
+
+	foreign bool // no device for this node was tried, so any other fault says more
 }
 
 // Text is one line for people.
@@ -79,7 +83,7 @@ func Ready(c *status.Cluster) []Readiness {
 		if !n.Online || n.IsGuest() {
 			continue
 		}
-		best := Readiness{Fault: "no fence device is configured for it"}
+		best := Readiness{Fault: "no fence device is configured for it", foreign: true}
 		for _, level := range slices.Backward(Levels(c.Root, devices, n.Name)) {
 			if r := levelReady(c, level, n); r.rank() >= best.rank() {
 				best = r
@@ -92,6 +96,9 @@ func Ready(c *status.Cluster) []Readiness {
 }
 
 func (r Readiness) rank() int64 {
+	if r.foreign {
+		return -2
+	}
 	if r.Fault != "" {
 		return -1
 	}
@@ -123,7 +130,7 @@ func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
 		}
 		return Readiness{Proven: c.Now, By: document.Get(state, WatchdogNote)}
 	}
-	best := Readiness{Fault: "no other node that may run " + d.ID + " is online"}
+	best := Readiness{Fault: "no other node that may run " + d.ID + " is online", foreign: true}
 	for _, n := range c.Nodes {
 		if !n.Online || n.Remote || n == target || d.Banned[n.Name] {
 			continue
@@ -131,7 +138,7 @@ func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
 		var proofs map[string]Proof
 		_ = json.Unmarshal([]byte(n.Attrs[status.ProofPrefix+d.ID]), &proofs) // else it has not tried
 		p, tried := proofs[target.Name]
-		r := Readiness{Fault: p.Why}
+		r := Readiness{Fault: p.Why, foreign: p.Foreign}
 		if tried && p.Why == "" {
 			r = Readiness{Proven: time.Unix(p.At, 0), By: d.ID + " from " + n.Name}
 		}

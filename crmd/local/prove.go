@@ -96,7 +96,7 @@ func (l *Node) FenceChecked(err error) {
 	done, proof := p.round[0], fencing.Proof{At: l.Now.Wall.Unix()}
 	if err != nil {
 		proof.Why = fmt.Sprintf("%.*s", maxWhy, err.Error())
-		if fencing.CauseOf(err) != fencing.NotItsTarget {
+		if proof.Foreign = fencing.CauseOf(err) == fencing.NotItsTarget; !proof.Foreign {
 			l.Log(step.Warn, "a fence device fails its check", "device", done.Device.ID, "target", done.Target, "why", proof.Why)
 		}
 	}

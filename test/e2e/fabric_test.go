@@ -1,0 +1,139 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	_ "embed"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+//go:embed testdata/reservations.sh
+var reservations string
+
+// needsKey fails to start on a node without a key.
+const needsKey = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
+exec quorate ocf Dummy "$1"`
+
+func TestDebiansFabricAgentsCutANodeOff(t *testing.T) {
+	needServers(t)
+	for agent, params := range map[string]string{
+		"fence_scsi":  `pcmk_host_list="node1 node2 node3" sg_persist_path=/usr/local/bin/persist sg_turs_path=/bin/true`,
+		"fence_mpath": `pcmk_host_map="node1:a1;node2:a2;node3:a3" mpathpersist_path=/usr/local/bin/persist`,
+	} {
+		t.Run(agent, func(t *testing.T) {
+			c := startedCluster(t, 3)
+			one, two, three := c.Node(1), c.Node(2), c.Node(3)
+			c.attachDisks("/dev/one", "/dev/two")
+			c.run(one, "rm", "-rf", "/run/lab/disks")
+			c.installProgram("/usr/local/bin/persist", reservations)
+			c.installProgram("/usr/lib/ocf/resource.d/quorate/writer", needsKey)
+			keys := func(disk, nodes string) {
+				t.Helper()
+				c.awaitOutput(one, "echo keys: $(sort /run/lab/disks/"+disk+"/*).", "keys: "+nodes+".")
+			}
+			runsOn := func(pattern string) { t.Helper(); c.awaitLine(one, "crm resource locate w", pattern) }
+			c.commitLines("primitive disk stonith:" + agent + " devices=/dev/one " + params + ` meta provides=unfencing
+primitive w ocf:quorate:writer
+location home w 100: node3
+property fencing-check-interval=5s`)
+			keys("one", "node1 node2 node3")
+			runsOn("node3")
+			c.run(two, "stonith_admin", "--query", "disk")
+			c.awaitProof(one, "node3")
+
+			c.run(one, "crm", "resource", "param", "disk", "set", "devices", "/dev/one,/dev/two")
+			keys("two", "node1 node2 node3")
+			c.awaitIdle()
+
+			c.run(one, "stonith_admin", "--reboot", "node3")
+			runsOn("node[12]")
+			keys("one", "node1 node2")
+			c.run(three, "crm", "cluster", "restart")
+			runsOn("node3")
+			keys("two", "node1 node2 node3")
+
+			if err := three.Cut(); err != nil {
+				t.Fatal(err)
+			}
+			keys("one", "node1 node2")
+			runsOn("node[12]")
+			if s, err := one.Status(t.Context()); err != nil || len(s.Failures) > 0 {
+				t.Errorf("%v: %+v", err, s)
+			}
+			t.Log(c.run(one, "sh", "-c", "crm_mon -1R; stonith_admin -V -H '*'; stonith_admin --readiness --output-as=xml"))
+		})
+	}
+}
+
+func (c *cluster) attachDisks(paths ...string) {
+	c.t.Helper()
+	for _, path := range paths {
+		disk, err := c.NewDisk(c.t.Context())
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		c.t.Cleanup(func() { disk.Close() })
+		for _, n := range c.members() {
+			if err := disk.Attach(c.t.Context(), n, path); err != nil {
+				c.t.Fatal(err)
+			}
+		}
+	}
+}
+
+// awaitProof waits until both tools and the metrics say that a node can be fenced.
+func (c *cluster) awaitProof(on *lab.Node, target string) {
+	c.t.Helper()
+	for _, tool := range []string{"stonith_admin --readiness | cat", "crm_mon -1R"} {
+		c.awaitLine(on, tool, "last proven able to fence "+target+`: \d+ s ago`)
+	}
+	c.awaitLine(on, fenceMetrics, `proven_timestamp_seconds.node="`+target+`". [1-9]`)
+}
+
+const fenceMetrics = "curl -sS http://127.0.0.1:9664/metrics | grep ^quorate_fencing"
+
+// labPlugin is an external plugin of cluster-glue for the lab's power switch.
+const labPlugin = `case $1 in
+gethosts) echo "$hostlist" | tr ' ' '\n' ;;
+getconfignames) echo hostlist ;;
+getinfo-xml) echo '<parameters><parameter name="hostlist"><content type="string"/></parameter></parameters>' ;;
+getinfo-*) echo lab ;;
+status) [ ! -e /run/broken ] ;;
+reset | off) printf 'action=off\nplug=%s\n' "$2" | fence_lab ;;
+*) exit 1 ;;
+esac`
+
+// The first level is a compiled plugin that does not know the node.
+func TestAPluginOfClusterGlueIsProvenAndFences(t *testing.T) {
+	c := startedCluster(t, 3)
+	one := c.Node(1)
+	c.installProgram("/usr/lib/stonith/plugins/external/lab", labPlugin)
+	c.commitLines(`primitive first stonith:null hostlist=node9
+primitive glue stonith:external/lab hostlist="node1 node2 node3"
+primitive w ocf:quorate:Dummy
+location home w 100: node3
+property fencing-check-interval=1s`)
+	c.awaitOutput(one, "stonith_admin --list node3", "glue", "1 fence device found")
+	c.awaitProof(one, "node3")
+
+	c.onAll("touch /run/broken")
+	if r := c.try(one, "stonith_admin", "--query", "glue"); r.Code != 1 {
+		t.Error(r)
+	}
+	c.awaitLine(one, "crm_mon -1", "node3 cannot be fenced: device glue")
+	c.awaitLine(one, fenceMetrics, `impossible.node="node3". 1`)
+	t.Log(c.run(one, "crm_mon", "-1"))
+	c.onAll("rm /run/broken")
+
+	if r := c.try(one, "stonith_admin", "--fence", "node8"); r.Code != 105 {
+		t.Error(r)
+	}
+	c.Node(3).Kill()
+	c.awaitLine(one, "crm resource locate w", "node[12]")
+	if r := c.Fence().Records(); len(r) != 1 {
+		t.Errorf("node3 was to be fenced once: %+v", r)
+	}
+}
