@@ -103,9 +103,37 @@ func TestNodesAreLetInAgainWithNewParameters(t *testing.T) {
 	}
 }
 
+func TestANodeThatIsHalfFencedIsLetInAgain(t *testing.T) {
+	c := newCluster(t, 2603, 3, fabric("fence,port")).bootAndRest()
+	n := c.nodes[(c.dc().i+1)%3]
+	c.fenceRuns, c.deadDevice = nil, "port"
+	c.dc().do(step.Fence{Token: 7777, Node: n.name, Action: "off", Timeout: 5 * time.Second})
+	c.runFor(8 * time.Second)
+	c.deadDevice = ""
+	c.runFor(time.Minute)
+	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
+}
+
+// In these seeds the device acts when the DC that asked it is out of office.
+func TestANodeThatIsCutOffForAFormerDCIsLetInAgain(t *testing.T) {
+	for _, seed := range []uint64{1047, 1054} {
+		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
+		c.breakAtRandom(c.fault)
+	}
+}
+
+// Where no DC ever hears that a member was cut off, only the check of the device shows it,
+// and an operator has to let the node in.
 func TestRandomFaultsWithFabricFencingNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
+		c.after(100*time.Second, func() {
+			for _, n := range c.nodes {
+				if c.idle() && c.allJoined() && !c.allRunning() {
+					n.do(step.Fence{Token: 7777, Node: n.name, Action: "on"})
+				}
+			}
+		})
 		c.breakAtRandom(c.fault)
 	})
 }

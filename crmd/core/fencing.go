@@ -33,7 +33,7 @@ func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire
 }
 
 func answerOf(r *wire.FenceRan) fencing.Answer {
-	return fencing.Answer{ID: r.ID, Op: r.Op, OK: r.OK, Why: r.Why, Cause: fencing.Cause(r.Cause)}
+	return fencing.Answer{ID: r.ID, Op: r.Op, OK: r.OK, Why: r.Why, Cause: fencing.Cause(r.Cause), CutOff: r.CutOff}
 }
 
 // onFenceEvent records what became of a fencing operation, on every node.

@@ -47,6 +47,8 @@ type Controller struct {
 	fences *fencing.Coordinator
 	// unfencings wait for the metadata of fence agents.
 	unfencings []fencing.Request
+	// halfFenced are the targets of operations under way that a device has cut off.
+	halfFenced []string
 	te         cycle
 	streaks    map[string]streak                  // by operation and node
 	removals   map[string]removal                 // by transition key

@@ -6,11 +6,9 @@ package dc
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/join"
@@ -210,11 +208,15 @@ func (d *Controller) OnFenceRequest(f *wire.FenceRequest) {
 
 // OnFenceRan takes in how a run of a device ended.
 func (d *Controller) OnFenceRan(a fencing.Answer) {
+	if a.CutOff != "" {
+		d.noteCutOff(a.CutOff)
+	}
 	d.fenceOut(d.fences.Answered(d.Now.Mono, d.Now.Wall, a, d.runners()))
 }
 
 // OnFenced acts on a finished operation.
 func (d *Controller) OnFenced(e fencing.Event) {
+	d.settleCutOff(e)
 	if e.Abandoned {
 		if d.Remote(e.Target) != "" {
 			d.want("the fencing of a remote node was abandoned")
@@ -257,21 +259,6 @@ func (d *Controller) OnFenced(e fencing.Event) {
 		return
 	}
 	d.Down(n, e)
-}
-
-// noteUnfenced records that a node was let in, and with which parameters. Without that
-// the policy engine would have it let in before each start, and miss changed ones.
-func (d *Controller) noteUnfenced(target string) {
-	if d.te.run == nil {
-		return
-	}
-	for _, f := range d.te.run.flights { // one at most
-		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, target) {
-			d.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-all", Value: a.Attr("CRM_meta_digests_all")}, nil)
-			d.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-secure", Value: a.Attr("CRM_meta_digests_secure")}, nil)
-			d.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#node-unfenced", Value: strconv.FormatInt(d.Now.Wall.Unix(), 10)}, nil)
-		}
-	}
 }
 
 func (d *Controller) doubted(n *peer.Node) bool {

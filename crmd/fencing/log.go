@@ -56,7 +56,8 @@ type Answer struct {
 	ID, Op string
 	OK     bool
 	Why    string
-	Cause  Cause // of a failure
+	Cause  Cause  // of a failure
+	CutOff string // the target, where it has to be let in again after this run
 }
 
 // attempt is an Attempt with what is known of its end.

@@ -41,6 +41,9 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 		return
 	}
 	l.Log(step.Warn, "fencing", "target", f.Target, "device", f.Device, "action", f.Action, "delay", f.Delay)
+	if devices[at].Unfences && f.Action != "on" {
+		l.cutting[f.ID] = f.Target
+	}
 	l.Emit(step.RunFence{Run: *f, Device: devices[at]})
 }
 
@@ -81,7 +84,10 @@ func (l *Node) FenceRan(id, op string, err error) {
 	ran := &wire.FenceRan{ID: id, Op: op, OK: err == nil}
 	if err != nil {
 		ran.Why, ran.Cause = err.Error(), string(fencing.CauseOf(err))
+	} else {
+		ran.CutOff = l.cutting[id]
 	}
+	delete(l.cutting, id)
 	l.Send(&wire.Message{FenceRan: ran})
 }
 

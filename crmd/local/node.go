@@ -20,6 +20,7 @@ type Node struct {
 	remotes map[string]*remote // whose connections run here, by name
 
 	early    []earlyRun
+	cutting  map[string]string // targets that devices are cutting off, by run
 	prover   prover
 	watchdog watchdog
 
@@ -44,7 +45,7 @@ type Node struct {
 
 // New makes the half of a node on which nothing is known to run.
 func New(c *view.Cluster) *Node {
-	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, aloneTried: map[string]bool{}}
+	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutting: map[string]string{}, aloneTried: map[string]bool{}}
 	l.speaks = l.Joined // else the confirmation of the join brings the history
 	l.holdsBack, l.afterRecord = l.awaitsRemote, l.stoppedAlone
 	return l

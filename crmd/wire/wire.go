@@ -161,6 +161,9 @@ type FenceRan struct {
 	// Cause is why it failed, where that decides who tries next; see fencing.Cause.
 	// The first release passes over it.
 	Cause string
+	// CutOff is the target, where the device has taken its disks or network away. Earlier
+	// releases pass over it.
+	CutOff string
 }
 
 // A FenceEvent records the state of a fencing operation on all nodes.
