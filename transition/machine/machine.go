@@ -5,7 +5,6 @@ package machine
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -37,6 +36,7 @@ const (
 type synapse struct {
 	src     *graph.Synapse
 	order   int
+	lane    lane
 	waiting int // inputs that are not done yet
 	open    int // own actions that are not done yet
 	state   synState
@@ -59,7 +59,8 @@ type Machine struct {
 	synapses   []*synapse
 	actions    map[int]*action
 	dependents map[int][]*synapse // by input action
-	ready      []*synapse         // all inputs done, not fired, in graph order
+	ready      ready
+	flying     map[*action]bool // fired, and not done
 	load       load
 	pending    int
 	done       int
@@ -78,10 +79,10 @@ type Machine struct {
 func New(g *graph.Graph, opts transition.Options) (*Machine, error) {
 	m := &Machine{
 		opts: opts, delay: clusterDelay(g), actions: map[int]*action{},
-		dependents: map[int][]*synapse{}, load: newLoad(opts),
+		dependents: map[int][]*synapse{}, load: newLoad(opts), ready: ready{}, flying: map[*action]bool{},
 	}
 	for i, s := range g.Synapses {
-		syn := &synapse{src: s, order: i, open: len(s.Actions)}
+		syn := &synapse{src: s, order: i, open: len(s.Actions), lane: laneOf(s, i)}
 		m.synapses = append(m.synapses, syn)
 		for _, a := range s.Actions {
 			if _, twice := m.actions[a.ID]; twice {
@@ -127,7 +128,7 @@ func (m *Machine) link(syn *synapse) {
 		m.dependents[in.ActionID] = append(m.dependents[in.ActionID], syn)
 	}
 	if syn.waiting == 0 {
-		m.ready = append(m.ready, syn)
+		m.ready.add(syn)
 	}
 }
 
@@ -136,7 +137,7 @@ func (m *Machine) Start(now time.Duration) Output {
 	var out Output
 	for _, r := range m.opts.Running {
 		a := m.actions[r.ActionID]
-		a.fired = true
+		a.fired, m.flying[a] = true, true
 		m.load.add(a.src)
 		if wait, timed := m.timeout(a.src); timed {
 			a.deadline = max(now+wait-r.For, 1)
@@ -144,7 +145,7 @@ func (m *Machine) Start(now time.Duration) Output {
 	}
 	for _, r := range m.opts.Running {
 		if syn := m.actions[r.ActionID].syn; syn.state == synWaiting {
-			m.ready = slices.DeleteFunc(m.ready, func(s *synapse) bool { return s == syn })
+			m.ready.remove(syn)
 			m.fire(now, syn, &out)
 		}
 	}
@@ -230,15 +231,9 @@ func (m *Machine) Deadline() (at time.Duration, ok bool) {
 	if m.over != nil {
 		return 0, false
 	}
-	for _, syn := range m.synapses {
-		if syn.state != synFired {
-			continue
-		}
-		for _, src := range syn.src.Actions {
-			a := m.actions[src.ID]
-			if a.fired && !a.done && a.deadline != 0 && (!ok || a.deadline < at) {
-				at, ok = a.deadline, true
-			}
+	for a := range m.flying {
+		if a.deadline != 0 && (!ok || a.deadline < at) {
+			at, ok = a.deadline, true
 		}
 	}
 	return at, ok
@@ -274,7 +269,7 @@ func (m *Machine) block(a *action) {
 	a.done, a.failed = true, true
 	if a.syn.state == synWaiting {
 		a.syn.state = synBlocked
-		m.ready = slices.DeleteFunc(m.ready, func(s *synapse) bool { return s == a.syn })
+		m.ready.remove(a.syn)
 	}
 	m.release(a)
 }
@@ -282,6 +277,7 @@ func (m *Machine) block(a *action) {
 // finish notes the result of a fired action.
 func (m *Machine) finish(a *action, failed bool) {
 	a.done, a.failed, a.deadline = true, failed, 0
+	delete(m.flying, a)
 	m.load.remove(a.src)
 	syn := a.syn
 	syn.open--
@@ -302,8 +298,7 @@ func (m *Machine) release(a *action) {
 		}
 		dep.waiting--
 		if dep.waiting == 0 && dep.state == synWaiting {
-			at, _ := slices.BinarySearchFunc(m.ready, dep.order, func(s *synapse, o int) int { return s.order - o })
-			m.ready = slices.Insert(m.ready, at, dep)
+			m.ready.add(dep)
 		}
 	}
 }
@@ -326,14 +321,11 @@ func (m *Machine) advance(now time.Duration, out *Output) {
 // events were carried out, which may have made others ready.
 func (m *Machine) pass(now time.Duration, out *Output) bool {
 	again := false
-	for _, syn := range slices.Clone(m.ready) {
+	for syn := range m.ready.firing(m.mayFire) {
 		if m.opts.BatchLimit > 0 && m.pending >= m.opts.BatchLimit {
 			return false
 		}
-		if !m.mayFire(syn) {
-			continue
-		}
-		m.ready = slices.DeleteFunc(m.ready, func(s *synapse) bool { return s == syn })
+		m.ready.remove(syn)
 		m.fire(now, syn, out)
 		again = again || syn.state == synDone
 	}
@@ -367,7 +359,7 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 		if a.done || a.fired {
 			continue
 		}
-		a.fired = true
+		a.fired, m.flying[a] = true, true
 		m.load.add(src)
 		if src.Kind == graph.PseudoEvent {
 			m.finish(a, false)

@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package machine
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A lane is what synapses have in common that the same limits hold back: where the first of
+// a lane may not fire, none may. So a result costs the same however many probes wait.
+type lane struct {
+	kind     graph.Kind
+	node     string // that it is work for
+	priority int
+	alone    int // from 1, for a synapse that is like no other
+}
+
+func laneOf(s *graph.Synapse, order int) lane {
+	if len(s.Actions) == 1 {
+		switch a := s.Actions[0]; {
+		case a.Kind != graph.RscOp || a.OfConnection():
+			return lane{kind: a.Kind, priority: s.Priority}
+		case !isMigration(a):
+			return lane{kind: a.Kind, node: a.OnNode, priority: s.Priority}
+		}
+	}
+	return lane{alone: order + 1}
+}
+
+// ready has the synapses that are not fired and whose inputs are done, each lane in the
+// order of the graph.
+type ready map[lane][]*synapse
+
+func (r ready) find(s *synapse) (at int, found bool) {
+	return slices.BinarySearchFunc(r[s.lane], s, func(a, b *synapse) int { return a.order - b.order })
+}
+
+func (r ready) add(s *synapse) {
+	at, _ := r.find(s)
+	r[s.lane] = slices.Insert(r[s.lane], at, s)
+}
+
+func (r ready) remove(s *synapse) {
+	switch at, found := r.find(s); {
+	case !found:
+	case len(r[s.lane]) == 1:
+		delete(r, s.lane)
+	case at == 0:
+		r[s.lane] = r[s.lane][1:]
+	default:
+		r[s.lane] = slices.Delete(r[s.lane], at, at+1)
+	}
+}
+
+// firing goes in the order of the graph through the synapses that are ready now and may
+// fire when it is their turn. What is held back stays so while others fire.
+func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
+	var lanes [][]*synapse
+	for _, l := range r {
+		if may(l[0]) {
+			lanes = append(lanes, slices.Clone(l))
+		}
+	}
+	byFirst := func(a, b []*synapse) int { return a[0].order - b[0].order }
+	slices.SortFunc(lanes, byFirst)
+	return func(yield func(*synapse) bool) {
+		for len(lanes) > 0 {
+			l := lanes[0]
+			if lanes = lanes[1:]; !may(l[0]) {
+				continue
+			}
+			if !yield(l[0]) {
+				return
+			}
+			if l = l[1:]; len(l) > 0 {
+				at, _ := slices.BinarySearchFunc(lanes, l, byFirst)
+				lanes = slices.Insert(lanes, at, l)
+			}
+		}
+	}
+}
