@@ -33,7 +33,7 @@ const real = "QUORATE_REAL_SIMULATE"
 // TestScripts runs the decisions in testdata: a terse CIB in, and out what is
 // asked for: changes, scores (of the resources named), utilization, graph (the
 // actions with what they wait for, and attrs), errors, recheck; invalid tells of a CIB that
-// no schema allows. Where QUORATE_REAL_SIMULATE
+// no schema allows, own that Pacemaker decides otherwise. Where QUORATE_REAL_SIMULATE
 // names a crm_simulate, its graph is compared as well.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
@@ -42,7 +42,7 @@ func TestScripts(t *testing.T) {
 			if err != nil {
 				d.Fatalf(t, "%v", err)
 			}
-			if !d.HasArg("invalid") {
+			if !d.HasArg("invalid") && !d.HasArg("own") {
 				compare(t, d, document.Clone(root))
 			}
 			res, err := sched.Schedule(sched.Input{CIB: root, Now: moment, Scores: true, Utilization: true, TransitionID: 1})
@@ -75,6 +75,7 @@ func TestScripts(t *testing.T) {
 				case "errors":
 					fmt.Fprintln(&b, strings.Join(res.Errors, "\n"))
 				case "attrs": // goes with graph
+				case "own": // the real one decides otherwise
 				case "invalid": // no schema allows it: the real one would refuse
 				case "recheck":
 					fmt.Fprintln(&b, "recheck by", res.RecheckBy.UTC().Format(time.DateTime))

@@ -110,7 +110,8 @@ func (h *entry) migrateToSuccess() {
 		rc, status = ExitCode(intAttr(from, "rc-code", 0)), ExecStatus(intAttr(from, "op-status", -1))
 	}
 	targetNewer := h.newerStateAfterMigrate(target, h.xml, from)
-	if sourceNewer && targetNewer {
+	// A start there cannot be from before the resource ran here, whatever the two clocks say.
+	if sourceNewer && (targetNewer || document.ID(c.onlyOp(r.ID, "start", target, "", ExitOK)) == r.ID+"_last_0") {
 		return
 	}
 	if rc == ExitOK && status == ExecDone {
@@ -174,4 +175,15 @@ func (h *entry) migrateFromFailure() {
 			h.c.addRunning(r, s, true)
 		}
 	}
+}
+
+// announced reports whether the history of the source has the resource be active at the
+// target, for a migrate_from.
+func (h *entry) announced() bool {
+	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
+	if source == nil || !source.Online || !h.n.Online {
+		return false
+	}
+	to := h.c.onlyOp(h.r.ID, "migrate_to", source.Name, h.n.Name, ExitOK)
+	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
 }

@@ -464,6 +464,12 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		if r.Role >= RoleStarted {
 			h.c.intendStop(r, h.n)
 		}
+	case "migrate_from":
+		// Usually the source's record says that it arrives here. That may be gone or outdated.
+		if !h.announced() {
+			r.Set(StartPending)
+			r.setActive()
+		}
 	case "migrate_to":
 		if h.n.Unclean {
 			if t := h.c.FindNode(document.Get(h.xml, "migrate_target")); t != nil {
