@@ -48,6 +48,15 @@ func Failed(res lrmd.Result, targetRC int) bool {
 	return true
 }
 
+// IsFailure reports whether a record is what a cleanup is for: the last failure of its
+// resource, or a migration that failed, which has no such twin.
+func IsFailure(record *etree.Element) bool {
+	if strings.HasPrefix(document.Get(record, "operation"), "migrate_") {
+		return document.Get(record, "rc-code") != "0" && document.Get(record, "op-status") != "-1"
+	}
+	return strings.HasSuffix(document.ID(record), "_last_failure_0")
+}
+
 // Records builds the lrm_rsc_op elements of one result: one, or two for the
 // failure of an operation that does not recur.
 func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etree.Element {

@@ -199,11 +199,11 @@ func (l *machine) hand(op lrmd.Op) step.Execute {
 func (l *machine) recorded() map[string]bool {
 	list := map[string]bool{}
 	for _, r := range l.history.Resources() {
-		list[r.ID] = r.Records[r.ID+"_last_failure_0"] != nil
+		list[r.ID] = slices.ContainsFunc(slices.Collect(maps.Values(r.Records)), history.IsFailure)
 	}
 	for r := range document.All(l.NodeState(l.uuid), "lrm_resource") {
 		id := document.ID(r)
-		list[id] = list[id] || document.ChildWith(r, "lrm_rsc_op", "id", id+"_last_failure_0") != nil
+		list[id] = list[id] || slices.ContainsFunc(r.ChildElements(), history.IsFailure)
 	}
 	return list
 }
