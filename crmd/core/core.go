@@ -35,6 +35,7 @@ type Core struct {
 func New(cfg view.Config, now step.Time) *Core {
 	v := view.New(cfg)
 	v.Now, v.Started, v.Boot = now, now.Mono, cfg.NewID()
+	v.Seen.IgnoreResults()
 	return &Core{view: v, node: local.New(v), calls: calls.New(v)}
 }
 

@@ -132,6 +132,7 @@ func (c *Core) takeOver() {
 			v.LostAt[n.ID] = v.Now.Mono // its controller may have been lost before this one began
 		}
 	}
+	v.Seen.FollowResults(v.Root)
 	c.dc = dc.New(v)
 	c.settleDoubts()
 }
@@ -151,5 +152,6 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 	if c.dc != nil && (member != v.Member || member == (messaging.MemberID{})) {
 		c.dc.Release(cause)
 		c.dc = nil
+		v.Seen.IgnoreResults()
 	}
 }

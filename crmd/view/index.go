@@ -17,6 +17,18 @@ import (
 type Index struct {
 	nodes  map[string]*nodeIndex // by node uuid
 	config string                // digest of the configuration, of snapshots
+	// noResults: records of operations are not looked at.
+	noResults bool
+}
+
+// IgnoreResults leaves records of operations out of the differences from now on. Only the
+// DC needs them, and they are most of what changes.
+func (x *Index) IgnoreResults() { x.noResults = true }
+
+// FollowResults ends that, from the document that was seen last.
+func (x *Index) FollowResults(root *etree.Element) {
+	x.noResults = false
+	x.Update(root, Scope{all: true})
 }
 
 type nodeIndex struct {
@@ -172,7 +184,9 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	status := document.Section(root, "status")
 	touched := map[part]bool{}
 	for _, p := range s.parts {
-		touched[p] = true
+		if p.resource == "" || !x.noResults {
+			touched[p] = true
+		}
 	}
 	if s.all {
 		for uuid := range x.nodes {
@@ -221,7 +235,7 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 			delete(n.ops, p.resource)
 		}
 	}
-	if whole || len(was) > 0 {
+	if !x.noResults && (whole || len(was) > 0) {
 		n.updateOps(state, was, whole, &d)
 	}
 	return d
