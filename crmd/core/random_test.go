@@ -122,6 +122,7 @@ func newRandomCluster(t *testing.T, seed uint64) *cluster {
 // breakAtRandom lets a dozen faults happen to a cluster, and checks that it recovers
 // from all of them.
 func (c *cluster) breakAtRandom(fault func(node int)) {
+	c.lawful = true
 	c.after(lookEvery, c.look)
 	if c.seed%6 == 1 {
 		c.after(time.Second, func() { c.reconfigure(50*time.Millisecond + c.jitter(200*time.Millisecond)) })
@@ -172,6 +173,9 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 	c.historiesAreTrue()
 	c.cibIsTrue()
 	c.membersAreWhole()
+	c.nothingIsLeftToDo()
+	c.allIsWatched()
+	//c.fencingsAreKnownToAll()
 }
 
 // startWhoIsOut has an operator start the nodes that were fenced, or left.
@@ -206,6 +210,7 @@ func (c *cluster) historiesAreTrue() {
 		for _, o := range slices.Collect(document.All(lrm, "lrm_rsc_op")) {
 			if document.Get(o, "crm-debug-origin") == string(history.OriginTimeout) {
 				o.Parent().RemoveChild(o) // the DC's own word
+				own = slices.DeleteFunc(own, func(line string) bool { return strings.Contains(line, " "+document.ID(o)+" ") })
 			}
 			if document.Get(o, "op-status") == "-1" {
 				c.fatalf("%s is at rest, and %s is pending", n.name, document.ID(o))

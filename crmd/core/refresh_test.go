@@ -4,7 +4,6 @@
 package core
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -23,8 +22,8 @@ func TestRefreshDuringTheFirstRunOfAMonitorEndsAtOnce(t *testing.T) {
 	}
 	first := func() bool {
 		for _, n := range c.nodes {
-			for key, op := range n.lrm.inFlight {
-				if strings.HasPrefix(key, "r0_monitor_") && op.Interval > 0 {
+			for _, op := range n.lrm.runs {
+				if op.Resource == "r0" && op.Interval > 0 {
 					return true
 				}
 			}

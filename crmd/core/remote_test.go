@@ -162,7 +162,7 @@ func TestRandomFaultsWithRemoteNodesNeverMakeAResourceActiveTwice(t *testing.T) 
 			case kind == 4:
 				c.hangs[all[i%2]+" "+[]string{"start", "monitor", "stop"}[c.rng.IntN(3)]+" "+r.name] = true
 			case kind == 5:
-				delete(r.lrm.active, all[i%2])
+				r.lrm.end(all[i%2])
 			case c.dc() != nil:
 				c.dc().do(step.Fence{Token: step.Token(1<<41 + c.seq), Node: "far", Action: "reboot"})
 			}

@@ -178,7 +178,7 @@ func (n *simNode) joinGroup(crm int) func() {
 		if n.crmGen != crm || !n.up {
 			return
 		}
-		if n.noBus {
+		if n.noBus || n.c.ringWaits {
 			n.c.after(50*time.Millisecond, n.joinGroup(crm))
 			return
 		}
@@ -242,11 +242,14 @@ func (c *cluster) cutOff(target string, off bool) {
 		c.fenced[target]++
 		c.blame(target)
 		c.check.died(target)
-		return
 	}
 	for _, n := range c.nodes {
+		if n.name != target || !n.up {
+			continue
+		}
+		n.lrm.diskless = map[string]bool{}
 		for _, r := range all {
-			if n.name == target && n.up && n.lrm.active[r] {
+			if n.lrm.diskless[r] = off && n.lrm.active[r]; n.lrm.active[r] && !off {
 				c.check.start(r, target)
 			}
 		}
@@ -289,7 +292,7 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	ch := &n.c.change
 	if ch.of != n.root || !reflect.DeepEqual(ch.req, req) {
 		*ch = change{of: n.root, req: req}
-		ch.out, ch.err = operation.Apply(n.root, req, operation.Meta{Written: "Fri Jan  2 03:04:05 2026"})
+		ch.out, ch.err = n.c.series.Next(n.root, req, operation.Meta{Written: "Fri Jan  2 03:04:05 2026"})
 		if ch.err == nil && ch.out.Changed {
 			ch.diff = patch.Make(n.root, ch.out.Root)
 		}

@@ -9,9 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/queue"
 )
 
 const dummyMetadata = `<?xml version="1.0"?>
@@ -21,115 +22,129 @@ const dummyMetadata = `<?xml version="1.0"?>
 <parameter name="fake" reloadable="1"><content type="string"/></parameter>
 </parameters><actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`
 
-// simLRM is an executor whose resources are flags, and whose every action takes
-// a while.
+// simLRM is the executor's real queue around agents whose resources are flags, and whose
+// every action takes a while.
 type simLRM struct {
-	n         *simNode
-	boot      string
-	call      int
-	active    map[string]bool
-	busy      map[string]bool
-	queue     map[string][]func(done func())
-	results   map[string]lrmd.Result
-	recurring map[string]lrmd.Op
-	inFlight  map[string]lrmd.Op
-	life      int // of the executor
-	calls     map[string]int
+	n        *simNode
+	boot     string
+	life     int // of the executor
+	core     *queue.Core
+	runs     map[queue.Run]lrmd.Op
+	tick     time.Duration // the latest that was asked for
+	active   map[string]bool
+	promoted map[string]bool
+	diskless map[string]bool // a fence device has taken the disks from under them
+	// last is the latest action that ended for each resource since the machine booted;
+	// a probe counts only as the first.
+	last map[string]string
 }
 
 func newSimLRM(n *simNode) *simLRM {
-	return &simLRM{
-		n: n, boot: fmt.Sprintf("%s.%d", n.name, n.gen), active: map[string]bool{}, busy: map[string]bool{},
-		queue: map[string][]func(func()){}, results: map[string]lrmd.Result{}, recurring: map[string]lrmd.Op{},
-		inFlight: map[string]lrmd.Op{}, calls: map[string]int{},
-	}
+	l := &simLRM{n: n, active: map[string]bool{}, promoted: map[string]bool{}, last: map[string]string{}}
+	l.begin(queue.Saved{})
+	return l
+}
+
+// begin starts an executor on a journal. Nobody watches it yet.
+func (l *simLRM) begin(journal queue.Saved) {
+	l.life++
+	l.boot = fmt.Sprintf("%s.%d.%d", l.n.name, l.n.gen, l.life)
+	l.core, l.runs, l.tick = queue.New(queue.DefaultConfig(2)), map[queue.Run]lrmd.Op{}, 0
+	l.apply(slices.DeleteFunc(l.core.Restore(l.n.c.now, l.n.c.time().Wall, journal), func(o queue.Output) bool {
+		_, report := o.(queue.Report)
+		return report
+	}))
 }
 
 func (l *simLRM) snapshot() lrmd.Snapshot {
-	s := lrmd.Snapshot{Boot: l.boot}
-	for _, k := range slices.Sorted(maps.Keys(l.results)) {
-		s.Results = append(s.Results, l.results[k])
-	}
-	for _, k := range slices.Sorted(maps.Keys(l.recurring)) {
-		s.Recurring = append(s.Recurring, l.recurring[k])
-	}
-	for _, k := range slices.Sorted(maps.Keys(l.inFlight)) {
-		s.InFlight = append(s.InFlight, l.inFlight[k])
-	}
+	s := l.core.Snapshot()
+	s.Boot = l.boot
 	return s
 }
 
 func (l *simLRM) execute(op lrmd.Op) int {
-	l.call++
-	call := l.call
-	key := history.OpKey(op.Resource, op.Action, op.Interval)
-	l.inFlight[key] = op
-	l.calls[key] = call
-	l.enqueue(op.Resource, func(done func()) {
-		if op.Interval > 0 && l.inFlight[key].UserData != op.UserData { // cancelled before it began
-			done()
-			return
-		}
-		l.run(op, call, func(res lrmd.Result) {
-			if res.Status == lrmd.StatusCancelled {
-				done()
-				return
-			}
-			delete(l.inFlight, key)
-			if op.Interval > 0 {
-				l.recurring[key] = op
-				l.repeat(op, call)
-			}
-			done()
-		})
-	})
+	l.n.c.mayAsk(l, op)
+	call, out, err := l.core.Submit(l.n.c.now, op)
+	if err != nil {
+		l.n.c.fatalf("%s: %v", l.n.name, err)
+	}
+	l.apply(out)
 	return call
 }
 
-func (l *simLRM) enqueue(rsc string, f func(done func())) {
-	l.queue[rsc] = append(l.queue[rsc], f)
-	l.pump(rsc)
+func (l *simLRM) cancel(rsc, action string, every time.Duration) bool {
+	known, out := l.core.Cancel(l.n.c.now, queue.Key{Resource: rsc, Action: action, Interval: every})
+	l.apply(out)
+	return known
 }
 
-func (l *simLRM) pump(rsc string) {
-	if l.busy[rsc] || len(l.queue[rsc]) == 0 {
-		return
+func (l *simLRM) forget(rsc string) { l.apply(l.core.Forget(l.n.c.now, rsc)) }
+
+// whileAlive returns f as something that ends with this executor.
+func (l *simLRM) whileAlive(f func()) func() {
+	gen, life := l.n.gen, l.life
+	return func() {
+		if l.n.gen == gen && l.life == life {
+			f()
+		}
 	}
-	f := l.queue[rsc][0]
-	l.queue[rsc] = l.queue[rsc][1:]
-	l.busy[rsc] = true
-	f(func() { l.busy[rsc] = false; l.pump(rsc) })
+}
+
+func (l *simLRM) apply(out []queue.Output) {
+	c := l.n.c
+	for _, o := range out {
+		switch o := o.(type) {
+		case queue.Start:
+			l.run(o.Run, o.Op)
+		case queue.Kill:
+			c.after(c.jitter(5*time.Millisecond), l.whileAlive(func() { l.finish(o.Run, lrmd.Result{Status: lrmd.StatusCancelled}) }))
+		case queue.Report:
+			l.n.later("lrm", 0, step.LRMResult{Result: o.Result})
+		}
+	}
+	if at, ok := l.core.Next(); ok && at != l.tick {
+		l.tick = at
+		c.after(at-c.now, l.whileAlive(func() { l.apply(l.core.Tick(c.now)) }))
+	}
+}
+
+func (l *simLRM) finish(run queue.Run, res lrmd.Result) {
+	delete(l.runs, run)
+	l.apply(l.core.Finished(l.n.c.now, run, res))
 }
 
 // run carries one action out; its effect on the world begins at once and, for a
 // stop, ends with it.
-func (l *simLRM) run(op lrmd.Op, call int, then func(lrmd.Result)) {
-	c, n, gen, life := l.n.c, l.n, l.n.gen, l.life
+func (l *simLRM) run(run queue.Run, op lrmd.Op) {
+	c, n := l.n.c, l.n
+	c.mayRun(l, op)
+	l.runs[run] = op
 	started := c.now
 	rc, forced := c.failures[op.Resource+" "+op.Action+" "+n.name]
 	if !c.certifies(op, n.name) {
 		rc, forced = 1, true
 	}
-	if op.Action == "start" && !forced && !op.Agent.IsConnection() {
+	switch {
+	case forced || op.Agent.IsConnection():
+	case op.Action == "start" || op.Action == "migrate_from":
 		c.tracef("%s starts %s", n.name, op.Resource)
 		c.check.start(op.Resource, n.name)
+	case op.Action == "promote":
+		c.tracef("%s promotes %s", n.name, op.Resource)
+		c.check.start(promotedOf(op.Resource), n.name)
 	}
 	takes := 10*time.Millisecond + c.jitter(40*time.Millisecond)
 	if d, slow := c.slow[op.Resource+" "+op.Action]; slow {
 		takes = d
 	}
 	status := lrmd.StatusDone
-	if c.hangs[op.Resource+" "+op.Action+" "+n.name] {
-		takes = op.Timeout + time.Hour
-	}
-	if op.Timeout > 0 && takes > op.Timeout {
+	if c.hangs[op.Resource+" "+op.Action+" "+n.name] || takes > op.Timeout {
 		takes, status = op.Timeout, lrmd.StatusTimeout
 	}
-	l.afterAnswer(op, takes, func() {
-		if n.gen != gen || l.life != life {
+	l.afterAnswer(op, takes, l.whileAlive(func() {
+		switch _, runs := l.runs[run]; {
+		case !runs: // killed
 			return
-		}
-		switch {
 		case status == lrmd.StatusTimeout:
 			rc = 1
 			if op.Action != "stop" && c.rng.IntN(2) == 0 {
@@ -138,138 +153,87 @@ func (l *simLRM) run(op lrmd.Op, call int, then func(lrmd.Result)) {
 		case !forced:
 			rc = l.act(op)
 		}
-		res := lrmd.Result{
-			Op: op, CallID: call, ExitCode: lrmd.ExitCode(rc), Status: status, Started: epoch.Add(started), Ended: epoch.Add(c.now),
-			Ran: c.now - started,
-		}
-		key := history.OpKey(op.Resource, op.Action, op.Interval)
-		if op.Interval > 0 && l.inFlight[key].UserData != op.UserData && l.recurring[key].UserData != op.UserData {
-			res.Status = lrmd.StatusCancelled // while it ran; it was reported then
-			then(res)
-			return
-		}
-		was, had := l.results[key]
-		l.results[key] = res
-		if !had || op.Interval == 0 || was.ExitCode != res.ExitCode || was.CallID != res.CallID {
-			n.later("lrm", 0, step.LRMResult{Result: res})
-		}
-		then(res)
-	})
+		l.finish(run, lrmd.Result{
+			ExitCode: lrmd.ExitCode(rc), Status: status, Started: epoch.Add(started), Ended: epoch.Add(c.now), Ran: c.now - started,
+		})
+	}))
 }
 
+// promotedOf is what the checker calls the promoted role of a resource.
+func promotedOf(rsc string) string { return rsc + " promoted" }
+
+// act is the agent.
 func (l *simLRM) act(op lrmd.Op) int {
 	if op.Agent.IsConnection() {
 		return l.connect(op)
 	}
 	l.launch(op)
+	rsc := op.Resource
+	if op.Action != "notify" && (op.Action != "monitor" || l.last[rsc] == "") {
+		l.last[rsc] = op.Action
+	}
 	switch op.Action {
-	case "start":
-		l.active[op.Resource] = true
-		return 0
-	case "stop":
-		if l.active[op.Resource] {
-			l.n.c.tracef("%s stopped %s", l.n.name, op.Resource)
+	case "start", "migrate_from":
+		l.active[rsc] = true
+	case "stop", "migrate_to":
+		if l.active[rsc] {
+			l.n.c.tracef("%s stopped %s", l.n.name, rsc)
 		}
-		delete(l.active, op.Resource)
-		l.n.c.check.stop(op.Resource, l.n.name)
-		return 0
-	case "monitor":
-		if !l.active[op.Resource] {
+		l.end(rsc)
+	case "promote", "demote":
+		if l.promoted[rsc] = op.Action == "promote" && l.active[rsc]; !l.promoted[rsc] {
+			l.n.c.check.stop(promotedOf(rsc), l.n.name)
+		}
+		if !l.active[rsc] {
 			return 7
 		}
-		if l.n.c.sick[op.Resource] {
-			return 1
-		}
+	case "monitor":
+		return l.monitor(op)
 	}
 	return 0
 }
 
-func (l *simLRM) repeat(op lrmd.Op, call int) {
-	gen, life := l.n.gen, l.life
-	key := history.OpKey(op.Resource, op.Action, op.Interval)
-	l.n.c.after(op.Interval, func() {
-		if l.n.gen != gen || l.life != life || l.recurring[key].UserData != op.UserData {
-			return
-		}
-		l.enqueue(op.Resource, func(done func()) {
-			if l.recurring[key].UserData != op.UserData {
-				done()
-				return
-			}
-			l.run(op, call, func(lrmd.Result) { done(); l.repeat(op, call) })
-		})
-	})
+func (l *simLRM) end(rsc string) {
+	delete(l.active, rsc)
+	delete(l.promoted, rsc)
+	delete(l.diskless, rsc)
+	l.n.c.check.stop(rsc, l.n.name)
+	l.n.c.check.stop(promotedOf(rsc), l.n.name)
 }
 
-func (l *simLRM) cancel(rsc, action string, every time.Duration) bool {
-	key := history.OpKey(rsc, action, every)
-	op, known := l.recurring[key]
-	if first, waits := l.inFlight[key]; waits {
-		op, known = first, true
-		delete(l.inFlight, key)
+func (l *simLRM) monitor(op lrmd.Op) int {
+	switch {
+	case !l.active[op.Resource]:
+		return 7
+	case l.n.c.sick[op.Resource], l.diskless[op.Resource] && op.Interval > 0:
+		return 1
 	}
-	if known {
-		l.n.later("lrm", 0, step.LRMResult{Result: lrmd.Result{Op: op, CallID: l.calls[key], Status: lrmd.StatusCancelled}})
+	if op.Params["CRM_meta_promoted_max"] != "" {
+		score := cib.AttrUpdate{Node: l.n.name, Name: "master-" + op.Resource, Value: map[bool]string{false: "5", true: "10"}[l.promoted[op.Resource]]}
+		l.n.write(0, func(o *simNode) (cib.Version, error) { return o.attr(score) })
 	}
-	delete(l.recurring, key)
-	delete(l.results, key)
-	return known
-}
-
-func (l *simLRM) forget(rsc string) {
-	for k, r := range l.results {
-		if r.Op.Resource == rsc {
-			delete(l.results, k)
-		}
+	if l.promoted[op.Resource] {
+		return 8
 	}
-	for k, op := range l.recurring {
-		if op.Resource == rsc {
-			delete(l.recurring, k)
-		}
-	}
-	for _, k := range slices.Sorted(maps.Keys(l.inFlight)) {
-		if op := l.inFlight[k]; op.Resource == rsc && op.Interval > 0 {
-			l.cancel(rsc, op.Action, op.Interval)
-		}
-	}
+	return 0
 }
 
 // forgetAll is an executor that was stopped in good order and started again.
-func (l *simLRM) forgetAll() {
-	l.life++
-	l.boot = fmt.Sprintf("%s.%d.%d", l.n.name, l.n.gen, l.life)
-	l.busy, l.queue = map[string]bool{}, map[string][]func(func()){}
-	l.results, l.recurring, l.inFlight = map[string]lrmd.Result{}, map[string]lrmd.Op{}, map[string]lrmd.Op{}
-}
+func (l *simLRM) forgetAll() { l.begin(queue.Saved{LastCall: l.core.Saved().LastCall}) }
 
 // restart kills the executor and starts it again: what was in flight is lost,
 // whether it took effect or not; recurring operations go on.
 func (l *simLRM) restart() {
 	c := l.n.c
-	c.tracef("executor of %s restarts, %d in flight", l.n.name, len(l.inFlight))
-	l.life++
-	l.boot = fmt.Sprintf("%s.%d.%d", l.n.name, l.n.gen, l.life)
-	l.busy, l.queue = map[string]bool{}, map[string][]func(func()){}
-	for _, key := range slices.Sorted(maps.Keys(l.inFlight)) {
-		op := l.inFlight[key]
+	c.tracef("executor of %s restarts, %d in flight", l.n.name, len(l.runs))
+	for _, run := range slices.Sorted(maps.Keys(l.runs)) {
+		op := l.runs[run]
 		if _, forced := c.failures[op.Resource+" "+op.Action+" "+l.n.name]; !forced && c.rng.IntN(2) == 0 {
 			l.act(op)
 		}
-		if op.Interval == 0 {
-			l.results[key] = lrmd.Result{
-				Op: op, CallID: l.calls[key], ExitCode: 1, Status: lrmd.StatusError, Lost: true,
-				Started: epoch.Add(c.now), Ended: epoch.Add(c.now),
-			}
-		} else {
-			l.recurring[key] = op
-		}
 	}
-	clear(l.inFlight)
-	for _, key := range slices.Sorted(maps.Keys(l.recurring)) {
-		l.repeat(l.recurring[key], l.calls[key])
-	}
-	snap := l.snapshot()
-	l.n.later("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: snap})
+	l.begin(l.core.Saved())
+	l.n.later("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: l.snapshot()})
 }
 
 // checker is the outside witness: it knows the truth about what is active and
@@ -293,7 +257,7 @@ func (k *checker) start(rsc, node string) {
 		k.active[rsc] = m
 	}
 	for other := range m {
-		if other != node {
+		if other != node && rsc != cloned {
 			k.violation = fmt.Sprintf("%s started on %s while active on %s", rsc, node, other)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
 )
@@ -60,7 +59,7 @@ func (c *cluster) crashRemote(r *simNode) {
 	c.tracef("%s crashes", r.name)
 	c.blame(r.name)
 	if h := r.far.host; h != nil {
-		delete(h.lrm.active, r.far.container)
+		h.lrm.end(r.far.container)
 	}
 	r.up, r.far = false, &farSide{container: r.far.container}
 	r.gen++
@@ -111,11 +110,7 @@ func (l *simLRM) afterAnswer(op lrmd.Op, takes time.Duration, end func()) {
 	until := c.now + op.Timeout
 	var look func()
 	look = func() {
-		asks := op.Action == "start" || op.Action == "migrate_from"
-		if op.Interval > 0 {
-			key := history.OpKey(op.Resource, op.Action, op.Interval)
-			asks = l.recurring[key].UserData == op.UserData || l.inFlight[key].UserData == op.UserData
-		}
+		asks := op.Action == "start" || op.Action == "migrate_from" || op.Interval > 0
 		if op.Agent.IsConnection() && asks && !c.remote(op.Resource).answers() && c.now < until {
 			c.after(200*time.Millisecond, look)
 			return

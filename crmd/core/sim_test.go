@@ -7,7 +7,6 @@ import (
 	"container/heap"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,12 +41,15 @@ type cluster struct {
 	remotes []*simNode
 	// stalls is until when no write gets through, because the ring is broken and nobody knows yet.
 	stalls time.Duration
-	part   map[int]int // node index → partition
-	ring   uint64
-	client uint64
-	config string
-	log    []string
-	check  checker
+	// ringWaits: no ring forms before a member whose daemon died is back or given up.
+	ringWaits bool
+	postponed []func()
+	part      map[int]int // node index → partition
+	ring      uint64
+	client    uint64
+	config    string
+	log       []string
+	check     checker
 	// fenceOK tells whether a fence device works.
 	fenceOK func(target string) bool
 	fenced  map[string]int
@@ -80,6 +82,7 @@ type cluster struct {
 	grounds    []certificate.Kind // of the last start
 	told       []string           // what alert agents were told, each with the node that did
 	change     change             // the last one of a CIB
+	series     operation.Series
 	// computing is how long the policy engine takes over the usual.
 	computing time.Duration
 	// sick are resources whose monitors fail though they run.
@@ -90,7 +93,9 @@ type cluster struct {
 	judged  bool // a fencing without a reason is a fault
 	reasons map[string]time.Duration
 	named   map[string]time.Duration // when a log last said why a node is to be fenced
-	unknown map[string]time.Duration // since when something runs that the CIB calls stopped
+	since   map[string]time.Duration // when things began that must not last
+	lawful  bool                     // the laws are checked
+	orders  []order
 	verbose bool
 	record  bool // the log has all that the controllers do
 }
@@ -155,7 +160,7 @@ func newCluster(t *testing.T, seed uint64, n int, config string) *cluster {
 		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 1)), part: map[int]int{}, config: config,
 		fenceOK: func(string) bool { return true }, fenced: map[string]int{}, failures: map[string]int{}, slow: map[string]time.Duration{}, writeTakes: map[string]time.Duration{},
 		check: newChecker(), sick: map[string]bool{}, hangs: map[string]bool{}, reasons: map[string]time.Duration{},
-		named: map[string]time.Duration{}, unknown: map[string]time.Duration{}, verbose: *simSeed != 0,
+		named: map[string]time.Duration{}, since: map[string]time.Duration{}, verbose: *simSeed != 0,
 	}
 	c.schedule = decide
 	for i := range n {
@@ -375,141 +380,6 @@ const reasonLasts = 3 * time.Minute
 
 // blame notes a reason to fence a node.
 func (c *cluster) blame(node string) { c.reasons[node] = c.now }
-
-// --- ring, group, quorum
-
-func (c *cluster) view(n *simNode) messaging.QuorumView {
-	v := messaging.QuorumView{Ring: messaging.RingID{Rep: 1, Seq: c.ring}, Self: n.id}
-	for _, o := range c.nodes {
-		member := o.up && c.part[o.i] == c.part[n.i]
-		if member {
-			v.TotalVotes++
-		}
-		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member})
-	}
-	v.Quorum = uint32(len(c.nodes)/2 + 1)
-	v.Quorate = v.TotalVotes >= v.Quorum
-	return v
-}
-
-// membership tells everybody of a new ring: views and configuration changes.
-func (c *cluster) membership() {
-	c.ring++
-	for _, n := range c.nodes {
-		if !n.up || n.noBus {
-			continue
-		}
-		v := c.view(n)
-		n.later("quorum", c.jitter(3*time.Millisecond), step.Quorum{View: v})
-	}
-	for _, p := range c.partitions() {
-		c.groupChange(nil, nil, p)
-	}
-}
-
-func (c *cluster) partitions() []int {
-	var list []int
-	for i := range c.nodes {
-		list = append(list, c.part[i])
-	}
-	slices.Sort(list)
-	return slices.Compact(list)
-}
-
-// groupChange delivers a configuration change to the controllers of a
-// partition. Each compares it with the members that it knew.
-func (c *cluster) groupChange(joined, left []messaging.MemberChange, part int) {
-	var members []messaging.MemberID
-	for _, n := range c.nodes {
-		if n.inGroup && c.part[n.i] == part {
-			members = append(members, n.member)
-		}
-	}
-	ring := messaging.RingID{Rep: 1, Seq: c.ring}
-	for _, n := range c.nodes {
-		if !n.inGroup || c.part[n.i] != part {
-			continue
-		}
-		cc := &messaging.ConfigChange{Ring: ring, Members: members}
-		for _, m := range members {
-			if !slices.Contains(n.known(), m) {
-				cc.Joined = append(cc.Joined, messaging.MemberChange{Member: m, Reason: messaging.ReasonJoin})
-			}
-		}
-		for _, m := range n.known() {
-			if !slices.Contains(members, m) {
-				ch := messaging.MemberChange{Member: m, Reason: messaging.ReasonNodeDown}
-				for _, l := range left {
-					if l.Member == m {
-						ch = l
-					}
-				}
-				cc.Left = append(cc.Left, ch)
-			}
-		}
-		n.setKnown(members)
-		if len(cc.Joined)+len(cc.Left) > 0 {
-			n.later("group", c.jitter(3*time.Millisecond), step.ConfigChange{Change: cc})
-		}
-	}
-	_ = joined
-}
-
-func (n *simNode) known() []messaging.MemberID     { return n.knows }
-func (n *simNode) setKnown(m []messaging.MemberID) { n.knows = slices.Clone(m) }
-
-func (c *cluster) send(n *simNode, m *wire.Message) {
-	b, err := wire.Encode(m)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	from := n.member
-	for _, o := range c.nodes {
-		if o.inGroup && c.part[o.i] == c.part[n.i] {
-			msg, err := wire.Decode(b)
-			if err != nil {
-				c.t.Fatal(err)
-			}
-			if c.lose != nil && c.lose(n, o, msg) {
-				continue
-			}
-			o.later("group", c.jitter(2*time.Millisecond), step.Message{From: from, Msg: msg})
-		}
-	}
-}
-
-// split puts nodes into partitions; heal brings them together.
-func (c *cluster) split(part map[int]int) {
-	c.tracef("partition %v", part)
-	for _, n := range c.nodes {
-		c.blame(n.name)
-	}
-	c.part = part
-	if len(c.remotes) > 0 {
-		c.stalls = c.now + time.Second + 5*time.Millisecond
-	}
-	c.after(time.Second, c.membership)
-}
-
-func (c *cluster) heal() {
-	c.tracef("heal")
-	c.part = map[int]int{}
-	// The CIBs meet, before the groups or after: the best version wins.
-	var best *simNode
-	for _, n := range c.nodes {
-		if n.up && (best == nil || operation.VersionOf(best.root).Compare(operation.VersionOf(n.root)) < 0) {
-			best = n
-		}
-	}
-	for _, n := range c.nodes {
-		if n.up && n != best {
-			n.root, n.table = best.root, best.table
-			root := n.root
-			n.later("cib", c.jitter(12*time.Millisecond), step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
-		}
-	}
-	c.membership()
-}
 
 // --- what tests ask
 

@@ -23,8 +23,12 @@ func (c *cluster) killMessaging(i int, back time.Duration) {
 	n.inGroup, n.noBus = false, true
 	c.part = map[int]int{i: 9}
 	n.do(step.GroupLost{})
+	c.ringWaits = true
 	if back > time.Second { // the token timeout
-		c.after(time.Second, c.membership)
+		c.after(time.Second, func() {
+			c.ringGoesOn()
+			c.membership()
+		})
 	}
 	c.after(back, func() {
 		c.tracef("messaging daemon of %s is back", n.name)

@@ -26,21 +26,16 @@ const (
 // again.
 func (c *cluster) look() {
 	for _, n := range c.nodes {
+		n.longWithoutQuorum()
 		joined := n.up && n.crm && n.inGroup && n.core.node.Joined() && n.core.View().Quorate
 		for _, r := range all {
 			key := r + " on " + n.name
-			if !joined || !n.lrm.active[r] || n.saysRuns(r) {
-				delete(c.unknown, key)
-				continue
-			}
-			since, known := c.unknown[key]
-			if !known {
-				c.unknown[key] = c.now
-			} else if c.now-since > unknownLasts {
+			if c.lasts(key, joined && n.lrm.active[r] && !n.saysRuns(r), unknownLasts) {
 				c.check.violation = key + " is active since long, and the CIB calls it stopped"
 			}
 		}
 	}
+	c.oneDCInEachRing()
 	c.after(lookEvery, c.look)
 }
 
@@ -48,7 +43,7 @@ func (n *simNode) saysRuns(rsc string) bool {
 	state := n.core.view.NodeState(n.core.view.UUID())
 	for r := range document.All(state, "lrm_resource") {
 		if document.ID(r) == rsc {
-			return history.Runs(document.ChildWith(r, "lrm_rsc_op", "id", rsc+"_last_0"))
+			return history.Runs(history.Last(r))
 		}
 	}
 	return false

@@ -5,7 +5,6 @@ package sim
 
 import (
 	"cmp"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit"
 )
 
 // A mutant is the core with one planted fault: text of a file replaced. A
@@ -197,38 +198,11 @@ func TestCheckersCatchMutants(t *testing.T) {
 }
 
 func (m *mutant) test(t *testing.T) {
-	file, err := filepath.Abs(filepath.Join("..", "..", "messaging", m.path()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	src, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n := strings.Count(string(src), m.old); n != 1 {
-		t.Fatalf("%q stands %d times in %s", m.old, n, m.file)
-	}
 	p := plans[m.name]
 	if strings.HasPrefix(m.file, "qdevice/disk/") {
 		p.pkg = "../../messaging/qdevice/disk"
 	}
-	dir := t.TempDir()
-	changed := filepath.Join(dir, filepath.Base(m.file))
-	if err := os.WriteFile(changed, []byte(strings.Replace(string(src), m.old, m.new, 1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{file: changed}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	list := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(list, overlay, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	bin := filepath.Join(dir, "mutant.test")
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-overlay", list, "-o", bin, cmp.Or(p.pkg, ".")).CombinedOutput(); err != nil {
-		t.Fatalf("go test -c: %v\n%s", err, out)
-	}
+	bin := testkit.Plant(t, cmp.Or(p.pkg, "."), filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)
 	run := exec.CommandContext(t.Context(), bin, "-test.run", cmp.Or(m.run, usual), "-test.timeout", "20m")
 	run.Env = append(os.Environ(), "QUORATE_SIM_FIRST=0", "QUORATE_SIM_SEEDS="+mutantSeeds, "QUORATE_SIM_TRACE=", "QUORATE_SIM_FAILFAST=1", "QUORATE_SIM_DEPTH=5", "QUORATE_SIM_QUORUM="+p.kind, "QUORATE_SIM_LINKS="+p.links, "QUORATE_SEEDS="+mutantSeeds)
 	out, err := run.CombinedOutput()
@@ -299,12 +273,6 @@ func firstRule(out string) string {
 // more is found in each run of the tests, not when somebody plants it.
 func TestMutantsFit(t *testing.T) {
 	for _, m := range mutants {
-		src, err := os.ReadFile(filepath.Join("..", "..", "messaging", m.path()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if n := strings.Count(string(src), m.old); n != 1 {
-			t.Errorf("%s: %q stands %d times in %s", m.name, m.old, n, m.path())
-		}
+		testkit.Changed(t, filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)
 	}
 }

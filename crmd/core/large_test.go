@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"flag"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+var simResources = flag.Int("sim.resources", 48, "resources of the large cluster")
+
+func TestSixteenNodesRecoverFromTheLossOfFourInOneTransition(t *testing.T) {
+	var more strings.Builder
+	for i := len(all); i < *simResources; i++ {
+		fmt.Fprintf(&more, `<primitive id="r%d" class="ocf" provider="pacemaker" type="Dummy">
+<operations><op id="r%[1]dm" name="monitor" interval="60s"/></operations></primitive>`, i)
+	}
+	c := newCluster(t, 1, 16, strings.NewReplacer("</resources><constraints/>", more.String()+`</resources><constraints/>
+<rsc_defaults><meta_attributes id="d"><nvpair id="d1" name="resource-stickiness" value="100"/></meta_attributes></rsc_defaults>`,
+		"node1 node2 node3 node4 node5", "node13 node14 node15 node16").Replace(fencing3()))
+	for i := range c.nodes {
+		c.boot(i)
+	}
+	c.waitFor("all started", 10*time.Minute, func() bool { return c.check.starts >= *simResources && c.idle() })
+	before, lost := c.dc().core.dc.Transition(), 0
+	for _, n := range c.nodes[12:] {
+		delete(n.lrm.active, "fence")
+		lost += len(n.lrm.active)
+		c.crash(n.i)
+	}
+	took := c.waitFor("recovery", 10*time.Minute, func() bool { return c.check.starts >= *simResources+lost && c.idle() })
+	transitions := c.dc().core.dc.Transition() - before
+	t.Logf("%d of %d resources were back after %v; transitions: %d", lost, *simResources, took, transitions)
+	if lost < *simResources/5 || transitions != 1 || len(c.fenced) != 4 || c.check.starts != *simResources+lost {
+		c.fatalf("%d transitions, %d starts, fenced %v", transitions, c.check.starts, c.fenced)
+	}
+	c.cibIsTrue()
+}

@@ -1,0 +1,78 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/quorate/quorate/internal/testkit"
+)
+
+// mutants are faults that the seeded clusters of this package have to notice.
+var mutants = []struct{ name, file, old, planted string }{
+	{"a failed fencing counts as done", "crmd/dc/fence.go", "if e.State == fencing.StateFailed {", "if false {"},
+	{"a fenced node keeps its history", "crmd/dc/fence.go", "d.eraseHistory(n.UUID(), then)", "d.eraseAttributes(n, then)"},
+	{"a device is believed while its target is in the ring", "crmd/core/doubt.go", "if n.Ring && !e.Manual() && !v.Left[n.ID] {", "if false {"},
+	{"a node that is back counts as fenced", "crmd/core/membership.go", "delete(v.ExpectDown, j.Member.Node)", ""},
+	{"a controller that died counts as having left", "crmd/core/membership.go", "if l.Reason == messaging.ReasonLeave {\n\t\tv.ExpectDown", "if true {\n\t\tv.ExpectDown"},
+	{"a DC that lost an election stays one", "crmd/core/election.go", "if c.dc != nil && (member != v.Member ||", "if false && (member != v.Member ||"},
+	{"quorum is always there", "crmd/dc/identity.go", "have := \"0\"", "have := \"1\""},
+	{"nobody waits for a node that is cut off", "crmd/dc/isolation.go", "return min(wait, d.Cfg.IsolationLimit)", "return 0 * wait"},
+	{"actions on a lost node are awaited", "crmd/dc/identity.go", "d.failNode(n)", ""},
+	{"a failed action is confirmed as done", "crmd/dc/change.go", "d.confirm(id, e.failed(), canFail, false)\n\td.failure(e, canFail, false)", "d.confirm(id, false, canFail, false)"},
+	{"a failed monitor is no news", "crmd/dc/change.go", "d.wantAfter(e.opKey+\" \"+e.uuid, what+e.opKey)", ""},
+	{"a failure counts twice", "crmd/dc/fire.go", "value := \"value++\"", "value := \"value+=2\""},
+	{"a joining node's history is not compared", "crmd/dc/join.go", "if !j.Written && !d.hasHistory(n, j.LRM) {", "if false {"},
+	{"plans are made before own writes show", "crmd/dc/compute.go", "case len(d.writes) > 0 || d.behind():", "case false:"},
+	{"a certificate calls a running resource stopped", "crmd/dc/certify.go", "return certificate.MayRun,", "return certificate.Stopped,"},
+	{"a stop leaves the monitor running", "crmd/local/invoke.go", "if changesState(op.Action) {", "if false {"},
+	{"a promotion leaves the monitor of the other role", "crmd/local/invoke.go", "l.cancelOp(rsc, op, every, func(err error, _ int) {", "l.cancelOp(rsc, op, 0, func(err error, _ int) {"},
+	{"a lost write is not compared", "crmd/local/node.go", "if ours && err != nil && !view.NoSuch(err) {", "if ours && false {"},
+	{"a node without messaging runs on", "crmd/local/alone.go", "l.Now.Mono + cutOffAfter}", "l.Now.Mono + time.Hour}"},
+	{"a watchdog is fed without quorum", "crmd/local/watchdog.go", "IfQuorate: runs", "IfQuorate: runs && false"},
+	{"a start on a remote node is not recorded first", "crmd/local/invoke.go", "if l.on != 0 && (op.Action == \"start\"", "if false && (op.Action == \"start\""},
+	{"a failed stop counts as stopped", "crmd/history/node.go", "case r.unproven && !pending", "case !pending"},
+	{"a new controller overlooks what is under way", "crmd/history/node.go", "if op.Interval == 0 && op.Action != \"notify\" {", "if false {"},
+	{"operations of a resource overlap", "lrmd/queue/queue.go", "\tr.busy = e\n", "\n"},
+	{"a monitor runs once", "lrmd/queue/queue.go", "c.arm(e, now+e.op.Interval)", ""},
+	{"a monitor reports only its first result", "lrmd/queue/queue.go", "if e.reported && v == e.last && !e.op.Every {", "if e.reported {"},
+	{"results are not remembered", "lrmd/queue/queue.go", "c.history[KeyOf(res.Op)] = res", ""},
+	{"a lost operation counts as done", "lrmd/queue/state.go", "res := lost(p, wall)", "res := lrmd.Result{Op: p.Op, CallID: p.CallID}"},
+	{"call ids begin again after a restart", "lrmd/queue/state.go", "c.lastCall = s.LastCall", "s.Recurring = nil"},
+	{"any certificate will do", "lrmd/certificate/certificate.go", "if !needed || op.Action != \"start\" {", "if needed || !needed {"},
+	{"an action waits for one of its inputs", "transition/machine/machine.go", "syn.waiting++", "syn.waiting = 1"},
+	{"a failed action releases what waits for it", "transition/machine/machine.go", "if a.failed && dep.src.Priority < transition.Infinity {", "if false {"},
+	{"an action is done once it is fired", "transition/machine/machine.go", "if a.early || value.True(", "if true || value.True("},
+	{"a node's jobs are never counted down", "transition/machine/machine.go", "m.load.remove(a.src)", ""},
+	{"what is under way is fired again", "transition/machine/machine.go", "if a.done || a.fired {", "if a.done {"},
+}
+
+// A mutant that fits no more is found in each run of the tests, not when somebody plants it.
+func TestMutantsFit(t *testing.T) {
+	for _, m := range mutants {
+		testkit.Changed(t, filepath.Join("..", "..", m.file), m.old, m.planted)
+	}
+}
+
+func TestClustersCatchMutants(t *testing.T) {
+	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
+		t.Skip("QUORATE_SIM_MUTANTS is not set")
+	}
+	complaint := regexp.MustCompile(`--- FAIL: (\S+)(?s:.*?)((_test.go:\d+|panic): .*)`)
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			bin := testkit.Plant(t, ".", filepath.Join("..", "..", m.file), m.old, m.planted)
+			out, _ := exec.CommandContext(t.Context(), bin, "-test.skip=Mutants", "-test.failfast", "-test.timeout=5m").CombinedOutput()
+			found := complaint.FindSubmatch(out)
+			if found == nil {
+				t.Fatalf("nobody noticed: %.300s", out)
+			}
+			t.Logf("caught by %s: %.120s", found[1], found[2])
+		})
+	}
+}

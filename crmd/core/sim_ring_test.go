@@ -1,0 +1,163 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+func (c *cluster) view(n *simNode) messaging.QuorumView {
+	v := messaging.QuorumView{Ring: messaging.RingID{Rep: 1, Seq: c.ring}, Self: n.id}
+	for _, o := range c.nodes {
+		member := o.up && c.part[o.i] == c.part[n.i]
+		if member {
+			v.TotalVotes++
+		}
+		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member})
+	}
+	v.Quorum = uint32(len(c.nodes)/2 + 1)
+	v.Quorate = v.TotalVotes >= v.Quorum
+	return v
+}
+
+// membership tells everybody of a new ring: views and configuration changes.
+func (c *cluster) membership() {
+	if c.ringWaits {
+		c.postponed = append(c.postponed, c.membership)
+		return
+	}
+	c.ring++
+	for _, n := range c.nodes {
+		if !n.up || n.noBus {
+			continue
+		}
+		v := c.view(n)
+		n.later("quorum", c.jitter(3*time.Millisecond), step.Quorum{View: v})
+	}
+	for _, p := range c.partitions() {
+		c.groupChange(nil, nil, p)
+	}
+}
+
+func (c *cluster) partitions() []int {
+	var list []int
+	for i := range c.nodes {
+		list = append(list, c.part[i])
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// groupChange delivers a configuration change to the controllers of a
+// partition. Each compares it with the members that it knew.
+func (c *cluster) groupChange(joined, left []messaging.MemberChange, part int) {
+	if c.ringWaits {
+		c.postponed = append(c.postponed, func() { c.groupChange(joined, left, part) })
+		return
+	}
+	var members []messaging.MemberID
+	for _, n := range c.nodes {
+		if n.inGroup && c.part[n.i] == part {
+			members = append(members, n.member)
+		}
+	}
+	ring := messaging.RingID{Rep: 1, Seq: c.ring}
+	for _, n := range c.nodes {
+		if !n.inGroup || c.part[n.i] != part {
+			continue
+		}
+		cc := &messaging.ConfigChange{Ring: ring, Members: members}
+		for _, m := range members {
+			if !slices.Contains(n.known(), m) {
+				cc.Joined = append(cc.Joined, messaging.MemberChange{Member: m, Reason: messaging.ReasonJoin})
+			}
+		}
+		for _, m := range n.known() {
+			if !slices.Contains(members, m) {
+				ch := messaging.MemberChange{Member: m, Reason: messaging.ReasonNodeDown}
+				for _, l := range left {
+					if l.Member == m {
+						ch = l
+					}
+				}
+				cc.Left = append(cc.Left, ch)
+			}
+		}
+		n.setKnown(members)
+		if len(cc.Joined)+len(cc.Left) > 0 {
+			n.later("group", c.jitter(3*time.Millisecond), step.ConfigChange{Change: cc})
+		}
+	}
+}
+
+func (n *simNode) known() []messaging.MemberID     { return n.knows }
+func (n *simNode) setKnown(m []messaging.MemberID) { n.knows = slices.Clone(m) }
+
+func (c *cluster) send(n *simNode, m *wire.Message) {
+	b, err := wire.Encode(m)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	from := n.member
+	for _, o := range c.nodes {
+		if o.inGroup && c.part[o.i] == c.part[n.i] {
+			msg, err := wire.Decode(b)
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			if c.lose != nil && c.lose(n, o, msg) {
+				continue
+			}
+			o.later("group", c.jitter(2*time.Millisecond), step.Message{From: from, Msg: msg})
+		}
+	}
+}
+
+// split puts nodes into partitions; heal brings them together.
+func (c *cluster) split(part map[int]int) {
+	c.tracef("partition %v", part)
+	for _, n := range c.nodes {
+		c.blame(n.name)
+	}
+	c.part = part
+	if len(c.remotes) > 0 {
+		c.stalls = c.now + time.Second + 5*time.Millisecond
+	}
+	c.after(time.Second, c.membership)
+}
+
+func (c *cluster) heal() {
+	c.tracef("heal")
+	c.part = map[int]int{}
+	// The CIBs meet, before the groups or after: the best version wins.
+	var best *simNode
+	for _, n := range c.nodes {
+		if n.up && (best == nil || operation.VersionOf(best.root).Compare(operation.VersionOf(n.root)) < 0) {
+			best = n
+		}
+	}
+	for _, n := range c.nodes {
+		if n.up && n != best {
+			n.root, n.table = best.root, best.table
+			root := n.root
+			n.later("cib", c.jitter(12*time.Millisecond), step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
+		}
+	}
+	c.ringGoesOn()
+	c.membership()
+}
+
+func (c *cluster) ringGoesOn() {
+	postponed := c.postponed
+	c.ringWaits, c.postponed = false, nil
+	for _, f := range postponed {
+		f()
+	}
+}
