@@ -44,7 +44,7 @@ func TestQueriesInAStreamAreAnsweredAsCallsAre(t *testing.T) {
 
 func TestTheStreamOfQueriesTakesNoWrite(t *testing.T) {
 	c, _ := serve(t)
-	stream, err := cibv1.NewStoreClient(c.conn.ClientConn).Queries(t.Context())
+	stream, err := cibv1.NewStoreClient(c.conn).Queries(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

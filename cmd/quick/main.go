@@ -22,9 +22,8 @@ func main() {
 	tools := quick.Tools()
 	for _, t := range tools {
 		if t.Name == name {
-			ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+			ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 			code := quick.CarryOut(ctx, t, cli.OS(name), os.Args[1:])
-			stop()
 			os.Exit(code)
 		}
 	}

@@ -16,7 +16,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 // maxDirect bounds the direct connections of one client: each costs both sides a
@@ -25,31 +27,137 @@ const maxDirect = 32
 
 // A DirectConn is a connection whose streams in both directions have sockets of
 // their own, which costs a fraction of what gRPC's framing does; all else goes
-// over gRPC.
+// over gRPC, a call that comes alone by a [line].
 type DirectConn struct {
-	*grpc.ClientConn
 	path string
 	dial opener
 	open atomic.Int32
+
+	life context.Context //nolint:containedctx // ends with Close
+	end  context.CancelFunc
+
+	turn sync.Mutex // held for a whole call
+	line *line      // guarded by turn
+
+	mu   sync.Mutex
+	conn *grpc.ClientConn // guarded by mu; most tools never need it
 }
 
-// DialDirect is [Dial] for a daemon with streams that must be fast.
+// DialDirect is [Dial] for a daemon with streams or calls that must be fast.
 func DialDirect(path string, options ...DialOption) (*DirectConn, error) {
-	conn, err := Dial(path, options...)
+	life, end := context.WithCancel(context.Background())
+	return &DirectConn{path: path, dial: openerOf(options), life: life, end: end}, nil
+}
+
+var errClosing = status.Error(codes.Canceled, "ipc: the client is closed")
+
+// shared returns the connection that takes any number of calls at a time.
+func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.life.Err() != nil {
+		return nil, errClosing
+	}
+	if c.conn == nil {
+		c.conn, err = Dial(c.path, Through(c.dial))
+	}
+	return c.conn, err
+}
+
+// Close ends the calls under way. Direct streams end with their contexts.
+func (c *DirectConn) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.end(); c.conn != nil {
+		return c.conn.Close()
+	}
+	return nil
+}
+
+// Invoke makes a call.
+func (c *DirectConn) Invoke(ctx context.Context, method string, req, reply any, opts ...grpc.CallOption) error {
+	if err := c.invokeAlone(ctx, method, req, reply, opts); !errors.Is(err, errNotTaken) {
+		return err
+	}
+	conn, err := c.shared()
+	if err != nil {
+		return err
+	}
+	return conn.Invoke(ctx, method, req, reply, opts...)
+}
+
+// invokeAlone makes a call over the line, or returns errNotTaken.
+func (c *DirectConn) invokeAlone(ctx context.Context, method string, req, reply any, opts []grpc.CallOption) error {
+	server := new(peer.Peer)
+	for _, o := range opts {
+		if p, ok := o.(grpc.PeerCallOption); ok {
+			server = p.PeerAddr
+		} else if matters(o) {
+			return errNotTaken
+		}
+	}
+	if m, ok := req.(proto.Message); !ok || proto.Size(m) > maxLineRequest || ctx.Err() != nil || c.life.Err() != nil || !c.turn.TryLock() {
+		return errNotTaken
+	}
+	defer c.turn.Unlock()
+	if c.line == nil {
+		l, err := c.openLine(ctx)
+		if err != nil {
+			return errNotTaken // the other connection tells why
+		}
+		c.line = l
+	}
+	answer, err := c.line.call(ctx, method, req, reply)
+	if !errors.Is(err, errNotTaken) {
+		server.Addr = c.line.conn.RemoteAddr()
+	}
+	if err != nil || !c.line.usable() {
+		c.line.close()
+		c.line = nil
+	}
+	switch {
+	case err == nil:
+		return answer.Err()
+	case errors.Is(err, errNotTaken):
+		return err
+	case ctx.Err() != nil:
+		return status.FromContextError(ctx.Err()).Err()
+	case c.life.Err() != nil:
+		return errClosing
+	}
+	return status.Error(codes.Unavailable, "ipc: connection ended: "+err.Error())
+}
+
+func (c *DirectConn) openLine(ctx context.Context) (*line, error) {
+	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	conn, err := c.dial(dialing, c.path)
 	if err != nil {
 		return nil, err
 	}
-	return &DirectConn{ClientConn: conn, path: path, dial: openerOf(options)}, nil
+	l, err := newLine(c.life, conn)
+	if err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return l, nil
+}
+
+func (c *DirectConn) sharedStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	conn, err := c.shared()
+	if err != nil {
+		return nil, err
+	}
+	return conn.NewStream(ctx, desc, method, opts...)
 }
 
 // NewStream begins a stream.
 func (c *DirectConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	if !desc.ClientStreams || !desc.ServerStreams || slices.ContainsFunc(opts, matters) {
-		return c.ClientConn.NewStream(ctx, desc, method, opts...)
+		return c.sharedStream(ctx, desc, method, opts...)
 	}
 	if c.open.Add(1) > maxDirect {
 		c.open.Add(-1)
-		return c.ClientConn.NewStream(ctx, desc, method, opts...)
+		return c.sharedStream(ctx, desc, method, opts...)
 	}
 	s, err := c.openDirect(ctx, method)
 	if err != nil {
