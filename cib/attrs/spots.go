@@ -70,7 +70,7 @@ func (n *nodeSpots) follow(of *etree.Element) bool {
 			return false
 		}
 		for j, was := range before {
-			if is := set.Child[j]; is != was && pairName(is) != pairName(was) {
+			if is := set.Child[j]; !document.Shared(is, was) && pairName(is) != pairName(was) {
 				return false
 			}
 		}

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
@@ -39,6 +40,8 @@ type changes struct {
 	room int64    // its length
 	full int64    // bytes after which the next one begins
 	sync func(*os.File) error
+
+	patches patch.Series
 }
 
 func newChanges(dir string) changes {
@@ -97,12 +100,12 @@ func (c *changes) end() {
 // attached reports whether the part that is written is still the file in the folder:
 // the folder may have been emptied or replaced.
 func (c *changes) attached() bool {
-	own, err := c.part.Stat()
-	if err != nil {
-		return false
-	}
-	there, err := os.Lstat(filepath.Join(c.dir, partName(c.n)))
-	return err == nil && os.SameFile(own, there)
+	// Once a file's times were asked for, Linux stores new ones with the next write, which
+	// can double the work of a sync.
+	var own, there unix.Statx_t
+	return unix.Statx(int(c.part.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_INO, &own) == nil &&
+		unix.Statx(unix.AT_FDCWD, filepath.Join(c.dir, partName(c.n)), unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO, &there) == nil &&
+		own.Ino == there.Ino && own.Dev_major == there.Dev_major && own.Dev_minor == there.Dev_minor
 }
 
 // write makes records durable. After an error the part is not written any more:

@@ -230,7 +230,7 @@ func (s *Store) Add(versions ...*etree.Element) error {
 	for _, root := range versions {
 		next := bare(root)
 		n := len(records)
-		if records = appendRecord(records, base, last, next); len(records) > n {
+		if records = s.log.appendRecord(records, base, last, next); len(records) > n {
 			base = ""
 		}
 		last = next

@@ -12,7 +12,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/patch"
 )
 
 // A record is one line of text and the change itself:
@@ -33,8 +32,8 @@ var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc
 
 // appendRecord adds the record of a change, or nothing where there is none. Both
 // documents are bare.
-func appendRecord(b []byte, base string, old, next *etree.Element) []byte {
-	forward := patch.Make(old, next)
+func (c *changes) appendRecord(b []byte, base string, old, next *etree.Element) []byte {
+	forward := c.patches.Make(old, next)
 	if forward == nil {
 		return b
 	}
@@ -43,7 +42,7 @@ func appendRecord(b []byte, base string, old, next *etree.Element) []byte {
 		document.Set(e, "base", base)
 	}
 	e.AddChild(forward)
-	e.AddChild(patch.Make(next, old))
+	e.AddChild(c.patches.Make(next, old))
 	body := append(document.Compact(e), '\n')
 	b = fmt.Appendf(b, recordHead, crc32.Checksum(body, castagnoli()), len(body))
 	return append(b, body...)

@@ -52,7 +52,7 @@ func TestNoSystemCallCostsWhatWasAcknowledged(t *testing.T) {
 		t.Skip("it takes strace, and is not for a short run")
 	}
 	versions, faults := grown(versionsStored), 0
-	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs fstat newfstatat getdents64") {
+	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs statx newfstatat getdents64") {
 		_, calls := storeUnder(t, t.TempDir(), "trace="+call)
 		if calls == 0 {
 			t.Errorf("%s is not on the way", call)

@@ -250,7 +250,7 @@ func Equal(a, b *etree.Element) bool {
 		return false
 	}
 	for i := range a.Child {
-		if !equalToken(a.Child[i], b.Child[i]) {
+		if !Shared(a.Child[i], b.Child[i]) && !equalToken(a.Child[i], b.Child[i]) {
 			return false
 		}
 	}

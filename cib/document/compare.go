@@ -27,13 +27,19 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	c.come(overB, b)
 	overA, overB = append(overA, a), append(overB, b)
 	was, is := Apart(a.Child, b.Child)
-	if len(was) == 1 && len(is) == 1 { // as all along the way down to a change
+	for ; len(was) > 0 && len(is) > 0; was, is = was[1:], is[1:] { // mostly all stay in their places
+		if Shared(was[0], is[0]) {
+			continue
+		}
 		x, _ := was[0].(*etree.Element)
 		y, _ := is[0].(*etree.Element)
-		if x != nil && y != nil && twinOf(x) == twinOf(y) {
-			c.compare(overA, x, overB, y)
-			return
+		if x == nil || y == nil || twinOf(x) != twinOf(y) {
+			break
 		}
+		c.compare(overA, x, overB, y)
+	}
+	if len(was)+len(is) == 0 {
+		return
 	}
 	mates := map[twin][]*etree.Element{}
 	for _, t := range was {
@@ -70,12 +76,22 @@ type twin struct{ space, tag, id string }
 
 func twinOf(e *etree.Element) twin { return twin{e.Space, e.Tag, ID(e)} }
 
+// Shared reports whether two children are the very same. For elements it is several times
+// faster than ==, which counts in lists of thousands.
+func Shared(a, b etree.Token) bool {
+	if x, ok := a.(*etree.Element); ok {
+		y, _ := b.(*etree.Element)
+		return x == y
+	}
+	return a == b
+}
+
 // Apart leaves out what both lists have at their beginnings and ends.
 func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
-	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+	for len(a) > 0 && len(b) > 0 && Shared(a[0], b[0]) {
 		a, b = a[1:], b[1:]
 	}
-	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {
+	for len(a) > 0 && len(b) > 0 && Shared(a[len(a)-1], b[len(b)-1]) {
 		a, b = a[:len(a)-1], b[:len(b)-1]
 	}
 	return a, b

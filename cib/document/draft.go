@@ -41,7 +41,7 @@ func (d *Draft) Edit(t Trail) *etree.Element {
 			continue
 		}
 		c := d.copied(e)
-		if at := slices.Index(t[i-1].Child, etree.Token(e)); at >= 0 {
+		if at := slices.IndexFunc(t[i-1].Child, func(k etree.Token) bool { return Shared(e, k) }); at >= 0 {
 			t[i-1].Child[at] = c
 		}
 		t[i] = c

@@ -21,11 +21,12 @@ const maxWatchBytes = 128 << 20
 
 // watchers are the running watches.
 type watchers struct {
-	clk    clock.Clock
-	mu     sync.Mutex
-	list   map[*watcher]struct{} // guarded by mu
-	closed error                 // guarded by mu
-	past   past                  // guarded by mu
+	clk     clock.Clock
+	mu      sync.Mutex
+	list    map[*watcher]struct{} // guarded by mu
+	closed  error                 // guarded by mu
+	patches patch.Series          // guarded by mu
+	past    past                  // guarded by mu
 }
 
 // queued is a change with the number of the state that it leads to.
@@ -86,7 +87,7 @@ func (ws *watchers) publish(p *replica.Publish, seq uint64, limit int) {
 	ch := queued{cib.Change{Version: operation.VersionOf(p.New), Client: p.Client}, seq, acl.Enabled(p.New)}
 	if p.Whole {
 		ch.Snapshot = document.Format(p.New)
-	} else if diff := patch.Make(p.Old, p.New); diff != nil {
+	} else if diff := ws.patches.Make(p.Old, p.New); diff != nil {
 		ch.Patchset = document.Format(diff)
 	}
 	ch.Line = ws.past.add(ch)

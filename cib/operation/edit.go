@@ -83,7 +83,7 @@ func (w *writer) modify() error {
 		return err
 	}
 	parent := w.section()
-	if target := parent.Search(alike(in, sameThing)); target != nil {
+	if target := w.search(parent, in, sameThing); target != nil {
 		w.merge(target, in)
 		return nil
 	}
@@ -92,6 +92,17 @@ func (w *writer) modify() error {
 	}
 	add(w.draft.Edit(parent), in)
 	return nil
+}
+
+// search returns the trail to the first element that has the operand's tag and id and fits
+// it. Where there can be only one, a section's own children are tried before all that is in them.
+func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
+	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.books.Unique(in) {
+		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
+			return from.Down(e)
+		}
+	}
+	return from.Search(alike(in, fits))
 }
 
 // alike makes the condition that an element has the tag of the operand and fits it.
@@ -137,7 +148,7 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 		}
 	}
 	if len(in.Child) > few {
-		w.mergeMany(to, in, matesIn(now()))
+		w.mergeMany(to, in, matesIn(now(), in))
 		return
 	}
 	for c := range document.Children(in, "") {
@@ -240,7 +251,7 @@ func (w *writer) replace() error {
 	if !w.whole() && in.Tag != w.req.Section {
 		from = w.section()
 	}
-	target := from.Search(alike(in, named))
+	target := w.search(from, in, named)
 	if target == nil || target.End() == from.End() {
 		return w.refuse(cib.CodeNoSuch, msgNoSuch)
 	}

@@ -25,9 +25,12 @@ func TestMatesAreWhatALookAtAllChildrenFinds(t *testing.T) {
 		for range rapid.IntRange(0, 4).Draw(t, "there before") {
 			parent.AddChild(item())
 		}
-		there := matesIn(parent)
+		wanted := document.New("p")
 		for range 8 {
-			e := item()
+			wanted.AddChild(item())
+		}
+		there := matesIn(parent, wanted)
+		for _, e := range wanted.ChildElements() {
 			if got, want := there.find(e), find(parent, e); got != want {
 				t.Fatalf("%s in %s: %v, want %v", document.Compact(e), document.Compact(parent), got, want)
 			}

@@ -17,7 +17,8 @@ import (
 type Series struct {
 	at     *etree.Element // the document that the rest is about, nil for none
 	weight document.Weight
-	books  *schema.Books // nil: not known
+	books  *schema.Books  // nil: not known
+	places map[string]int // by id, where children of sections were seen last
 }
 
 // Next carries out a write as [Apply] does. The document afterwards shares what did not
@@ -73,3 +74,28 @@ func (w *writer) bounded() error {
 	}
 	return nil
 }
+
+// find returns the child of a section that has the tag and the id of item, where only one can.
+func (s *Series) find(section, item *etree.Element) *etree.Element {
+	id := document.ID(item)
+	if at, seen := s.places[id]; seen && at < len(section.Child) {
+		if e, ok := section.Child[at].(*etree.Element); ok && e.Tag == item.Tag && document.ID(e) == id {
+			return e
+		}
+	}
+	found := find(section, item)
+	if found != nil && len(section.Child) > few {
+		if s.places == nil || len(s.places) > maxPlaces {
+			s.places = map[string]int{}
+		}
+		for at, t := range section.Child {
+			if e, ok := t.(*etree.Element); ok {
+				s.places[document.ID(e)] = at
+			}
+		}
+	}
+	return found
+}
+
+// maxPlaces bounds the places that are remembered, of which some are of deleted elements.
+const maxPlaces = 50_000

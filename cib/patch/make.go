@@ -17,9 +17,12 @@ import (
 // Make gives the patchset that turns a into b, with the versions of both, or
 // nil where the documents are equal. Neither is changed. What the documents share, as
 // two versions made by a [document.Draft] do, is not looked at.
-func Make(a, b *etree.Element) *etree.Element {
+func Make(a, b *etree.Element) *etree.Element { return new(Series).Make(a, b) }
+
+// Make does what the function [Make] does.
+func (s *Series) Make(a, b *etree.Element) *etree.Element {
 	const usualDepth = 8
-	m := maker{way: make([]place, 0, usualDepth)}
+	m := maker{series: s, way: make([]place, 0, usualDepth)}
 	if a.Tag != b.Tag || a.Space != b.Space || whole(a, b) {
 		m.create(0, b)
 	} else {
@@ -62,12 +65,21 @@ func addVersion(parent *etree.Element, tag string, root *etree.Element) {
 // its own, and notes each step. What it notes is therefore right at the time when it
 // will be applied.
 type maker struct {
+	series  *Series
 	changes []*etree.Element
 	way     []place // from the root to the element at hand
 }
 
 func (m *maker) down(siblings []etree.Token, e *etree.Element) {
-	m.way = append(m.way, place{siblings, e, e})
+	m.way = append(m.way, m.place(siblings, e))
+}
+
+// place returns the place of a child of the element at hand.
+func (m *maker) place(siblings []etree.Token, e *etree.Element) place {
+	if _, named := document.Lookup(e, "id"); named && len(m.way) > 0 && m.way[len(m.way)-1].distinct {
+		siblings = nil // none is like it
+	}
+	return place{siblings: siblings, e: e, as: e}
 }
 
 func (m *maker) up() { m.way = m.way[:len(m.way)-1] }
@@ -75,13 +87,14 @@ func (m *maker) up() { m.way = m.way[:len(m.way)-1] }
 // path gives the path of the element at hand: tags from the root, with the id where
 // there is one, and a number where siblings are alike.
 func (m *maker) path() string {
-	var b strings.Builder
-	b.Grow(24 * len(m.way))
-	for _, p := range m.way {
-		b.WriteByte('/')
-		b.WriteString(p.step())
+	path := ""
+	for i := range m.way {
+		if p := &m.way[i]; p.path == "" {
+			p.path = path + "/" + p.step()
+		}
+		path = m.way[i].path
 	}
-	return b.String()
+	return path
 }
 
 func (m *maker) note(operation, path string) *etree.Element {
@@ -101,10 +114,18 @@ func (m *maker) element(w, b *etree.Element) {
 	if len(w.Child) == 0 && len(b.Child) == 0 {
 		return
 	}
-	if aligned(w, b) {
-		for i, t := range b.Child {
-			if e, ok := t.(*etree.Element); ok && t != w.Child[i] {
-				m.child(w.Child, w.Child[i].(*etree.Element), e) //nolint:forcetypeassert // aligned compared the kinds
+	was, is := document.Apart(w.Child, b.Child)
+	if len(was)+len(is) == 0 {
+		return
+	}
+	inPlace := aligned(was, is)
+	if len(w.Child) > few {
+		m.way[len(m.way)-1].distinct = m.series.distinct(m.path(), w, b, inPlace)
+	}
+	if inPlace {
+		for i, t := range is {
+			if e, ok := t.(*etree.Element); ok && !document.Shared(t, was[i]) {
+				m.child(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // aligned compared the kinds
 			}
 		}
 		return
@@ -122,11 +143,11 @@ func (m *maker) child(siblings []etree.Token, w, b *etree.Element) {
 // left alone.
 func (m *maker) children(w, b *etree.Element) {
 	same, most := 0, min(len(w.Child), len(b.Child))
-	for same < most && w.Child[same] == b.Child[same] {
+	for same < most && document.Shared(w.Child[same], b.Child[same]) {
 		same++
 	}
 	tail := 0
-	for tail < most-same && w.Child[len(w.Child)-1-tail] == b.Child[len(b.Child)-1-tail] {
+	for tail < most-same && document.Shared(w.Child[len(w.Child)-1-tail], b.Child[len(b.Child)-1-tail]) {
 		tail++
 	}
 	wanted := b.Child[same : len(b.Child)-tail]
@@ -216,18 +237,18 @@ func keyOf(t etree.Token) key {
 
 // aligned tells whether the children are the same things in the same order,
 // which is so nearly everywhere.
-func aligned(w, b *etree.Element) bool {
-	if len(w.Child) != len(b.Child) {
+func aligned(was, is []etree.Token) bool {
+	if len(was) != len(is) {
 		return false
 	}
-	for i, t := range b.Child {
-		if t == w.Child[i] {
+	for i, t := range is {
+		if document.Shared(t, was[i]) {
 			continue
 		}
-		if keyOf(t) != keyOf(w.Child[i]) {
+		if keyOf(t) != keyOf(was[i]) {
 			return false
 		}
-		if e, ok := t.(*etree.Element); ok && whole(w.Child[i].(*etree.Element), e) { //nolint:forcetypeassert // same kind
+		if e, ok := t.(*etree.Element); ok && whole(was[i].(*etree.Element), e) { //nolint:forcetypeassert // same kind
 			return false
 		}
 	}
@@ -332,7 +353,8 @@ func (m *maker) modify(w, b *etree.Element) {
 	}
 	result := &etree.Element{Space: b.Space, Tag: b.Tag, Attr: slices.Clone(b.Attr)}
 	document.Add(change, "change-result").AddChild(result)
-	m.way[len(m.way)-1].as = b
+	p := &m.way[len(m.way)-1]
+	p.as, p.path = b, ""
 }
 
 // lookup returns the value that an element has for an attribute, most likely at an index.
@@ -366,7 +388,7 @@ func (m *maker) move(now []etree.Token, at int, mate etree.Token) []etree.Token 
 	}
 	switch t := mate.(type) {
 	case *etree.Element:
-		document.Set(m.note("move", m.path()+"/"+place{now, t, t}.step()), "position", strconv.Itoa(at))
+		document.Set(m.note("move", m.path()+"/"+m.place(now, t).step()), "position", strconv.Itoa(at))
 	case *etree.Comment:
 		// The format cannot move a comment: it goes and comes again.
 		m.noteComment(from)
@@ -378,7 +400,7 @@ func (m *maker) move(now []etree.Token, at int, mate etree.Token) []etree.Token 
 func (m *maker) remove(now []etree.Token, t etree.Token) []etree.Token {
 	at := slices.Index(now, t)
 	if e, ok := t.(*etree.Element); ok {
-		m.note("delete", m.path()+"/"+place{now, e, e}.step())
+		m.note("delete", m.path()+"/"+m.place(now, e).step())
 	} else {
 		m.noteComment(at)
 	}

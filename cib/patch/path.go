@@ -17,6 +17,8 @@ type place struct {
 	siblings []etree.Token
 	e        *etree.Element // as it stands among them
 	as       *etree.Element // with the attributes that it has by now
+	path     string         // "" until it is needed
+	distinct bool           // no two of its own children have the same id
 }
 
 // step gives the part of a path that names the element: its tag, with the id where

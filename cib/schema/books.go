@@ -47,15 +47,34 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	v := validator{root: next, ids: map[string]*etree.Element{}, v: b.at, most: 1}
 	v.numbers(next)
 	d := b.entries()
-	come := d.count(+1)
-	document.Compare(old, next, d.count(-1), func(above document.Trail, e *etree.Element) {
+	gone, come := d.count(-1), d.count(+1)
+	var before *etree.Element
+	document.Compare(old, next, func(above document.Trail, e *etree.Element) {
+		before = e
+		gone(above, e)
+	}, func(above document.Trail, e *etree.Element) {
 		if !v.full() && !ofStatus(above, e) {
 			v.above = above
-			v.single(e, func(*etree.Element) {})
+			v.single(news(before, e), func(*etree.Element) {})
 			come(above, e)
 		}
 	})
 	return d.enter, !v.full() && d.sound()
+}
+
+// news returns an element without the children that a valid one had before, where it is one
+// of the long lists, which take any number of each kind.
+func news(before, e *etree.Element) *etree.Element {
+	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
+		return e
+	}
+	_, changed := document.Apart(before.Child, e.Child)
+	return &etree.Element{Tag: e.Tag, Attr: e.Attr, Child: changed}
+}
+
+// Unique reports whether no two elements of the configuration have the tag and the id of e.
+func (b *Books) Unique(e *etree.Element) bool {
+	return b != nil && b.with != unchecked && document.ID(e) != "" && elements()[e.FullTag()].attrs["id"].kind == "id"
 }
 
 // entries are changes of the books.

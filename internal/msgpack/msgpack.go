@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
@@ -30,11 +31,21 @@ func Decode(b []byte, v any) (err error) {
 			err = fmt.Errorf("%w: %v", ErrMalformed, r)
 		}
 	}()
-	if err := codec.NewDecoderBytes(b, handleFor(len(b))).Decode(v); err != nil {
+	pool := &decoders[bits.Len(uint(len(b)))]
+	d, ok := pool.Get().(*codec.Decoder)
+	if !ok {
+		d = codec.NewDecoderBytes(b, handleFor(len(b)))
+	}
+	d.ResetBytes(b)
+	if err := d.Decode(v); err != nil {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
+	pool.Put(d)
 	return nil
 }
+
+// decoders are used again, by handle: one is larger than most messages.
+var decoders [bits.UintSize]sync.Pool
 
 // handles are kept, one for each power of two, because a handle learns how each type
 // is decoded.

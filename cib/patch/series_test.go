@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package patch
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/beevik/etree"
+	"pgregory.net/rapid"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+func TestASeriesTellsAlikeSiblingsApartInLongLists(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		a := document.New("list")
+		for i := range few + 4 {
+			document.Add(a, "e", "id", strconv.Itoa(i))
+		}
+		var s Series
+		for step := range 12 {
+			d := document.NewDraft(a)
+			b := d.Root()
+			e := b.Child[len(b.Child)-rapid.IntRange(1, 3).Draw(t, "from the end")].(*etree.Element)
+			switch rapid.IntRange(0, 2).Draw(t, "change") {
+			case 0:
+				document.Append(b, document.New("e", "id", strconv.Itoa(rapid.IntRange(few, few+8).Draw(t, "id"))))
+			case 1:
+				document.Remove(b, e)
+			default:
+				document.Set(d.Edit(document.Trail{a, e}), "value", strconv.Itoa(step))
+			}
+			for _, way := range [][2]*etree.Element{{a, b}, {b, a}} {
+				diff := s.Make(way[0], way[1])
+				if got, err := Apply(document.Clone(way[0]), diff); err != nil || !document.Equal(got, way[1]) {
+					t.Fatalf("%s of %s: %v", document.Compact(diff), document.Compact(way[0]), err)
+				}
+			}
+			a = b
+		}
+	})
+}
