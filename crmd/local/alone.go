@@ -5,6 +5,7 @@ package local
 
 import (
 	"maps"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -121,11 +122,16 @@ func (l *Node) stopNext() {
 			failed = true
 			continue
 		}
-		if call, _ := strconv.Atoi(document.Get(r.Last(), "call-id")); call > newest {
+		call, _ := strconv.Atoi(document.Get(r.Last(), "call-id"))
+		if call < 0 { // under way, so the latest
+			call = math.MaxInt
+		}
+		if call > newest {
 			newest, last = call, r
 		}
 	}
 	switch {
+	case newest == math.MaxInt && document.Get(last.Last(), "operation") == "stop": // its result brings the next
 	case last != nil:
 		l.stopAlone(last)
 	case l.fenced && failed:
