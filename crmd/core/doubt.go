@@ -46,7 +46,7 @@ func (c *Core) fenced(n *peer.Node, e fencing.Event) {
 		if _, known := v.InDoubt[n.ID]; known {
 			return
 		}
-		d := view.Doubt{Event: e, Member: n.Member, Until: v.Now.Mono + doubtLasts, CutsOff: c.cutsOff(e.Device)}
+		d := view.Doubt{Event: e, Member: n.Member, Until: v.Now.Mono + doubtLasts, CutsOff: v.CutsOff(e.Device)}
 		if !d.CutsOff || n.Online() {
 			v.InDoubt[n.ID] = d
 			c.settleDoubts()
@@ -55,14 +55,6 @@ func (c *Core) fenced(n *peer.Node, e fencing.Event) {
 		v.Untold[n.ID] = d
 	}
 	v.ExpectDown[n.ID], v.Left[n.ID] = true, n.Ring
-}
-
-// cutsOff reports whether a device cuts nodes off from disks or network, and leaves them
-// running.
-func (c *Core) cutsOff(device string) bool {
-	return c.view.Root != nil && slices.ContainsFunc(c.view.Devices(""), func(d fencing.Device) bool {
-		return d.ID == device && d.Unfences
-	})
 }
 
 // isDown ends the doubt about a node: nothing runs there that may run elsewhere.

@@ -204,3 +204,27 @@ func (c *cluster) cibIsTrue() {
 		}
 	}
 }
+
+func TestAFencedNodeThatWasNotProbedDoesNotVouchForItself(t *testing.T) {
+	c := formed(t, 980, fencing3())
+	n := c.nodes[c.runningOn("r0")[4]-'1']
+	c.spares, c.fenceLate = true, 5*time.Second
+	c.killCRM(n.i, time.Hour)
+	c.waitFor("a device that misses", time.Minute, func() bool { return c.lied > 0 })
+	c.stackRestarts(n.i)
+	if c.runFor(30 * time.Second); c.resets != 1 || !c.allRunning() {
+		c.fatalf("%d resets", c.resets)
+	}
+}
+
+func TestANodeOnItsOwnAlsoStopsWhatIsStillStarting(t *testing.T) {
+	c := formed(t, 981, fencing3())
+	n := c.nodes[c.runningOn("r1")[4]-'1']
+	c.spares, c.slow["r1 start"] = true, 5*time.Second
+	c.dies("r1")
+	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
+	c.operatorFences(n.i)
+	if c.runFor(12 * time.Second); n.lrm.active["r1"] || !c.allRunning() {
+		c.fatalf("r1 runs on %q", c.runningOn("r1"))
+	}
+}

@@ -4,6 +4,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/crmd/alerts"
@@ -69,16 +70,21 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	c.handOver()
 }
 
-// onFenceHistory takes in what the DC knows, after members joined it.
+// onFenceHistory takes in what the DC knows, after members joined it, and what these know more.
 func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
+	var told []fencing.Event
+	for _, e := range slices.Concat(h.Events, h.Heard) {
+		told = append(told, fencing.Event(e))
+	}
+	c.view.Fences.Hear(told)
 	if from != c.view.DC || c.dc != nil {
 		return
 	}
-	events := make([]fencing.Event, 0, len(h.Events))
-	for _, e := range h.Events {
-		events = append(events, fencing.Event(e))
-	}
+	events := told[:len(h.Events)]
 	c.view.Fences.Merge(c.view.Now.Wall, events)
+	if c.view.Fences.KnowsMore(told) {
+		c.view.TellFencings()
+	}
 	for _, e := range events {
 		if e.State != fencing.StatePending && !e.Manual() {
 			c.calls.Fenced(e) // its answer may have passed while this node was away

@@ -175,7 +175,7 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 	c.membersAreWhole()
 	c.nothingIsLeftToDo()
 	c.allIsWatched()
-	//c.fencingsAreKnownToAll()
+	c.fencingsAreKnownToAll()
 }
 
 // startWhoIsOut has an operator start the nodes that were fenced, or left.
@@ -197,6 +197,7 @@ func (c *cluster) startWhoIsOut() {
 // historiesAreTrue checks that the CIB has of each node what the node itself
 // knows: a result that was lost on the way would be believed for ever.
 func (c *cluster) historiesAreTrue() {
+	c.runFor(5 * time.Millisecond) // for all to see what the DC has
 	for _, n := range c.nodes {
 		own, state := history.Lines(n.core.node.History().LRM()), n.core.view.NodeState(n.core.view.UUID())
 		if state == nil {

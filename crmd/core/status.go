@@ -55,7 +55,7 @@ func (c *Core) Peers() []crmd.Peer {
 // FenceHistory lists fencing operations of a target, newest first.
 func (c *Core) FenceHistory(node string) []crmd.FenceEvent {
 	var list []crmd.FenceEvent
-	for _, e := range c.view.Fences.History(node) {
+	for _, e := range c.view.Fences.Shown(node) {
 		list = append(list, crmd.FenceEvent{
 			ID: e.ID, Target: e.Target, Action: e.Action, Device: e.Device, Client: e.Client, Origin: e.Origin, Dlg: e.Delegate,
 			State: e.State, Reason: e.Why, Completed: e.Completed,

@@ -183,14 +183,6 @@ func (d *Controller) draw(id string, n int64) int64 {
 	return int64(h % uint64(n)) //nolint:gosec // n is positive and small
 }
 
-func wireEvents(list []fencing.Event) []wire.FenceEvent {
-	out := make([]wire.FenceEvent, 0, len(list))
-	for _, e := range slices.Backward(list) {
-		out = append(out, wire.FenceEvent(e))
-	}
-	return out
-}
-
 // OnFenceRequest fences for somebody else.
 func (d *Controller) OnFenceRequest(f *wire.FenceRequest) {
 	if d.Root == nil {

@@ -50,9 +50,7 @@ func (d *Controller) OfferNewcomers() {
 	id := d.book.Offer(to)
 	d.Log(step.Info, "join offered", "join_id", id, "members", len(to))
 	d.Send(&wire.Message{Offer: &wire.Offer{JoinID: id, To: to, Settled: d.settled}})
-	if h := d.Fences.History(""); len(h) > 0 {
-		d.Send(&wire.Message{FenceHistory: &wire.FenceHistory{Events: wireEvents(h)}})
-	}
+	d.TellFencings()
 	d.told = nil
 	d.Emit(step.SetTimer{Name: timerJoin, At: d.Now.Mono + d.Options.Duration("join-integration-timeout")})
 	d.Emit(step.SetTimer{Name: timerOffer, At: d.Now.Mono + offerEvery})

@@ -89,6 +89,7 @@ type failures struct {
 // the last one stopped. It knows no office: see [Log.Coordinator].
 type Log struct {
 	history  []Event // oldest first
+	heard    []Event
 	attempts []attempt
 	failures map[goal]failures
 	fenced   map[string]bool // targets whose fencing was reported
@@ -147,6 +148,7 @@ func (l *Log) tries(op string) []attempt {
 // news.
 func (l *Log) Record(now time.Duration, e Event) bool {
 	if !l.put(e) {
+		l.Hear([]Event{e})
 		return false
 	}
 	if e.State == StatePending {
@@ -254,6 +256,7 @@ func (l *Log) History(target string) []Event {
 
 // Clear forgets the finished operations against a target.
 func (l *Log) Clear(target string) {
+	l.heard = slices.DeleteFunc(l.heard, func(e Event) bool { return about(e, target) })
 	l.history = slices.DeleteFunc(l.history, func(e Event) bool {
 		if e.State == StatePending || !about(e, target) {
 			return false

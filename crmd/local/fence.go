@@ -110,6 +110,9 @@ func (l *Node) OnFenced(e fencing.Event) {
 		l.reset()
 	case l.Root == nil || !l.ready:
 		l.outlive("nobody knows what runs here")
+	case len(l.history.Resources()) == 0 && !l.CutsOff(e.Device):
+		// The stack may have restarted under running services, and the device have missed.
+		l.outlive("nothing was probed here yet")
 	default:
 		l.Emit(step.SetTimer{Name: timerFenced, At: l.Now.Mono + FencedLimit})
 		l.stopAll()

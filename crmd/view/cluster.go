@@ -4,6 +4,7 @@
 package view
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -197,4 +198,23 @@ func (c *Cluster) NodeState(uuid string) *etree.Element {
 		return nil
 	}
 	return document.ChildWith(status, "node_state", "id", uuid)
+}
+
+// TellFencings sends this node's history of fencing to all.
+func (c *Cluster) TellFencings() {
+	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{Events: wireEvents(c.Fences.History("")), Heard: wireEvents(c.Fences.Heard())}})
+}
+
+// CutsOff reports whether a device cuts nodes off from disks or network, and leaves them
+// running.
+func (c *Cluster) CutsOff(device string) bool {
+	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.Unfences })
+}
+
+func wireEvents(list []fencing.Event) []wire.FenceEvent {
+	out := make([]wire.FenceEvent, 0, len(list))
+	for _, e := range slices.Backward(list) {
+		out = append(out, wire.FenceEvent(e))
+	}
+	return out
 }

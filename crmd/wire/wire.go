@@ -182,7 +182,10 @@ type FenceEvent struct {
 type FenceManual struct{ Target, Client, Origin string }
 
 // A FenceHistory brings a newcomer up to date.
-type FenceHistory struct{ Events []FenceEvent }
+type FenceHistory struct {
+	Events []FenceEvent
+	Heard  []FenceEvent `codec:",omitempty"` // from other nodes; they are only shown
+}
 
 // A FenceForget has all nodes forget finished fencing operations against a target;
 // "" is all. The first release passes over it.

@@ -15,7 +15,7 @@
 // [ErrUnavailable].
 //
 // Streams in both directions may have connections of their own, without HTTP/2
-// below them: see [DirectConn].
+// below them: see [DirectConn], which also has a light gRPC client for single calls.
 //
 // This package and the server and client folders are the only places that know
 // gRPC; it knows no layer.

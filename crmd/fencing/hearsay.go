@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Nodes that were apart, or began later than others, have seen different operations. They
+// tell each other of those, so that all show one history. Nothing is decided by it.
+
+// Hear takes in operations that ended elsewhere.
+func (l *Log) Hear(events []Event) {
+	l.heard = combine(l.heard, slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.State == StatePending }))
+}
+
+// Heard lists what [Log.Hear] has added to this node's own history.
+func (l *Log) Heard() []Event { return beyond(l.heard, l.history) }
+
+// Shown is [Log.History] with what was heard: what is under way, then the latest end first.
+func (l *Log) Shown(target string) []Event {
+	return slices.DeleteFunc(combine(l.history, l.heard), func(e Event) bool { return !about(e, target) })
+}
+
+// KnowsMore reports whether this node can add something to a history.
+func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
+
+// beyond lists the ends that another list lacks, or tells worse.
+func beyond(list, other []Event) []Event {
+	has := best(other)
+	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {
+		o, known := has[e.ID]
+		return e.State == StatePending || known && compareAccounts(e, o) <= 0
+	})
+}
+
+func combine(a, b []Event) []Event {
+	list := slices.SortedFunc(maps.Values(best(slices.Concat(a, b))), func(a, b Event) int {
+		if a.State == StatePending || b.State == StatePending {
+			return cmp.Or(weight(b)-weight(a), strings.Compare(b.ID, a.ID))
+		}
+		return cmp.Or(b.Completed.Compare(a.Completed), strings.Compare(b.ID, a.ID))
+	})
+	return list[:min(len(list), MaxHistory)]
+}
+
+// best returns the best account of each operation: both sides of a partition may have ended it.
+func best(list []Event) map[string]Event {
+	byID := make(map[string]Event, len(list))
+	for _, e := range list {
+		if was, known := byID[e.ID]; !known || compareAccounts(e, was) > 0 {
+			byID[e.ID] = e
+		}
+	}
+	return byID
+}
+
+func compareAccounts(a, b Event) int {
+	return cmp.Or(weight(a)-weight(b), a.Completed.Compare(b.Completed), strings.Compare(a.Delegate+a.Why, b.Delegate+b.Why))
+}
+
+func weight(e Event) int {
+	if e.Abandoned {
+		return -1
+	}
+	return slices.Index([]string{StateFailed, StateSuccess, StatePending}, e.State)
+}
