@@ -4,7 +4,6 @@
 package shipped
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -30,45 +29,9 @@ func labActions() map[string]action {
 const (
 	// labDefaultTimeout bounds one request unless the parameter timeout does.
 	labDefaultTimeout = 30 * time.Second
-	// maxFenceInput bounds the parameters read, in bytes.
-	maxFenceInput = 64 << 10
 	// maxLabAnswer bounds an answer, in bytes.
 	maxLabAnswer = 1 << 20
 )
-
-// runFence reads key=value lines as fence agents do, and runs the action that
-// they name.
-func (c *Call) runFence(ctx context.Context, a agent) agents.ExitCode {
-	params := map[string]string{}
-	sc := bufio.NewScanner(io.LimitReader(c.Stdin, maxFenceInput))
-	for sc.Scan() {
-		if k, v, ok := strings.Cut(strings.TrimSpace(sc.Text()), "="); ok && !strings.HasPrefix(k, "#") {
-			params[strings.TrimSpace(k)] = strings.TrimSpace(v)
-		}
-	}
-	if c.action == "" {
-		c.action = params["action"]
-	}
-	if c.action == "" {
-		c.action = "reboot"
-	}
-	outer := c.Getenv
-	c.Getenv = func(name string) string {
-		if k, ok := strings.CutPrefix(name, "OCF_RESKEY_"); ok {
-			return params[k]
-		}
-		return outer(name)
-	}
-	if c.action == "metadata" || c.action == "meta-data" {
-		return c.metadata(a.name)
-	}
-	f := a.actions[c.action]
-	if f == nil {
-		fmt.Fprintf(c.Stderr, "%s: no action %q\n", a.name, c.action)
-		return agents.GenericError
-	}
-	return f(ctx, c)
-}
 
 // labBase is the address of the service.
 func (c *Call) labBase() (string, error) {
@@ -87,7 +50,7 @@ func (c *Call) labAsk(ctx context.Context, method, verb string, withNode bool) (
 	}
 	u := base + "/" + verb
 	if withNode {
-		node := c.param("plug", c.param("port", c.param("nodename", "")))
+		node := c.plug()
 		if node == "" {
 			return "", errors.New("parameter plug is not set: give the node")
 		}
@@ -120,14 +83,9 @@ func (c *Call) labAsk(ctx context.Context, method, verb string, withNode bool) (
 	return text, nil
 }
 
-func (c *Call) labFail(err error) agents.ExitCode {
-	fmt.Fprintf(c.Stderr, "%s: %v\n", c.name, err)
-	return agents.GenericError
-}
-
 func labPower(ctx context.Context, c *Call) agents.ExitCode {
 	if _, err := c.labAsk(ctx, http.MethodPost, c.action, true); err != nil {
-		return c.labFail(err)
+		return c.fenceFail(err)
 	}
 	return agents.OK
 }
@@ -137,19 +95,19 @@ func labStatus(ctx context.Context, c *Call) agents.ExitCode {
 	text, err := c.labAsk(ctx, http.MethodGet, "status", true)
 	switch {
 	case err != nil:
-		return c.labFail(err)
+		return c.fenceFail(err)
 	case text == "off":
 		return agents.InvalidParam
 	case text == "on":
 		return agents.OK
 	}
-	return c.labFail(fmt.Errorf("fencing service answers %q, which is neither on nor off", text))
+	return c.fenceFail(fmt.Errorf("fencing service answers %q, which is neither on nor off", text))
 }
 
 func labList(ctx context.Context, c *Call) agents.ExitCode {
 	text, err := c.labAsk(ctx, http.MethodGet, "list", false)
 	if err != nil {
-		return c.labFail(err)
+		return c.fenceFail(err)
 	}
 	for node := range strings.FieldsSeq(text) {
 		fmt.Fprintf(c.Stdout, "%s,\n", node)
@@ -159,14 +117,14 @@ func labList(ctx context.Context, c *Call) agents.ExitCode {
 
 func labMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	if _, err := c.labAsk(ctx, http.MethodGet, "list", false); err != nil {
-		return c.labFail(err)
+		return c.fenceFail(err)
 	}
 	return agents.OK
 }
 
 func labValidate(_ context.Context, c *Call) agents.ExitCode {
 	if _, err := c.labBase(); err != nil {
-		return c.labFail(err)
+		return c.fenceFail(err)
 	}
 	return agents.OK
 }

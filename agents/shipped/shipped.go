@@ -28,6 +28,9 @@ type Call struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 
+	// Args are all words after the name of a fence agent, which takes options too.
+	Args []string
+
 	name, action string
 }
 
@@ -60,6 +63,8 @@ func table() []agent {
 		{name: "ClusterMon", actions: clusterMonActions()},
 		{name: "webdemo", actions: webActions()},
 		{name: "fence_quorate_lab", actions: labActions(), fence: true},
+		{name: "fence_quorate_sbd", actions: sbdActions(), fence: true},
+		{name: "fence_watchdog", actions: watchdogActions(), fence: true},
 	}
 }
 

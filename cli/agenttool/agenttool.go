@@ -30,6 +30,6 @@ func ocf(ctx context.Context, io *cli.IO, args []string) int {
 	if len(args) > 1 {
 		act = args[1]
 	}
-	c := &shipped.Call{Getenv: io.Env, Stdin: io.Stdin, Stdout: io.Stdout, Stderr: io.Stderr}
+	c := &shipped.Call{Getenv: io.Env, Stdin: io.Stdin, Stdout: io.Stdout, Stderr: io.Stderr, Args: args[1:]}
 	return int(c.Run(ctx, args[0], act))
 }

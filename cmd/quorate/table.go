@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/cli/remotekey"
 	"github.com/quorate/quorate/cli/report"
 	"github.com/quorate/quorate/cli/run"
+	"github.com/quorate/quorate/cli/sbdtool"
 	"github.com/quorate/quorate/cli/simulate"
 	"github.com/quorate/quorate/cli/survives"
 	"github.com/quorate/quorate/internal/nearest"
@@ -44,6 +45,7 @@ func tools() []cli.Tool {
 		crmmon.Tools(),
 		report.Tools(),
 		survives.Tools(),
+		sbdtool.Tools(),
 		firstrun.Tools(find),
 		remotekey.Tools(),
 		install.Tools(quorate.Files, slices.Collect(maps.Keys(daemons()))),

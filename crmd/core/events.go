@@ -4,6 +4,8 @@
 package core
 
 import (
+	"cmp"
+
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -67,7 +69,11 @@ func (c *Core) toNode(ev step.Event) bool {
 	case step.FenceDescribed:
 		c.fenceDescribed(ev)
 	case step.FenceChecked:
-		c.node.FenceChecked(ev.Err)
+		c.node.FenceChecked(cmp.Or(c.node.CheckedInVain(), ev.Err))
+	case step.Vouched:
+		if c.node.Vouched(ev) && c.dc != nil {
+			c.dc.SyncWatchdog()
+		}
 	case step.Fed:
 		c.node.Fed(ev)
 	case step.FenceRan:

@@ -103,7 +103,9 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 		}
 		c.node.OnShutdown(from, m.Shutdown)
 	case m.FenceRun != nil:
-		c.node.OnFenceRun(from, m.FenceRun)
+		if c.node.AdmitsFenceRun(from, m.FenceRun) {
+			c.node.OnFenceRun(from, m.FenceRun)
+		}
 	case m.Forget != nil:
 		c.node.OnForget(m.Forget)
 	case m.Expired != nil:

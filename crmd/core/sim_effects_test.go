@@ -118,6 +118,8 @@ func (n *simNode) effectMore(e step.Action) {
 		n.describeFence(e)
 	case step.CheckFence:
 		n.checkFence(e)
+	case step.Vouch:
+		n.vouch(e)
 	case step.Feed:
 		n.feed(e)
 	case step.Alert:

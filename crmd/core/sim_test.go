@@ -150,6 +150,7 @@ type simNode struct {
 	far        *farSide // of a remote node
 	feeds      int      // of its watchdog
 	noWatchdog bool
+	sbd        simMailbox
 	sessions   map[step.Machine]*session
 }
 

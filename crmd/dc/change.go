@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -53,9 +52,7 @@ func (d *Controller) newSettings() {
 func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 	if s.Config {
 		d.newSettings()
-		if d.Options.Bool("have-watchdog") != (fencing.WatchdogWait(d.Options) > 0) {
-			d.writeIdentity()
-		}
+		d.SyncWatchdog()
 		d.SyncNodeStates() // what they say depends on the options
 		d.reconfigured("configuration change")
 	}

@@ -22,7 +22,7 @@ func (d *Controller) writeIdentity() {
 		d.write("dc-uuid", cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib dc-uuid="%s"/>`, d.UUID()))})
 	}
 	props := [][2]string{
-		{"have-watchdog", strconv.FormatBool(fencing.WatchdogWait(d.Options) > 0)}, {"dc-version", d.Cfg.Version}, {"cluster-infrastructure", "corosync"},
+		{"have-watchdog", strconv.FormatBool(d.haveWatchdog())}, {"dc-version", d.Cfg.Version}, {"cluster-infrastructure", "corosync"},
 	}
 	if d.Cfg.Cluster != "" {
 		props = append(props, [2]string{"cluster-name", d.Cfg.Cluster})
@@ -94,4 +94,14 @@ func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
 		d.outdate(n)
 	}
 	d.void("node " + n.Name + " left")
+}
+
+// haveWatchdog goes by the DC's own node for SBD, as Pacemaker does.
+func (d *Controller) haveWatchdog() bool { return d.WatchesSBD || fencing.WatchdogWait(d.Options) > 0 }
+
+// SyncWatchdog writes have-watchdog where the CIB differs.
+func (d *Controller) SyncWatchdog() {
+	if d.Root != nil && d.Options.Bool("have-watchdog") != d.haveWatchdog() {
+		d.writeIdentity()
+	}
 }

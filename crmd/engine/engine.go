@@ -64,6 +64,8 @@ type Config struct {
 	Policy pengine.Engine
 	Engine transition.Engine
 	Fencer Fencer
+	// Vouch tells the executor how the node stands, and returns what watches its SBD disks.
+	Vouch func(context.Context, lrmd.Standing) (string, error)
 	// Feed feeds the watchdog and returns its name; a timeout of 0 disarms it.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)
 	// Remotes reaches remote nodes.
@@ -93,6 +95,7 @@ type Engine struct {
 	// The workers, each with its queue.
 	sends    *queue[*wire.Message]
 	writes   *queue[step.Action]
+	vouching vouching
 	feeding  sync.Mutex // held while the watchdog is fed
 	execs    *keyed
 	machines map[step.Machine]*machine // owned by the loop
@@ -212,6 +215,7 @@ func (e *Engine) act(a step.Action) {
 			if x.Disarm {
 				e.disarm()
 			}
+			e.releaseMailbox()
 			e.leave(cmp.Or(x.Err, errLeft))
 		})
 	case step.Send:
@@ -249,6 +253,8 @@ func (e *Engine) act(a step.Action) {
 		e.wg.Go(func() { e.describeFence(x) })
 	case step.CheckFence:
 		e.wg.Go(func() { e.checkFence(x) })
+	case step.Vouch:
+		e.wg.Go(func() { e.vouch(x) })
 	case step.Feed:
 		e.wg.Go(func() { e.feed(x) })
 	case step.Alert:

@@ -5,9 +5,11 @@ package engine
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
 )
 
 // feedLimit bounds how old the knowledge is by which the watchdog is fed.
@@ -40,5 +42,45 @@ func (e *Engine) disarm() {
 	defer cancel()
 	if _, err := e.cfg.Feed(ctx, 0); err != nil {
 		e.cfg.Log.Error("the watchdog is not disarmed", "error", err.Error())
+	}
+}
+
+type vouching struct {
+	sync.Mutex      // held during a call
+	watched    bool // guarded by the mutex; the executor has named a watcher
+}
+
+func (e *Engine) vouch(x step.Vouch) {
+	v := &e.vouching
+	if e.cfg.Vouch == nil || !v.TryLock() {
+		return // the next one is due soon
+	}
+	defer v.Unlock()
+	if e.leaving.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, feedLimit)
+	defer cancel()
+	if x.Sound {
+		st, err := e.cfg.Bus.Status(ctx)
+		// A ring that is being formed may come out without this node.
+		x.Sound = err == nil && st.View.Quorate && st.State == "operational"
+	}
+	watcher, err := e.cfg.Vouch(ctx, lrmd.Standing{Sound: x.Sound})
+	v.watched = v.watched || watcher != ""
+	e.post(step.Vouched{Watcher: watcher, Err: err})
+}
+
+// releaseMailbox lets the executor disarm the watchdog when it stops.
+func (e *Engine) releaseMailbox() {
+	e.vouching.Lock()
+	defer e.vouching.Unlock()
+	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
+	defer cancel()
+	if !e.vouching.watched {
+		return
+	}
+	if _, err := e.cfg.Vouch(ctx, lrmd.Standing{Left: true}); err != nil {
+		e.cfg.Log.Error("the watcher of the sbd disks does not know that this node leaves", "error", err.Error())
 	}
 }

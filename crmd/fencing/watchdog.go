@@ -64,3 +64,17 @@ func Armed(state *etree.Element) time.Duration {
 	seconds, _ := strconv.ParseUint(document.Get(state, WatchdogTimeout), 10, 31)
 	return time.Duration(seconds) * time.Second
 }
+
+// What a node's state says of its mailboxes on SBD disks, where a device uses them.
+const (
+	// MailboxWatcher names the program that watches them. Earlier releases do not set it.
+	MailboxWatcher = "sbd"
+	// NoWatcher is its value where none does.
+	NoWatcher = "none"
+)
+
+// SendsPills reports whether an agent fences through SBD disks. It succeeds whether or not
+// its target watches them.
+func SendsPills(agent string) bool {
+	return agent == "fence_quorate_sbd" || agent == "fence_sbd" || agent == "external/sbd"
+}

@@ -23,6 +23,7 @@ type Node struct {
 	cutting  map[string]string // targets that devices are cutting off, by run
 	prover   prover
 	watchdog watchdog
+	mailbox  mailbox
 
 	// Joining.
 	joined    int  // the join id under which the DC accepted this node, 0 for none
@@ -91,6 +92,8 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 func (l *Node) Configured() {
 	l.runEarly()
 	l.proveLater()
+	l.mailboxConfigured()
+	l.watchdog.exempt = !l.fencedByWatchdog(l.name)
 	if w := &l.watchdog; !w.ticks {
 		w.armed, w.fedAt = fencing.Armed(l.NodeState(l.uuid)), l.Now.Mono // by a controller that was killed
 		l.watchdogTick()
@@ -128,6 +131,8 @@ func (l *Node) Timer(name string) {
 		l.prove()
 	case timerWatchdog:
 		l.watchdogTick()
+	case timerVouch:
+		l.vouchTick()
 	case timerCutOff:
 		l.cutOff()
 	case timerDrain:

@@ -26,6 +26,7 @@ const (
 
 type watchdog struct {
 	ticks  bool
+	exempt bool          // the host list of a fence_watchdog leaves this node out
 	doomed bool          // this node is being fenced by it
 	armed  time.Duration // its timeout
 	fedAt  time.Duration
@@ -52,10 +53,18 @@ func (l *Node) unsafeWatchdog() string {
 	return ""
 }
 
+// fencedByWatchdog reports whether watchdogs are in use, and no host list leaves a node out.
+func (l *Node) fencedByWatchdog(node string) bool {
+	return fencing.WatchdogWait(l.Options) > 0 && slices.ContainsFunc(fencing.Registered(l.Root, l.Now.Wall, ""), func(d fencing.Device) bool {
+		can, _ := d.Targets(node)
+		return can && d.Agent == fencing.WatchdogAgent
+	})
+}
+
 func (l *Node) watchdogTick() {
 	w, timeout := &l.watchdog, fencing.WatchdogWait(l.Options)/2
-	if why := l.unsafeWatchdog(); timeout == 0 {
-		w.note = ""
+	if why := l.unsafeWatchdog(); timeout == 0 || w.exempt {
+		w.note, timeout = "", 0
 	} else if why != "" {
 		w.note, timeout = why, 0
 	}
@@ -107,6 +116,8 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	switch {
 	case n == nil || f.Action == "on" || lasts == 0:
 		why = "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
+	case !l.fencedByWatchdog(f.Target):
+		why = f.Target + " is not in the host list of " + f.Device
 	case why == "" && fencing.Armed(l.NodeState(n.UUID())) == 0 && document.Child(l.NodeState(n.UUID()), "lrm") != nil:
 		// One that has not joined since the cluster began is taken to have one.
 		why = f.Target + " has no watchdog that is armed"
@@ -130,6 +141,7 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 // AwaitWatchdogs ends the waits that are over. It has to see each view of the ring: a node
 // that is back for a moment feeds its watchdog.
 func (l *Node) AwaitWatchdogs() {
+	l.noteApart()
 	var left []watchdogWait
 	for _, w := range l.watchdog.waits {
 		n := l.Peers.ByName(w.run.Target)
@@ -150,4 +162,13 @@ func (l *Node) AwaitWatchdogs() {
 		l.Send(&wire.Message{FenceRan: ran})
 	}
 	l.watchdog.waits = left
+}
+
+// noteApart notes whether another part of the cluster could order this node's fencing
+// unheard. It has to see each view of the ring.
+func (l *Node) noteApart() {
+	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
+	if rival || !l.Quorum.Quorate || l.Member == (messaging.MemberID{}) || !l.mailbox.answered {
+		l.mailbox.apart = l.Now.Mono
+	}
 }

@@ -86,6 +86,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	}
 	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
 	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
+	cfg.Vouch = below.executor.Vouch
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{
 		Name: cfg.Core.Name, Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv)}, Log: env.Log,

@@ -69,6 +69,7 @@ type Cluster struct {
 	RingSince  time.Duration
 	Quorum     messaging.QuorumView
 	HaveQuorum bool
+	WatchesSBD bool // this node watches its mailboxes on SBD disks
 	Peers      *peer.Cache
 	Election   *election.Election
 	Speakers   wire.Speakers      // which version of the messages all members know

@@ -215,3 +215,13 @@ func (c *Client) Feed(ctx context.Context, timeout time.Duration) (string, error
 	resp, err := c.api.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout)})
 	return resp.GetName(), c.errs.FromStatus(err)
 }
+
+// Vouch tells the executor how the node stands, and returns what watches its SBD disks, or "".
+// An executor of an older release answers [errors.ErrUnsupported].
+func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
+	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left})
+	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
+		return "", errors.ErrUnsupported
+	}
+	return resp.GetWatcher(), c.errs.FromStatus(err)
+}

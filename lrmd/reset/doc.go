@@ -2,5 +2,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package reset restarts the machine at once, without stopping or writing
-// anything: for a node that must not go on.
+// anything: for a node that must not go on. It owns the watchdog, and watches the
+// node's mailboxes on SBD disks.
 package reset

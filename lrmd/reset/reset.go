@@ -20,14 +20,14 @@ const (
 
 // Machine has the kernel restart the machine at once. It returns only where that
 // fails. root is the folder that the node's paths are under, if any.
-func Machine(root string) error { return by(root, allowFile, triggerFile) }
+func Machine(root string) error { return by(root, allowFile, triggerFile, "b") }
 
-func by(root, allow, trigger string) error {
+func by(root, allow, trigger, key string) error {
 	if root != "" && root != "/" {
 		return ErrRelocated
 	}
 	_ = os.WriteFile(allow, []byte("1"), 0) // where that is refused, resets may be allowed all the same
-	if err := os.WriteFile(trigger, []byte("b"), 0); err != nil {
+	if err := os.WriteFile(trigger, []byte(key), 0); err != nil {
 		return fmt.Errorf("reset the machine: %w", err)
 	}
 	return nil

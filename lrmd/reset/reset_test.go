@@ -17,19 +17,19 @@ func TestOnlyANodeWithAMachineOfItsOwnResetsIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := by("/srv/node1", allow, trigger); !errors.Is(err, ErrRelocated) {
+	if err := by("/srv/node1", allow, trigger, "b"); !errors.Is(err, ErrRelocated) {
 		t.Errorf("got %v", err)
 	}
 	if b, _ := os.ReadFile(trigger); len(b) != 0 {
 		t.Errorf("the kernel was told %q", b)
 	}
-	if err := by("", allow, trigger); err != nil {
+	if err := by("", allow, trigger, "b"); err != nil {
 		t.Error(err)
 	}
 	if b, _ := os.ReadFile(trigger); string(b) != "b" {
 		t.Errorf("the kernel was told %q", b)
 	}
-	if err := by("/", allow, filepath.Join(t.TempDir(), "none", "trigger")); err == nil {
+	if err := by("/", allow, filepath.Join(t.TempDir(), "none", "trigger"), "b"); err == nil {
 		t.Error("a reset that failed counts as done")
 	}
 }

@@ -13,11 +13,17 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/internal/clock"
 )
 
 // Software is the name of the watchdog that is only a timer of this process.
 const Software = "software"
+
+// disableCard is the kernel's WDIOS_DISABLECARD.
+const disableCard = 1
+
+var errNoWayOut = errors.New("it cannot be disarmed and will reset this machine: load its driver with nowayout=0")
 
 // A Watchdog resets the machine unless it is fed. It is safe for concurrent use.
 type Watchdog struct {
@@ -42,10 +48,30 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 	case path == Software:
 		return "a software watchdog, which a hung kernel or executor defeats", w.feedTimerLocked(timeout)
 	}
-	if err := w.feedDeviceLocked(path, timeout); err != nil {
+	if err := w.feedDeviceLocked(path, timeout); errors.Is(err, unix.EBUSY) {
+		return "", fmt.Errorf("watchdog: %w; another program holds it, such as systemd with RuntimeWatchdogSec", err)
+	} else if errors.Is(err, errNoWayOut) {
+		return "", fmt.Errorf("watchdog %s: %w", path, err)
+	} else if err != nil {
 		return "", fmt.Errorf("watchdog: %w; load its driver or softdog, or set WATCHDOG_DEVICE in /etc/default/quorate", err)
 	}
 	return path, nil
+}
+
+// End ends the machine as a pill says, without waiting for the watchdog. That stays armed.
+func (w *Watchdog) End(pill sbd.Message) error {
+	key, call := "b", unix.LINUX_REBOOT_CMD_RESTART
+	switch pill {
+	case sbd.Off:
+		key, call = "o", unix.LINUX_REBOOT_CMD_POWER_OFF
+	case sbd.Crashdump:
+		key = "c"
+	}
+	err := by(w.Root, allowFile, triggerFile, key)
+	if errors.Is(err, ErrRelocated) {
+		return err
+	}
+	return errors.Join(err, unix.Reboot(call)) // for a kernel without sysrq
 }
 
 func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
@@ -59,10 +85,7 @@ func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
 	if err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0]); err != nil || caps[0].Effective&(1<<unix.CAP_SYS_BOOT) == 0 {
 		return errors.New("the software watchdog may not restart this machine: it lacks CAP_SYS_BOOT")
 	}
-	w.timer = w.Clock.AfterFunc(timeout, func() {
-		_ = Machine(w.Root)
-		_ = unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART) // for a kernel without sysrq; nothing else is left to try
-	})
+	w.timer = w.Clock.AfterFunc(timeout, func() { _ = w.End(sbd.Reset) }) // nothing else is left to try
 	return nil
 }
 
@@ -97,5 +120,8 @@ func (w *Watchdog) disarmLocked() error {
 	f := w.file
 	w.file = nil
 	_, err := f.WriteString("V") // tells the driver that the close is meant
+	if errors.Is(unix.IoctlSetPointerInt(int(f.Fd()), unix.WDIOC_SETOPTIONS, disableCard), unix.EBUSY) {
+		err = errNoWayOut
+	}
 	return errors.Join(err, f.Close())
 }

@@ -26,6 +26,8 @@ type Power struct {
 	Reset func() error
 	// Feed feeds the watchdog and returns its name.
 	Feed func(timeout time.Duration) (string, error)
+	// Vouch takes in how the node stands, and returns what watches its SBD disks.
+	Vouch func(lrmd.Standing) (string, error)
 	// Alert starts an alert agent.
 	Alert func(lrmd.Alert) error
 }
@@ -90,4 +92,13 @@ func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetRes
 func (s *service) Feed(_ context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.FeedResponse, error) {
 	name, err := s.power.Feed(req.GetTimeout().AsDuration())
 	return &lrmdv1.FeedResponse{Name: name}, err
+}
+
+// Vouch passes the controller's word on, unless that has given up on the call.
+func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
+	if s.power.Vouch == nil {
+		return &lrmdv1.VouchResponse{}, nil
+	}
+	watcher, err := s.power.Vouch(lrmd.Standing{Sound: req.GetSound() && ctx.Err() == nil, Left: req.GetLeft()})
+	return &lrmdv1.VouchResponse{Watcher: watcher}, err
 }

@@ -27,6 +27,7 @@ func Methods() ipc.MethodTable {
 		lrmdv1.Executor_Reset_FullMethodName:     ipc.AccessAdmin,
 		lrmdv1.Executor_Alert_FullMethodName:     ipc.AccessAdmin,
 		lrmdv1.Executor_Feed_FullMethodName:      ipc.AccessAdmin,
+		lrmdv1.Executor_Vouch_FullMethodName:     ipc.AccessAdmin,
 		lrmdv1.Executor_Metadata_FullMethodName:  ipc.AccessRead,
 		lrmdv1.Executor_Agents_FullMethodName:    ipc.AccessRead,
 		lrmdv1.Executor_Providers_FullMethodName: ipc.AccessRead,
@@ -45,7 +46,7 @@ func New(e lrmd.Executor, p Power, log *slog.Logger) *ipc.Server {
 // nor alerts.
 func NewRemote(e lrmd.Executor, log *slog.Logger) *ipc.Server {
 	methods := Methods()
-	for _, m := range []string{lrmdv1.Executor_Fence_FullMethodName, lrmdv1.Executor_Reset_FullMethodName, lrmdv1.Executor_Alert_FullMethodName, lrmdv1.Executor_Feed_FullMethodName} {
+	for _, m := range []string{lrmdv1.Executor_Fence_FullMethodName, lrmdv1.Executor_Reset_FullMethodName, lrmdv1.Executor_Alert_FullMethodName, lrmdv1.Executor_Feed_FullMethodName, lrmdv1.Executor_Vouch_FullMethodName} {
 		delete(methods, m)
 	}
 	s := ipc.NewServer(methods, wire.Errors(), log)

@@ -20,12 +20,15 @@ func debianServers() lab.Packages {
 	if dir := os.Getenv("E2E_SERVERS"); dir != "" {
 		return lab.Packages{Names: strings.Fields(serverPackages), Cache: dir}
 	}
+	if dir := os.Getenv("E2E_SBD"); dir != "" {
+		return lab.Packages{Names: []string{"sbd", "fence-agents"}, Cache: dir}
+	}
 	return lab.Packages{}
 }
 
 func needServers(t *testing.T) {
 	t.Helper()
-	if debianServers().Cache == "" {
+	if os.Getenv("E2E_SERVERS") == "" {
 		t.Skip("set E2E_SERVERS to a folder, into which Debian's servers are installed")
 	}
 }

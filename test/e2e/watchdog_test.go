@@ -13,12 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Two nodes, an arbiter and no fence device. A reset ends only the processes of a node, whose
-// kernel is not its own; the test cuts the power then.
+// Two nodes, an arbiter and no fence device.
 func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
-	if os.Getenv("E2E_WATCHDOG") == "" {
-		t.Skip("set E2E_WATCHDOG=1")
-	}
+	needWatchdogRows(t)
 	c := newCluster(t, 2)
 	one, server := c.Node(1), c.Node(3)
 	for _, n := range c.members() {
@@ -38,13 +35,27 @@ func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
 	c.awaitLine(one, "crm_mon -1R", "fence "+active.Name+": .* software watchdog")
 	hung := time.Now()
 	active.Signal("messagingd", syscall.SIGSTOP)
-	c.figure("messaging hangs: to the reset by the watchdog", lab.Until(t, settleTimeout, "a reset", func() error {
-		if len(active.Processes("cibd")) > 0 {
+	c.figure("messaging hangs: to the reset by the watchdog", c.awaitReset(active))
+	c.moved(active, formTimeout)
+	c.figure("messaging hangs: to the group whole elsewhere", time.Since(hung))
+}
+
+func needWatchdogRows(t *testing.T) {
+	t.Helper()
+	if os.Getenv("E2E_WATCHDOG") == "" {
+		t.Skip("set E2E_WATCHDOG=1")
+	}
+}
+
+// awaitReset waits until a node has reset itself. That ends only its processes, since its
+// kernel is not its own; the power is cut then.
+func (c *cluster) awaitReset(n *lab.Node) time.Duration {
+	c.t.Helper()
+	defer n.Kill()
+	return lab.Until(c.t, settleTimeout, "a reset of "+n.Name, func() error {
+		if len(n.Processes("cibd")) > 0 {
 			return errors.New("the node runs")
 		}
 		return nil
-	}))
-	active.Kill()
-	c.moved(active, formTimeout)
-	c.figure("messaging hangs: to the group whole elsewhere", time.Since(hung))
+	})
 }

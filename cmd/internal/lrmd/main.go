@@ -34,6 +34,11 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return err
 		}
 		syscall.Umask(lrmd.AgentUmask)
+		guard, unguard, err := startGuard(ctx, env)
+		if err != nil {
+			return err
+		}
+		defer unguard()
 		cfg := config(env)
 		cfg.CloseGrace = *grace
 		executor, err := runner.New(cfg)
@@ -43,7 +48,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		defer func() { _ = executor.Close() }()
 		power := server.Power{
 			Devices: classes.Fence(programs(env)), Env: executor.FenceEnv(), Reset: func() error { return reset.Machine(env.Paths.Root) },
-			Feed:  (&reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}).Feed,
+			Feed: guard.Feed, Vouch: guard.Vouch,
 			Alert: alert.New(os.Environ(), env.Clock, env.Log).Start,
 		}
 		defer executor.EndFencing()

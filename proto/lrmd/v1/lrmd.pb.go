@@ -1527,6 +1527,107 @@ func (x *FeedResponse) GetName() string {
 	return ""
 }
 
+// VouchRequest is the controller's word on its node.
+type VouchRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It has quorum right now, and nobody is fencing it.
+	Sound bool `protobuf:"varint,1,opt,name=sound,proto3" json:"sound,omitempty"`
+	// It has left the cluster in good order.
+	Left          bool `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VouchRequest) Reset() {
+	*x = VouchRequest{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VouchRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VouchRequest) ProtoMessage() {}
+
+func (x *VouchRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
+func (*VouchRequest) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *VouchRequest) GetSound() bool {
+	if x != nil {
+		return x.Sound
+	}
+	return false
+}
+
+func (x *VouchRequest) GetLeft() bool {
+	if x != nil {
+		return x.Left
+	}
+	return false
+}
+
+// VouchResponse says what watches the node's SBD disks.
+type VouchResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// lrmd, sbd, or empty.
+	Watcher       string `protobuf:"bytes,1,opt,name=watcher,proto3" json:"watcher,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VouchResponse) Reset() {
+	*x = VouchResponse{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VouchResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VouchResponse) ProtoMessage() {}
+
+func (x *VouchResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
+func (*VouchResponse) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *VouchResponse) GetWatcher() string {
+	if x != nil {
+		return x.Watcher
+	}
+	return ""
+}
+
 var File_lrmd_v1_lrmd_proto protoreflect.FileDescriptor
 
 const file_lrmd_v1_lrmd_proto_rawDesc = "" +
@@ -1630,7 +1731,12 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\vFeedRequest\x123\n" +
 	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\"\n" +
 	"\fFeedResponse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name2\xcc\x05\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"8\n" +
+	"\fVouchRequest\x12\x14\n" +
+	"\x05sound\x18\x01 \x01(\bR\x05sound\x12\x12\n" +
+	"\x04left\x18\x02 \x01(\bR\x04left\")\n" +
+	"\rVouchResponse\x12\x18\n" +
+	"\awatcher\x18\x01 \x01(\tR\awatcher2\x84\x06\n" +
 	"\bExecutor\x12<\n" +
 	"\aExecute\x12\x17.lrmd.v1.ExecuteRequest\x1a\x18.lrmd.v1.ExecuteResponse\x129\n" +
 	"\x06Cancel\x12\x16.lrmd.v1.CancelRequest\x1a\x17.lrmd.v1.CancelResponse\x129\n" +
@@ -1643,7 +1749,8 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x05Fence\x12\x15.lrmd.v1.FenceRequest\x1a\x16.lrmd.v1.FenceResponse\x126\n" +
 	"\x05Reset\x12\x15.lrmd.v1.ResetRequest\x1a\x16.lrmd.v1.ResetResponse\x126\n" +
 	"\x05Alert\x12\x15.lrmd.v1.AlertRequest\x1a\x16.lrmd.v1.AlertResponse\x123\n" +
-	"\x04Feed\x12\x14.lrmd.v1.FeedRequest\x1a\x15.lrmd.v1.FeedResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
+	"\x04Feed\x12\x14.lrmd.v1.FeedRequest\x1a\x15.lrmd.v1.FeedResponse\x126\n" +
+	"\x05Vouch\x12\x15.lrmd.v1.VouchRequest\x1a\x16.lrmd.v1.VouchResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
 
 var (
 	file_lrmd_v1_lrmd_proto_rawDescOnce sync.Once
@@ -1657,7 +1764,7 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
@@ -1685,36 +1792,38 @@ var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*AlertResponse)(nil),         // 23: lrmd.v1.AlertResponse
 	(*FeedRequest)(nil),           // 24: lrmd.v1.FeedRequest
 	(*FeedResponse)(nil),          // 25: lrmd.v1.FeedResponse
-	nil,                           // 26: lrmd.v1.Op.ParamsEntry
-	nil,                           // 27: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 28: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 29: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
+	(*VouchRequest)(nil),          // 26: lrmd.v1.VouchRequest
+	(*VouchResponse)(nil),         // 27: lrmd.v1.VouchResponse
+	nil,                           // 28: lrmd.v1.Op.ParamsEntry
+	nil,                           // 29: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 30: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 31: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 32: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	29, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	29, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	29, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
-	26, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
+	31, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	31, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	31, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	28, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	30, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	30, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	29, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	29, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	32, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	32, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	31, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	31, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
 	1,  // 13: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	29, // 14: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	31, // 14: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
 	3,  // 15: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
 	2,  // 16: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
 	0,  // 17: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	27, // 18: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	29, // 19: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	28, // 20: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	29, // 21: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	29, // 22: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	29, // 18: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	31, // 19: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	30, // 20: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	31, // 21: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	31, // 22: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
 	4,  // 23: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
 	6,  // 24: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
 	8,  // 25: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
@@ -1727,20 +1836,22 @@ var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	20, // 32: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
 	22, // 33: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
 	24, // 34: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	5,  // 35: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	7,  // 36: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	9,  // 37: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	11, // 38: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	13, // 39: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	17, // 40: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	17, // 41: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	17, // 42: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	19, // 43: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	21, // 44: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	23, // 45: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	25, // 46: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	35, // [35:47] is the sub-list for method output_type
-	23, // [23:35] is the sub-list for method input_type
+	26, // 35: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	5,  // 36: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	7,  // 37: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	9,  // 38: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	11, // 39: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	13, // 40: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	17, // 41: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	17, // 42: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	17, // 43: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	19, // 44: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	21, // 45: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	23, // 46: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	25, // 47: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	27, // 48: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	36, // [36:49] is the sub-list for method output_type
+	23, // [23:36] is the sub-list for method input_type
 	23, // [23:23] is the sub-list for extension type_name
 	23, // [23:23] is the sub-list for extension extendee
 	0,  // [0:23] is the sub-list for field type_name
@@ -1761,7 +1872,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -38,6 +38,7 @@ const (
 	Executor_Reset_FullMethodName     = "/lrmd.v1.Executor/Reset"
 	Executor_Alert_FullMethodName     = "/lrmd.v1.Executor/Alert"
 	Executor_Feed_FullMethodName      = "/lrmd.v1.Executor/Feed"
+	Executor_Vouch_FullMethodName     = "/lrmd.v1.Executor/Vouch"
 )
 
 // ExecutorClient is the client API for Executor service.
@@ -82,6 +83,8 @@ type ExecutorClient interface {
 	Alert(ctx context.Context, in *AlertRequest, opts ...grpc.CallOption) (*AlertResponse, error)
 	// Feed has the watchdog reset this machine unless it is fed again in time.
 	Feed(ctx context.Context, in *FeedRequest, opts ...grpc.CallOption) (*FeedResponse, error)
+	// Vouch tells the watcher of the SBD disks how this node stands in its cluster.
+	Vouch(ctx context.Context, in *VouchRequest, opts ...grpc.CallOption) (*VouchResponse, error)
 }
 
 type executorClient struct {
@@ -221,6 +224,16 @@ func (c *executorClient) Feed(ctx context.Context, in *FeedRequest, opts ...grpc
 	return out, nil
 }
 
+func (c *executorClient) Vouch(ctx context.Context, in *VouchRequest, opts ...grpc.CallOption) (*VouchResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(VouchResponse)
+	err := c.cc.Invoke(ctx, Executor_Vouch_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ExecutorServer is the server API for Executor service.
 // All implementations must embed UnimplementedExecutorServer
 // for forward compatibility.
@@ -263,6 +276,8 @@ type ExecutorServer interface {
 	Alert(context.Context, *AlertRequest) (*AlertResponse, error)
 	// Feed has the watchdog reset this machine unless it is fed again in time.
 	Feed(context.Context, *FeedRequest) (*FeedResponse, error)
+	// Vouch tells the watcher of the SBD disks how this node stands in its cluster.
+	Vouch(context.Context, *VouchRequest) (*VouchResponse, error)
 	mustEmbedUnimplementedExecutorServer()
 }
 
@@ -308,6 +323,9 @@ func (UnimplementedExecutorServer) Alert(context.Context, *AlertRequest) (*Alert
 }
 func (UnimplementedExecutorServer) Feed(context.Context, *FeedRequest) (*FeedResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Feed not implemented")
+}
+func (UnimplementedExecutorServer) Vouch(context.Context, *VouchRequest) (*VouchResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Vouch not implemented")
 }
 func (UnimplementedExecutorServer) mustEmbedUnimplementedExecutorServer() {}
 func (UnimplementedExecutorServer) testEmbeddedByValue()                  {}
@@ -539,6 +557,24 @@ func _Executor_Feed_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Executor_Vouch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(VouchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ExecutorServer).Vouch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Executor_Vouch_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ExecutorServer).Vouch(ctx, req.(*VouchRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Executor_ServiceDesc is the grpc.ServiceDesc for Executor service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -589,6 +625,10 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Feed",
 			Handler:    _Executor_Feed_Handler,
+		},
+		{
+			MethodName: "Vouch",
+			Handler:    _Executor_Vouch_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,0 +1,144 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+const (
+	// patience is how long [Tables] waits for a disk.
+	patience = 5 * time.Second
+	// maxClaims bounds how often [Allocate] loses a slot to a rival.
+	maxClaims = 8
+)
+
+// A Turn is a reading whose disk waits for [Turn.Then].
+type Turn struct {
+	sbd.Reading
+	next chan<- next
+}
+
+type next struct {
+	write *sbd.Write
+	pause time.Duration
+}
+
+// Then has the disk written to, unless w is nil, and read again after a pause.
+func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- next{w, pause} }
+
+// Poll reads a node's slot on each of the devices until ctx is done.
+func Poll(ctx context.Context, c clock.Clock, devices []string, node string) <-chan Turn {
+	turns := make(chan Turn, len(devices)) // no disk has more than one turn at a time
+	for i, path := range devices {
+		go poll(ctx, c, i, path, node, turns)
+	}
+	return turns
+}
+
+func poll(ctx context.Context, c clock.Clock, disk int, path, node string, turns chan<- Turn) {
+	answer, slots := make(chan next, 1), 0
+	var unwritten error
+	for ctx.Err() == nil {
+		r := sbd.Reading{Disk: disk, Began: c.Now(), Err: unwritten}
+		if r.Err == nil && slots > 0 {
+			r.Table, r.Err = read(path, slots)
+		}
+		if r.Err == nil && (slots == 0 || r.Find(node) < 0) {
+			r.Table, r.Err = read(path, sbd.MaxSlots)
+		}
+		r.Ended, slots, unwritten = c.Now(), r.Find(node)+1, nil
+		turns <- Turn{r, answer}
+		select {
+		case <-ctx.Done():
+		case n := <-answer:
+			if n.write != nil {
+				unwritten = write(path, *n.write)
+			}
+			pause(ctx, c, n.pause)
+		}
+	}
+}
+
+func pause(ctx context.Context, c clock.Clock, d time.Duration) {
+	t := c.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+	case <-t.C():
+	}
+}
+
+// Send delivers a message to a node, as [sbd.Sender] does it.
+func Send(ctx context.Context, c clock.Clock, s sbd.Settings, to string, m sbd.Message) error {
+	if err := sbd.CheckName(to); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	sender := sbd.NewSender(s, to, m, rand.Uint64(), c.Now())
+	turns, tick := Poll(ctx, c, s.Devices, to), c.NewTimer(sbd.Tick)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%s for %s: %w", m, to, ctx.Err())
+		case t := <-turns:
+			t.Then(sender.Read(t.Reading), sbd.Tick)
+		case <-tick.C():
+			tick.Reset(sbd.Tick)
+		}
+		if done, err := sender.Done(c.Now()); done {
+			return err
+		}
+	}
+}
+
+// Tables reads all of each device once, and returns a table or an error for each.
+func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	tables := make([]sbd.Table, len(devices))
+	faults := slices.Repeat([]error{sbd.ErrSilent}, len(devices))
+	turns := Poll(ctx, c, devices, "")
+	for range devices {
+		select {
+		case <-ctx.Done():
+		case t := <-turns:
+			tables[t.Disk], faults[t.Disk] = t.Table, t.Err
+		}
+	}
+	return tables, faults
+}
+
+// Allocate gives a node a slot on a disk, unless it has one.
+func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
+	if err := sbd.CheckName(node); err != nil {
+		return err
+	}
+	for range maxClaims {
+		t, err := read(path, sbd.MaxSlots)
+		if err = cmp.Or(err, t.Header.Check(), ctx.Err()); err != nil || t.Find(node) >= 0 {
+			return err
+		}
+		claim, err := t.Claim(node)
+		if err != nil {
+			return err
+		}
+		if err := write(path, *claim); err != nil {
+			return err
+		}
+		pause(ctx, c, t.Header.Allocate)
+	}
+	return errors.New("other nodes took each slot that was claimed: try again")
+}

@@ -1,0 +1,189 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sbd
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// deliver sends a message from the first node to the second.
+func (w *world) deliver(m Message) error {
+	err, done := errors.New("it does not end"), false
+	w.nodes[0].send(w.nodes[1], m, func(e error) { err, done = e, true })
+	w.Run(w.Now()+time.Minute, func() bool { return done })
+	return err
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if (err == nil) != (text == "") || !strings.Contains(fmt.Sprint(err), text) {
+		t.Errorf("got %v, want %q", err, text)
+	}
+}
+
+func TestWhatANodeOutlives(t *testing.T) {
+	for _, c := range []struct {
+		disks, bad int
+		how        path
+		vouched    bool
+		runs       bool
+	}{
+		{1, 1, path{lost: true}, false, false},
+		{1, 1, path{lost: true}, true, true},
+		{1, 1, path{delay: second}, false, true},
+		{1, 1, path{delay: time.Hour}, false, false},
+		{2, 1, path{lost: true}, false, true},
+		{2, 2, path{lost: true}, false, false},
+		{3, 1, path{delay: time.Hour}, false, true},
+		{3, 2, path{lost: true}, false, false},
+	} {
+		w := newWorld(1, c.disks)
+		n := w.nodes[0]
+		for i := range c.bad {
+			n.paths[i], n.vouched = c.how, c.vouched
+		}
+		if w.pass(time.Minute); n.runs != c.runs {
+			t.Errorf("%+v: it ended by %v", c, n.ends)
+		}
+	}
+}
+
+func TestSettingsDecideHowANodeWithoutDisksEnds(t *testing.T) {
+	w := newWorld(1, 1)
+	n := w.nodes[0]
+	n.settings.DisksOnly, n.settings.OnTimeout, n.vouched, n.paths[0].lost = true, Off, true, true
+	n.restart()
+	n.feed(5 * second)
+	if w.pass(time.Minute); fmt.Sprint(n.ends) != "[off]" {
+		t.Error(n.ends)
+	}
+}
+
+func TestAPillNeedsAMajorityOfDisks(t *testing.T) {
+	for disks, fault := range map[int]string{1: "/a: it does not answer", 2: "/a: it does not answer", 3: ""} {
+		w := newWorld(1, disks)
+		w.nodes[0].paths[0].delay, w.nodes[0].vouched = time.Hour, true
+		wantError(t, w.deliver(Reset), fault)
+	}
+}
+
+func TestTwoSendersDoNotHoldEachOtherUp(t *testing.T) {
+	w := newWorld(1, 3)
+	w.nodes[2].send(w.nodes[1], Off, func(error) {})
+	w.nodes[0].send(w.nodes[1], Reset, func(error) {})
+	if w.pass(12 * second); w.fenced != 2 {
+		t.Errorf("%d succeeded", w.fenced)
+	}
+}
+
+func TestATestShowsWhetherANodeWatches(t *testing.T) {
+	w := newWorld(1, 3)
+	wantError(t, w.deliver(Test), "")
+	wantError(t, w.deliver(Off), "")
+	for range 2 { // the first leaves the pill there
+		wantError(t, w.deliver(Test), ErrPill.Error())
+	}
+	wantError(t, w.deliver(Clear), "")
+	wantError(t, w.deliver(Test), "does it watch this disk?")
+}
+
+func TestANodeThatIsBackAtOnceWaitsUntilItsFencingIsOver(t *testing.T) {
+	w := newWorld(1, 1)
+	n := w.nodes[1]
+	w.After(2*second, n.boot)
+	if err := w.deliver(Reset); err != nil || n.runs {
+		t.Fatal(err, n.runs)
+	}
+	if w.pass(10 * second); !n.runs || len(n.ends) != 1 {
+		t.Error(n.runs, n.ends)
+	}
+}
+
+func TestAStalePillOnADiskThatComesBackResetsNobody(t *testing.T) {
+	w := newWorld(1, 3)
+	n := w.nodes[1]
+	wantError(t, w.deliver(Reset), "")
+	n.paths[2].lost = true
+	n.boot()
+	w.pass(time.Minute)
+	n.paths[2].lost = false
+	if w.pass(time.Minute); !n.runs || n.watcher.Faults(n.Now()) != nil {
+		t.Error(n.ends, n.watcher.Faults(n.Now()))
+	}
+}
+
+func TestACleanStartWaitsForTheAdministratorAndThenForItsDelay(t *testing.T) {
+	w := newWorld(1, 2)
+	n := w.nodes[1]
+	wantError(t, w.deliver(Reset), "")
+	n.settings.CleanStart, n.settings.Delay = true, 90*second
+	n.boot()
+	w.pass(time.Minute)
+	wantError(t, n.watcher.Faults(n.Now()), "SBD_STARTMODE")
+	wantError(t, w.deliver(Clear), "")
+	for _, runs := range []bool{false, true} {
+		if w.pass(20 * second); n.runs != runs {
+			t.Errorf("%v: runs: %t", w.Now(), n.runs)
+		}
+	}
+}
+
+func TestADiskThatIsReplacedCountsOnlyIfItFits(t *testing.T) {
+	for fault, disk := range map[string][]byte{
+		"":                 image(DefaultTimeouts()),
+		"no SBD header":    make([]byte, 9*sector),
+		"format all disks": image(Timeouts{2 * second, 0, second, 4 * second}),
+		"must exceed":      image(Timeouts{5 * second, 0, second, 5 * second}),
+		"sectors of 4096":  Header{Timeouts: DefaultTimeouts(), Slots: 4, SectorSize: 4096}.Image(),
+		"slots are taken":  Header{Timeouts: DefaultTimeouts(), SectorSize: sector}.Image(),
+	} {
+		w := newWorld(1, 3)
+		w.disks[0] = disk
+		w.pass(time.Minute)
+		wantError(t, w.nodes[1].watcher.Faults(w.nodes[1].Now()), fault)
+		wantError(t, w.deliver(Test), "")
+	}
+}
+
+func TestSettings(t *testing.T) {
+	got, err := ParseVariables("#SBD_DEVICE=/x\nSBD_DEVICE=\"/a; /b;\"\nSBD_OPTS='-n one'\nSBD_STARTMODE=clean\n" +
+		"SBD_DELAY_START=yes\nSBD_PACEMAKER=no\nSBD_TIMEOUT_ACTION=noflush,off").Settings("host")
+	if diff := cmp.Diff(Settings{[]string{"/a", "/b"}, "one", true, -1, true, Off}, got); err != nil || diff != "" {
+		t.Error(err, diff)
+	}
+	for line := range strings.FieldsSeq("SBD_DEVICE=a SBD_DEVICE=/a;/a SBD_DEVICE=/a;/b;/c;/d SBD_OPTS=-Z SBD_STARTMODE=x SBD_DELAY_START=x SBD_PACEMAKER=x SBD_TIMEOUT_ACTION=x") {
+		name, _, _ := strings.Cut(line, "=")
+		_, err := ParseVariables("SBD_DEVICE=/a\n" + line).Settings("host")
+		wantError(t, err, name)
+	}
+}
+
+func FuzzDisk(f *testing.F) {
+	f.Add(newWorld(1, 1).disks[0])
+	f.Fuzz(func(t *testing.T, disk []byte) {
+		var r Reading
+		r.Table, r.Err = Parse(disk, sector)
+		s := Settings{Devices: []string{"/a"}, Node: "node1"}
+		for _, w := range []*Write{NewWatcher(s, 0).Read(r), NewSender(s, "node2", Reset, 1, 0).Read(r)} {
+			if w != nil && (w.Offset < sector || w.Offset+len(w.Data) > len(disk)) {
+				t.Errorf("a write of %d bytes at %d is outside the slots", len(w.Data), w.Offset)
+			}
+		}
+	})
+}
+
+func FuzzVariables(f *testing.F) {
+	f.Add("SBD_DEVICE=/a\nSBD_OPTS=-n a -d/b")
+	f.Fuzz(func(t *testing.T, text string) {
+		if s, err := ParseVariables(text).Settings("host"); err == nil && !s.OnTimeout.Pill() {
+			t.Errorf("%+v would not end its node", s)
+		}
+	})
+}

@@ -1,0 +1,167 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sbd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/value"
+)
+
+const maxDevices = 3
+
+// Settings are what a node's SBD_ variables say.
+type Settings struct {
+	Devices    []string      // SBD_DEVICE
+	Node       string        // the name of its slot: -n of SBD_OPTS, else the host's
+	CleanStart bool          // SBD_STARTMODE=clean
+	Delay      time.Duration // SBD_DELAY_START; negative for msgwait
+	DisksOnly  bool          // SBD_PACEMAKER=no
+	OnTimeout  Message       // SBD_TIMEOUT_ACTION
+}
+
+// Variables are the assignments of a file such as /etc/default/sbd.
+type Variables map[string]string
+
+// ParseVariables reads lines of the form NAME=VALUE, where the value may be in quotes.
+func ParseVariables(text string) Variables {
+	v := Variables{}
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
+		if name, val, ok := strings.Cut(line, "="); ok {
+			v[strings.TrimSpace(name)] = strings.Trim(val, "\"' \t\r\n")
+		}
+	}
+	return v
+}
+
+// options returns the values of one option of SBD_OPTS.
+func (v Variables) options(flag string) (values []string) {
+	words := strings.Fields(v["SBD_OPTS"])
+	for i, word := range words {
+		if rest, ok := strings.CutPrefix(word, flag); ok && rest != "" {
+			values = append(values, rest)
+		} else if ok && i+1 < len(words) {
+			values = append(values, words[i+1])
+		}
+	}
+	return values
+}
+
+// Devices returns the disks that the variables name.
+func (v Variables) Devices() []string {
+	if list := v.options("-d"); len(list) > 0 {
+		return list
+	}
+	return SplitDevices(v["SBD_DEVICE"])
+}
+
+// SplitDevices returns the paths of a list with semicolons.
+func SplitDevices(text string) (list []string) {
+	for path := range strings.SplitSeq(text, ";") {
+		if path = strings.TrimSpace(path); path != "" {
+			list = append(list, path)
+		}
+	}
+	return list
+}
+
+// CheckDevices returns an error unless there are one to three different absolute paths.
+func CheckDevices(list []string) error {
+	if len(list) == 0 || len(list) > maxDevices {
+		return fmt.Errorf("SBD takes 1 to %d disks, not %d: name them by SBD_DEVICE in /etc/default/quorate", maxDevices, len(list))
+	}
+	for i, path := range list {
+		if !strings.HasPrefix(path, "/") || slices.Contains(list[:i], path) {
+			return fmt.Errorf("SBD_DEVICE: %s must be an absolute path, and be named once", path)
+		}
+	}
+	return nil
+}
+
+// Settings returns what the variables say on a host of that name, and all that is wrong
+// with them. Devices and Node are set in any case.
+func (v Variables) Settings(host string) (Settings, error) {
+	s := Settings{Devices: v.Devices(), Node: host, CleanStart: v["SBD_STARTMODE"] == "clean", OnTimeout: Reset}
+	if names := v.options("-n"); len(names) > 0 {
+		s.Node = names[len(names)-1]
+	}
+	errs := []error{CheckDevices(s.Devices), CheckName(s.Node)}
+	expect := func(ok bool, name, want string) {
+		if !ok && v[name] != "" {
+			errs = append(errs, fmt.Errorf("%s=%s: expected %s", name, v[name], want))
+		}
+	}
+	expect(s.CleanStart || v["SBD_STARTMODE"] == "always", "SBD_STARTMODE", "always or clean")
+	on, ok := value.Bool(v["SBD_PACEMAKER"])
+	s.DisksOnly = ok && !on
+	expect(ok, "SBD_PACEMAKER", "yes or no")
+	if on, ok = value.Bool(v["SBD_DELAY_START"]); on {
+		s.Delay = -1
+	} else if !ok {
+		s.Delay, ok = value.Duration(v["SBD_DELAY_START"])
+		expect(ok, "SBD_DELAY_START", "yes, no or a time")
+	}
+	for word := range strings.SplitSeq(v["SBD_TIMEOUT_ACTION"], ",") {
+		if m, _ := ParseMessage(word); m.Pill() {
+			s.OnTimeout = m
+		} else {
+			expect(word == "reboot" || word == "flush" || word == "noflush", "SBD_TIMEOUT_ACTION", "reboot, off or crashdump")
+		}
+	}
+	for word := range strings.FieldsSeq(v["SBD_OPTS"]) {
+		expect(word[0] != '-' || strings.HasPrefix(word, "-n") || strings.HasPrefix(word, "-d"), "SBD_OPTS", "only -n and -d, not "+word)
+	}
+	return s, errors.Join(errs...)
+}
+
+// Idle returns a line for each of the variables that has no effect on our own watcher.
+func (v Variables) Idle() (lines []string) {
+	for _, row := range [][2]string{
+		{"SBD_WATCHDOG_DEV", "use WATCHDOG_DEVICE"},
+		{"SBD_WATCHDOG_TIMEOUT", "the timeout is on the disks"},
+		{"SBD_SYNC_RESOURCE_STARTUP", "resources always wait until the disks are watched"},
+		{"SBD_MOVE_TO_ROOT_CGROUP", "the watcher is a part of lrmd"},
+	} {
+		if v[row[0]] != "" {
+			lines = append(lines, row[0]+" has no effect: "+row[1])
+		}
+	}
+	if slices.Contains(strings.Split(v["SBD_TIMEOUT_ACTION"], ","), "flush") {
+		lines = append(lines, "flush in SBD_TIMEOUT_ACTION has no effect: a node that ends writes nothing more")
+	}
+	return lines
+}
+
+// Beside reports whether the daemon sbd is to run with its variables beside a stack with
+// ours, and what its administrator has to know. It cannot reach our daemons.
+func Beside(its, ours Variables) (runs bool, remarks []string) {
+	say := func(when bool, text string) {
+		if when {
+			remarks = append(remarks, text)
+		}
+	}
+	unlessNo := func(name string) bool { return its[name] == "" || value.True(its[name]) }
+	dog := its["SBD_WATCHDOG_DEV"]
+	switch {
+	case len(ours.Devices()) > 0:
+		say(true, "sbd is not started: lrmd watches the SBD_DEVICE of /etc/default/quorate")
+	case len(its.Devices()) == 0:
+		say(true, "sbd is not started: without SBD_DEVICE (diskless mode) it would have to watch the cluster, which it cannot; "+
+			"the cluster option stonith-watchdog-timeout does the same without it")
+		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: the watchdog gets half of stonith-watchdog-timeout, and 5s if that is negative")
+	default:
+		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
+			"with SBD_DEVICE in /etc/default/quorate lrmd watches them instead, and spares such a node")
+		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"), "SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd holds resources back until sbd runs; "+
+			"set it to no together with SBD_PACEMAKER")
+		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a node that hangs counts as fenced and may run on")
+		return true, remarks
+	}
+	say(dog != "" && dog != "/dev/watchdog" && ours["WATCHDOG_DEVICE"] == "", "SBD_WATCHDOG_DEV has no effect: set WATCHDOG_DEVICE in /etc/default/quorate")
+	return false, remarks
+}

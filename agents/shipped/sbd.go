@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/paths"
+)
+
+// fence_quorate_sbd does its work in a child that it does not wait for. A process cannot
+// end while a disk holds one of its threads, and one disk of three that hangs must not
+// hold up fencing.
+func sbdActions() map[string]action {
+	actions := map[string]action{"child": sbdChild}
+	for _, name := range []string{"on", "off", "reboot", "status", "list", "monitor", "validate-all"} {
+		actions[name] = sbdParent
+	}
+	return actions
+}
+
+// An sbdVerdict is what the child tells its parent.
+type sbdVerdict struct {
+	Nodes []string
+	Off   bool
+	Fault string
+}
+
+func sbdParent(ctx context.Context, c *Call) agents.ExitCode {
+	v, err := c.askChild(ctx)
+	switch {
+	case err != nil:
+		return c.fenceFail(fmt.Errorf("the process for the disks: %w", err))
+	case v.Off:
+		return agents.InvalidParam // what status answers for a node that is off
+	case v.Fault != "":
+		return c.fenceFail(errors.New(v.Fault))
+	case c.action == "list":
+		fmt.Fprintln(c.Stdout, strings.Join(v.Nodes, "\n"))
+	}
+	return agents.OK
+}
+
+func (c *Call) askChild(ctx context.Context) (v sbdVerdict, err error) {
+	self, err := os.Executable()
+	if err != nil {
+		return v, err
+	}
+	task := c.action
+	if task == "reboot" && c.flag("crashdump", false) {
+		task = "crashdump"
+	}
+	child := exec.CommandContext(ctx, self, "ocf", c.name, "child")
+	child.Stdin = strings.NewReader(fmt.Sprintf("plug=%s\ntask=%s\n", c.plug(), task))
+	out, err := child.StdoutPipe()
+	if err == nil {
+		err = child.Start()
+	}
+	if err == nil {
+		err = json.NewDecoder(out).Decode(&v)
+	}
+	return v, err
+}
+
+func sbdChild(ctx context.Context, c *Call) agents.ExitCode {
+	nodes, err := c.sbdTask(ctx, c.param("task", ""))
+	v := sbdVerdict{Nodes: nodes, Off: errors.Is(err, sbd.ErrPill)}
+	if err != nil {
+		v.Fault = err.Error()
+	}
+	if err := json.NewEncoder(c.Stdout).Encode(v); err != nil {
+		return c.fenceFail(err)
+	}
+	return agents.OK
+}
+
+func (c *Call) sbdTask(ctx context.Context, task string) (nodes []string, err error) {
+	s, err := disks.Configured(paths.Tree{Root: c.Getenv(paths.RootVariable)}, nil)
+	if err != nil || task == "validate-all" {
+		return nil, err
+	}
+	messages := map[string]sbd.Message{"on": sbd.Clear, "off": sbd.Off, "reboot": sbd.Reset, "crashdump": sbd.Crashdump, "status": sbd.Test}
+	if m, ok := messages[task]; ok {
+		return nil, disks.Send(ctx, clock.Runtime(), s, c.plug(), m)
+	}
+	tables, faults := disks.Tables(ctx, clock.Runtime(), s.Devices)
+	usable := 0
+	for i, t := range tables {
+		if faults[i] = cmp.Or(faults[i], t.Header.Check()); faults[i] == nil {
+			usable++
+		}
+		for _, slot := range t.Slots {
+			if slot.Used && !slices.Contains(nodes, slot.Node) {
+				nodes = append(nodes, slot.Node)
+			}
+		}
+	}
+	if usable < sbd.Majority(len(tables)) {
+		return nil, sbd.Describe(s.Devices, faults)
+	}
+	return nodes, nil
+}

@@ -1,0 +1,169 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Package sbdtool is the tool quorate sbd, which formats and shows the disks of package
+// agents/sbd and sends messages through them. Its options and listings are those of sbd.
+package sbdtool
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+const (
+	short = "manage the mailboxes on shared disks through which nodes are fenced"
+	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
+	// failUnit is the exit code with which a unit's ExecCondition fails it; 1 skips it.
+	failUnit = 255
+)
+
+type tool struct {
+	*cli.IO
+	devices                           []string
+	watchdog, allocate, loop, msgwait uint16
+	force                             bool
+}
+
+// Tools lists the tools of this package.
+func Tools() []cli.Tool {
+	return []cli.Tool{{Name: "sbd", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
+		t, def := tool{IO: io}, sbd.DefaultTimeouts()
+		cmd := &cobra.Command{Use: "sbd " + verbs, Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, words []string) error {
+			return t.run(ctx, words)
+		}}
+		fs := cmd.Flags()
+		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; up to three times")
+		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()), "create: `seconds` after which the watchdog resets a node")
+		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()), "create: `seconds` until a claim to a slot counts")
+		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()), "create: `seconds` between two looks at a mailbox, at most")
+		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "create: `seconds` until a node counts as fenced (default twice the watchdog's)")
+		fs.BoolVar(&t.force, "force", false, "create: overwrite a disk that is not empty")
+		return cli.Execute(ctx, io, cmd, args)
+	}}}
+}
+
+func (t *tool) run(ctx context.Context, words []string) error {
+	counts := map[string]int{"create": 1, "dump": 1, "list": 1, "allocate": 2, "message": 3, "beside": 1}
+	if len(words) == 0 || counts[words[0]] != len(words) {
+		return exit.Errorf(exit.Usage, "sbd: expected %s", verbs)
+	}
+	if words[0] == "beside" {
+		return t.beside()
+	}
+	s, err := disks.Configured(t.Paths, sbd.SplitDevices(strings.Join(t.devices, ";")))
+	if err != nil {
+		return exit.Errorf(exit.Config, "%v", err)
+	}
+	if len(words) > 1 && words[1] == "LOCAL" {
+		words[1] = s.Node
+	}
+	switch words[0] {
+	case "create":
+		return each(s.Devices, t.create)
+	case "allocate":
+		return each(s.Devices, func(path string) error { return disks.Allocate(ctx, clock.Runtime(), path, words[1]) })
+	case "dump":
+		return show(ctx, s.Devices, t.dump)
+	case "list":
+		return show(ctx, s.Devices, t.list)
+	}
+	m, ok := sbd.ParseMessage(words[2])
+	if !ok || m == sbd.Exit {
+		return exit.Errorf(exit.Usage, "sbd: expected the message test, reset, off, crashdump or clear, not %s", words[2])
+	}
+	return disks.Send(ctx, clock.Runtime(), s, words[1], m)
+}
+
+func each(devices []string, do func(path string) error) error {
+	faults := make([]error, len(devices))
+	for i, path := range devices {
+		faults[i] = do(path)
+	}
+	return failure(devices, faults)
+}
+
+func show(ctx context.Context, devices []string, one func(path string, table sbd.Table)) error {
+	tables, faults := disks.Tables(ctx, clock.Runtime(), devices)
+	for i, path := range devices {
+		if faults[i] == nil {
+			one(path, tables[i])
+			faults[i] = tables[i].Header.Check()
+		}
+	}
+	return failure(devices, faults)
+}
+
+func failure(devices []string, faults []error) error {
+	if err := sbd.Describe(devices, faults); err != nil {
+		return exit.Errorf(exit.Error, "%v", err)
+	}
+	return nil
+}
+
+func (t *tool) create(path string) error {
+	seconds := func(n uint16) time.Duration { return time.Duration(n) * time.Second }
+	err := disks.Create(path, sbd.Timeouts{
+		Watchdog: seconds(t.watchdog), Allocate: seconds(t.allocate), Loop: seconds(t.loop), MsgWait: cmp.Or(seconds(t.msgwait), 2*seconds(t.watchdog)),
+	}, t.force)
+	if err == nil {
+		t.Printf("%s has %d empty slots\n", path, sbd.MaxSlots)
+	}
+	return err
+}
+
+func (t *tool) dump(path string, table sbd.Table) {
+	h := table.Header
+	row := func(name string, value any) { t.Printf("%-19s: %v\n", name, value) }
+	t.Printf("==Dumping header on disk %s\n", path)
+	row("Header version", fmt.Sprint("2.", h.Minor))
+	if u := h.UUID; h.Minor > 0 {
+		row("UUID", fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:]))
+	}
+	row("Number of slots", h.Slots)
+	row("Sector size", h.SectorSize)
+	row("Timeout (watchdog)", h.Watchdog.Seconds())
+	row("Timeout (allocate)", h.Allocate.Seconds())
+	row("Timeout (loop)", h.Loop.Seconds())
+	row("Timeout (msgwait)", h.MsgWait.Seconds())
+	t.Printf("==Header on disk %s is dumped\n", path)
+}
+
+func (t *tool) list(_ string, table sbd.Table) {
+	for i, s := range table.Slots {
+		if s.Used {
+			t.Printf("%d\t%s\t%s\t%s\n", i, s.Node, s.Message, s.From)
+		}
+	}
+}
+
+// beside is the condition of sbd.service.
+func (t *tool) beside() error {
+	its, err1 := disks.Theirs(t.Paths)
+	ours, err2 := disks.Ours(t.Paths)
+	if err := errors.Join(err1, err2); err != nil {
+		return exit.Errorf(failUnit, "%v", err)
+	}
+	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 { // from a drop-in of the unit
+		its = sbd.Variables{"SBD_DEVICE": devices}
+	}
+	runs, remarks := sbd.Beside(its, ours)
+	for _, line := range remarks {
+		t.Printf("%s\n", line)
+	}
+	if !runs {
+		return exit.Errorf(exit.Error, "")
+	}
+	return nil
+}

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package lrmd
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/lrmd/reset"
+)
+
+// startGuard returns once this node's SBD disks are watched, if it has any.
+func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func(), err error) {
+	dog := &reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}
+	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End}
+	// What extends the time for a stop extends that for a start as well.
+	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
+	if err != nil && ctx.Err() == nil {
+		env.Stopping(err.Error())
+		err = daemon.Final(err)
+	}
+	return g, stop, err
+}

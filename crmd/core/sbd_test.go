@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+type simMailbox struct {
+	watcher string
+	sound   time.Duration // when the controller last said so
+}
+
+func (n *simNode) vouch(e step.Vouch) {
+	if e.Sound {
+		n.sbd.sound = n.c.now
+	}
+	n.later("vouch", 0, step.Vouched{Watcher: n.sbd.watcher})
+}
+
+func withSBD(t *testing.T, config, watcher string) *cluster {
+	t.Helper()
+	c := newCluster(t, 21, 3, strings.Replace(config, "fence_sim", "fence_sbd", 1))
+	for i, n := range c.nodes {
+		n.sbd.watcher = watcher
+		c.boot(i)
+	}
+	c.runFor(2 * time.Minute)
+	return c
+}
+
+func (c *cluster) wantSound(want ...bool) {
+	c.t.Helper()
+	for i, n := range c.nodes {
+		if got := c.now-n.sbd.sound < time.Second; got != want[i] {
+			c.fatalf("%s is vouched for: %t", n.name, got)
+		}
+	}
+}
+
+func TestAPillFencesOnlyANodeThatWatchesItsMailbox(t *testing.T) {
+	for watcher, readiness := range map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"} {
+		c := withSBD(t, fencing3(), watcher)
+		c.wantReadiness(readiness)
+		have := options.Read(c.dc().root, c.time().Wall).Bool("have-watchdog")
+		c.split(map[int]int{2: 1})
+		if c.runFor(time.Minute); have != (watcher != "") || have != (c.fenced["node3"] > 0) {
+			c.fatalf("watcher %q: have-watchdog=%t, fenced %v", watcher, have, c.fenced)
+		}
+	}
+}
+
+func TestNobodyVouchesForANodeThatAnotherPartMayFence(t *testing.T) {
+	for policy, majority := range map[string]bool{"freeze": true, "ignore": false} {
+		c := withSBD(t, withOption(fencing3(), "no-quorum-policy", policy), "lrmd")
+		c.wantSound(true, true, true)
+		c.deadDevice = "fence"
+		c.split(map[int]int{2: 1})
+		c.runFor(3 * time.Second)
+		c.wantSound(majority, majority, false)
+	}
+}
+
+func TestNobodyVouchesForANodeThatMayHaveMissedItsFencing(t *testing.T) {
+	c := withSBD(t, fencing3(), "lrmd")
+	c.deadDevice = "fence"
+	c.split(map[int]int{2: 1})
+	c.runFor(3 * time.Second)
+	c.heal()
+	c.runFor(3 * time.Second)
+	c.wantSound(true, true, false)
+	c.runFor(5 * time.Minute)
+	c.wantSound(true, true, true)
+}
+
+func TestTheHostListOfFenceWatchdogLimitsWhoFencesItself(t *testing.T) {
+	config := withOption(fmt.Sprintf(head, "true", `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">
+<nvpair id="w1" name="pcmk_host_list" value="node1 node2"/></instance_attributes></primitive>`), "stonith-watchdog-timeout", "10s")
+	for lost, listed := range []bool{true, true, false} {
+		c := formed(t, 22, config)
+		c.runFor(5 * time.Second)
+		c.crash(lost)
+		if c.runFor(time.Minute); c.allRunning() != listed || listed != (c.nodes[lost].feeds > 0) {
+			c.fatalf("%s fed its watchdog %d times; recovered: %t", c.nodes[lost].name, c.nodes[lost].feeds, c.allRunning())
+		}
+	}
+}

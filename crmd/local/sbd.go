@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A node that has lost its SBD disks cannot read a pill. It may go on while it would hear of
+// its fencing through the ring, and the controller keeps telling the executor so.
+
+const timerVouch = "vouch"
+
+type mailbox struct {
+	ticks    bool
+	wanted   bool          // a device sends pills
+	answered bool          // the executor
+	watcher  string        // as the node's state is to have it
+	accused  time.Duration // until when a device may be at work against this node
+	apart    time.Duration // when this node could last have missed an order to fence it
+	longest  time.Duration // that such an order takes
+}
+
+func (l *Node) mailboxConfigured() {
+	m := &l.mailbox
+	m.wanted = l.Options.Bool("stonith-enabled") && sendsPills(document.Section(l.Root, "resources"))
+	if m.longest = 0; m.wanted {
+		m.longest = l.longestPill()
+	}
+	if !m.ticks && (m.wanted || !m.answered) {
+		l.vouchTick()
+	}
+}
+
+func (l *Node) longestPill() (longest time.Duration) {
+	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
+		for _, action := range []string{"off", "reboot"} {
+			if _, delay := d.Options.Delay(action, l.name); fencing.SendsPills(d.Agent) {
+				longest = max(longest, delay+d.Options.Timeout(action, l.Options.Duration("stonith-timeout")))
+			}
+		}
+	}
+	return longest + l.Options.Duration("priority-fencing-delay")
+}
+
+// sendsPills reports whether a resource or template in e is such a device.
+func sendsPills(e *etree.Element) bool {
+	switch {
+	case e == nil:
+		return false
+	case e.Tag == "primitive" || e.Tag == "template":
+		return fencing.SendsPills(document.Get(e, "type"))
+	}
+	return slices.ContainsFunc(e.Child, func(t etree.Token) bool {
+		child, _ := t.(*etree.Element)
+		return sendsPills(child)
+	})
+}
+
+func (l *Node) vouchTick() {
+	m := &l.mailbox
+	if m.ticks = m.wanted || !m.answered || l.WatchesSBD; !m.ticks {
+		return
+	}
+	l.Emit(step.Vouch{Sound: l.sound()})
+	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedEvery})
+	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld && document.Get(l.NodeState(l.uuid), fencing.MailboxWatcher) != m.watcher {
+		l.ownWrite(update(document.New("node_state", "id", l.uuid, "uname", l.name, fencing.MailboxWatcher, m.watcher)), nil)
+	}
+}
+
+// sound reports whether no device can be at work against this node.
+func (l *Node) sound() bool {
+	m := &l.mailbox
+	l.noteApart()
+	return !l.fenced && l.Now.Mono > max(m.accused, m.apart+m.longest)
+}
+
+// Vouched takes in the executor's answer, and reports whether WatchesSBD has changed.
+func (l *Node) Vouched(ev step.Vouched) bool {
+	m, was := &l.mailbox, l.WatchesSBD
+	switch {
+	case ev.Err == nil:
+		m.answered, m.watcher, l.WatchesSBD = true, cmp.Or(ev.Watcher, fencing.NoWatcher), ev.Watcher != ""
+	case errors.Is(ev.Err, errors.ErrUnsupported):
+		m.answered, m.watcher = true, ""
+	}
+	return l.WatchesSBD != was
+}
+
+// AdmitsFenceRun sees each order to run a device. It refuses to send a pill that nobody would read.
+func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
+	m := &l.mailbox
+	if !m.wanted || f.Action == "on" {
+		return true
+	}
+	if strings.EqualFold(f.Target, l.name) {
+		m.accused = max(m.accused, l.Now.Mono+f.Delay+f.Timeout)
+	}
+	if f.To != l.Cfg.Self || from != l.DC {
+		return true
+	}
+	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
+		if err := l.unwatched(d, f.Target); d.ID == f.Device && err != nil {
+			l.FenceRan(f.ID, f.Op, &fencing.Failure{Cause: fencing.NotItsTarget, Err: err})
+			return false
+		}
+	}
+	return true
+}
+
+// CheckedInVain returns why the device that is being checked cannot fence its target,
+// whatever it answers, or nil.
+func (l *Node) CheckedInVain() error {
+	return l.unwatched(l.prover.round[0].Device, l.prover.round[0].Target)
+}
+
+func (l *Node) unwatched(d fencing.Device, target string) error {
+	if n := l.Peers.ByName(target); n != nil && fencing.SendsPills(d.Agent) && document.Get(l.NodeState(n.UUID()), fencing.MailboxWatcher) == fencing.NoWatcher {
+		return fmt.Errorf("%s does not watch the SBD disks: set SBD_DEVICE there and restart its stack", target)
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// A machine has a file for a disk, and only notes how it would have ended.
+type machine struct {
+	*Guard
+	t     *testing.T
+	tree  paths.Tree
+	stop  func()
+	timer *time.Timer
+	ended atomic.Value
+}
+
+func onMachine(t *testing.T, test func(m *machine)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		m := &machine{t: t, tree: paths.Tree{Root: t.TempDir()}}
+		m.timer = time.AfterFunc(time.Hour, func() { m.ended.CompareAndSwap(nil, "watchdog") })
+		m.must(os.Mkdir(m.tree.Abs("/run"), 0o700), os.WriteFile(m.disk(), make([]byte, 1<<20), 0o600), disks.Create(m.disk(), sbd.DefaultTimeouts(), false), m.start())
+		defer func() { m.stop() }()
+		test(m)
+	})
+}
+
+func (m *machine) disk() string { return m.tree.Abs("/disk") }
+
+func (m *machine) must(errs ...error) {
+	m.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func (m *machine) start() error {
+	m.Guard = &Guard{
+		Paths: m.tree, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler),
+		Watchdog: func(timeout time.Duration) (string, error) {
+			if m.timer.Stop(); timeout > 0 {
+				m.timer.Reset(timeout)
+			}
+			return "timer", nil
+		},
+		End: func(pill sbd.Message) error {
+			m.ended.CompareAndSwap(nil, pill.String())
+			return nil
+		},
+	}
+	stop, err := m.Watch(m.t.Context(), sbd.Variables{"SBD_DEVICE": m.disk(), "SBD_OPTS": "-n one"}, func(string) {})
+	if err == nil {
+		m.stop = stop
+	}
+	return err
+}
+
+// after lets the bubble's time pass, with the controller doing something twice a second.
+func (m *machine) after(d time.Duration, ended any, controller ...func()) {
+	m.t.Helper()
+	for range d / (500 * time.Millisecond) {
+		for _, f := range controller {
+			f()
+		}
+		<-time.After(500 * time.Millisecond)
+	}
+	if synctest.Wait(); m.ended.Load() != ended {
+		m.t.Fatalf("ended by %v, want %v", m.ended.Load(), ended)
+	}
+}
+
+func (m *machine) vouch() { m.Vouch(lrmd.Standing{Sound: true}) }
+func (m *machine) feed()  { m.Feed(4 * time.Second) }
+
+func TestAStopDisarmsOnlyAfterTheControllerHasLeft(t *testing.T) {
+	for left, ended := range map[bool]any{true: nil, false: "watchdog"} {
+		onMachine(t, func(m *machine) {
+			m.vouch()
+			m.Vouch(lrmd.Standing{Left: left})
+			m.stop()
+			m.after(5*time.Second, ended)
+		})
+	}
+}
+
+func TestARestartedExecutorObeysThePillThatItFinds(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.vouch()
+		m.stop()
+		sent := make(chan error, 1)
+		go func() {
+			sent <- disks.Send(m.t.Context(), clock.Runtime(), sbd.Settings{Devices: []string{m.disk()}}, "one", sbd.Off)
+		}()
+		m.after(time.Second, nil)
+		m.must(m.start())
+		m.after(time.Second, "off")
+		m.must(<-sent)
+	})
+}
+
+func TestTheDisksDoNotFeedForTheControllerEvenAfterARestart(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.after(20*time.Second, nil, m.feed)
+		m.Feed(0)
+		m.after(20*time.Second, nil)
+		m.feed()
+		m.after(2*time.Second, nil)
+		m.stop()
+		m.must(m.start())
+		m.after(2*time.Second, "watchdog")
+	})
+}
+
+func TestOnlyTheControllersWordReplacesTheDisks(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.must(os.Remove(m.disk()))
+		m.after(20*time.Second, nil, m.feed, m.vouch)
+		m.after(5*time.Second, "reset", func() { m.Feed(time.Minute) })
+	})
+}
+
+func TestAStartWithoutDisksFailsAndArmsNothing(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.stop()
+		m.must(os.Remove(m.disk()))
+		if err := m.start(); err == nil || !strings.Contains(err.Error(), "/disk: no such file") {
+			t.Error(err)
+		}
+		m.after(10*time.Second, nil)
+	})
+}

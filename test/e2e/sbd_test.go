@@ -1,0 +1,205 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+const (
+	sbdDisk   = "/dev/disk/by-id/shared"
+	sbdDevice = `<primitive id="sbd" class="stonith" type="fence_quorate_sbd"/>`
+)
+
+// An sbdCluster has a shared disk and software watchdogs.
+type sbdCluster struct {
+	*cluster
+	disk *lab.Disk
+}
+
+func newSBDCluster(t *testing.T, size int, quorum ...string) sbdCluster {
+	t.Helper()
+	c := sbdCluster{cluster: newCluster(t, size, quorum...)}
+	var err error
+	c.disk, err = c.NewDisk(t.Context())
+	c.must(err)
+	t.Cleanup(func() { c.disk.Close() })
+	for _, n := range c.members() {
+		c.must(c.disk.Attach(t.Context(), n, sbdDisk))
+	}
+	c.onAll("echo WATCHDOG_DEVICE=software >>/etc/default/quorate")
+	return c
+}
+
+func (c *cluster) must(errs ...error) {
+	c.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) up() {
+	c.t.Helper()
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
+}
+
+func (c sbdCluster) powerOn(n *lab.Node) {
+	c.t.Helper()
+	c.must(n.Boot(c.t.Context()), c.disk.Attach(c.t.Context(), n, sbdDisk))
+	c.run(n, "systemctl", "daemon-reload")
+}
+
+// hang stops the messaging of the node that has the web group, which only a reset frees then.
+func (c *cluster) hang(what string) *lab.Node {
+	c.t.Helper()
+	c.run(c.other(), "crm_resource", "--wait")
+	active, began := c.holder(settleTimeout), time.Now()
+	active.Signal("messagingd", syscall.SIGSTOP)
+	c.figure(what+": to the reset", c.awaitReset(active))
+	c.moved(active, formTimeout)
+	c.figure(what+": to the group whole elsewhere", time.Since(began))
+	return active
+}
+
+func TestSBDWorksAsTyped(t *testing.T) {
+	c := newSBDCluster(t, 2, "two_node: 1")
+	c.up()
+	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
+	c.typePage("sbd")
+	c.awaitLine(c.Node(1), "crm_attribute -qG -n have-watchdog", "true")
+	c.hang("pill")
+}
+
+func TestSBDResetsOnlyWhomItMust(t *testing.T) {
+	needWatchdogRows(t)
+	c := newSBDCluster(t, 3)
+	c.onAll("printf '%s\n' SBD_DEVICE=" + sbdDisk + " SBD_STARTMODE=clean >>/etc/default/quorate")
+	c.run(c.Node(1), "quorate", "sbd", "create")
+	c.up()
+	active := c.startWeb(options{"fencing-check-interval": "2s", "stonith-timeout": "15s", "stonith-watchdog-timeout": "20s"}, sbdDevice)
+	other := c.other(active)
+	third := c.other(active, other)
+	c.run(active, "systemctl", "restart", "quorate-lrmd")
+	other.Signal("lrmd", syscall.SIGKILL)
+	c.stop(third)
+	c.stays(active, 15*time.Second)
+	c.up()
+	c.run(other, "crm_attribute", "-D", "-n", "stonith-watchdog-timeout")
+
+	c.run(active, "rm", sbdDisk)
+	c.awaitLine(other, "crm_mon -1", active.Name+" cannot be fenced: .*does it watch this disk")
+	c.stays(active, 5*time.Second)
+	c.run(other, "stonith_admin", "--reboot", active.Name)
+	if took := c.awaitReset(active); took > time.Second {
+		t.Errorf("a member without its disk ran for %v after its fencing", took)
+	}
+	c.moved(active, settleTimeout)
+
+	c.powerOn(active)
+	if r := c.try(active, "systemctl", "start", "pacemaker"); r.Code == 0 {
+		t.Error("a fenced node starts in spite of SBD_STARTMODE=clean")
+	}
+	c.awaitLine(active, "systemctl status quorate-lrmd", "message LOCAL clear")
+	c.run(other, "crm_resource", "--wait")
+	c.run(active, "quorate", "sbd", "message", "LOCAL", "clear")
+	c.up()
+	c.run(c.holder(settleTimeout), "rm", sbdDisk)
+	c.hang("no disk")
+}
+
+func TestSBDSharesTheQuorumDisk(t *testing.T) {
+	needWatchdogRows(t)
+	c := newSBDCluster(t, 2, "device {", "model: disk", "votes: 1", "disk {", "path: "+sbdDisk, "}", "}")
+	c.onAll("systemctl daemon-reload")
+	c.up()
+	c.awaitVotes(3, c.members()...)
+	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
+	c.typePage("sbd")
+	c.powerOn(c.hang("pill on the quorum disk"))
+	c.up() // past the stale pill
+	c.awaitVotes(3, c.members()...)
+}
+
+// debianSBD leaves Debian's settings alone, but for those that reach beyond a node.
+func debianSBD(t *testing.T) sbdCluster {
+	t.Helper()
+	if os.Getenv("E2E_SBD") == "" {
+		t.Skip("set E2E_SBD to a folder, into which Debian's sbd is installed")
+	}
+	c := newSBDCluster(t, 3)
+	c.onAll("printf '%s\n' SBD_WATCHDOG_DEV=/dev/null SBD_MOVE_TO_ROOT_CGROUP=no SBD_TIMEOUT_ACTION=noflush,reboot 'SBD_OPTS=-R -s 2' >>/etc/default/sbd")
+	return c
+}
+
+func TestDebiansSBDStartsAndStopsWithTheStack(t *testing.T) {
+	c := debianSBD(t)
+	one := c.Node(1)
+	c.up()
+	c.awaitLine(one, "journalctl -u sbd", "diskless mode.*stonith-watchdog-timeout")
+	c.awaitLine(one, "crm_attribute -qG -n have-watchdog", "false")
+	c.systemctl("stop", c.members()...)
+
+	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
+	if r := c.try(one, "systemctl", "start", "pacemaker"); r.Code == 0 || len(one.Processes("lrmd")) > 0 {
+		t.Errorf("the node starts although sbd has no formatted disk: %v", r)
+	}
+	c.run(one, "sbd", "-d", sbdDisk, "create")
+	c.up()
+	c.awaitLine(one, "journalctl -u sbd", "(?s)SBD_PACEMAKER=yes has no effect.*SBD_SYNC_RESOURCE_STARTUP=yes")
+	c.awaitLine(one, "crm_attribute -qG -n have-watchdog", "true")
+	c.sameListings()
+	c.stays(c.startWeb(options{}, sbdDevice), 30*time.Second)
+	for _, unit := range []string{"quorate.target", "corosync"} {
+		c.run(one, "systemctl", "stop", unit)
+		c.awaitLine(one, "systemctl is-active sbd", "inactive")
+		c.run(one, "sh", "-xc", "[ $(systemctl show -P InactiveEnterTimestampMonotonic quorate-lrmd) -le $(systemctl show -P ActiveExitTimestampMonotonic sbd) ]")
+		c.up()
+		c.run(one, "sh", "-xc", "[ $(systemctl show -P ActiveEnterTimestampMonotonic sbd) -le $(systemctl show -P InactiveExitTimestampMonotonic quorate-lrmd) ]")
+	}
+	c.run(one, "dd", "if=/dev/zero", "of="+sbdDisk, "count=1", "oflag=direct")
+	c.figure("sbd: from a wiped disk to the reset of a healthy node", c.awaitReset(one))
+}
+
+func (c sbdCluster) sameListings() {
+	c.t.Helper()
+	for _, verb := range []string{"dump", "list"} {
+		if ours, its := c.run(c.other(), "quorate", "sbd", verb), c.run(c.other(), "sbd", "-d", sbdDisk, verb); ours != its {
+			c.t.Errorf("%s prints\n%s\nand sbd\n%s", verb, ours, its)
+		}
+	}
+}
+
+// Each agent against each watcher, on a disk that we have formatted.
+func TestDebiansSBDAndOursFenceEachOther(t *testing.T) {
+	c := debianSBD(t)
+	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
+	c.run(c.Node(1), "quorate", "sbd", "create")
+	c.up()
+	c.sameListings()
+	c.run(c.Node(2), "sh", "-c", "echo SBD_DEVICE="+sbdDisk+" >>/etc/default/quorate; systemctl restart corosync")
+	c.awaitOnline(c.members()...)
+	c.startWeb(options{"fencing-check-interval": "5s"})
+	for _, agent := range []string{"fence_sbd devices=" + sbdDisk, "external/sbd", "fence_quorate_sbd"} {
+		id := strings.ReplaceAll(strings.Fields(agent)[0], "/", "-")
+		c.crmConfigure(c.Node(3), "primitive "+id+" stonith:"+agent)
+		for i, watcher := range []string{"sbd", "lrmd"} {
+			n := c.Node(i + 1)
+			c.awaitLine(n, "cibadmin -Q", `uname="`+n.Name+`".* sbd="`+watcher)
+			c.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name+".* by "+id)
+			c.crmConfigure(n, "location here "+webMembers[0]+" inf: "+n.Name)
+			c.arrives(n)
+			c.powerOn(c.hang(id + " against " + watcher))
+			c.up()
+		}
+		c.run(c.Node(3), "crm_resource", "--delete", "-t", "primitive", "-r", id)
+	}
+}
