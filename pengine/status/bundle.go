@@ -339,15 +339,18 @@ func (s *bundleSpec) nextAddress(offset int) string {
 	if !has {
 		return ""
 	}
-	if s.lastIP == "" {
+	if offset == 0 {
 		s.lastIP = start
 	} else {
 		s.lastIP = nextIP(s.lastIP)
 	}
+	if s.lastIP == "" {
+		s.c.errorf("ip-range-start=%s of %s has no address for replica %d: several replicas need a range of IPv4", start, s.r.ID, offset)
+		return ""
+	}
 	name := s.r.ID + "-" + strconv.Itoa(offset)
 	if v, has := document.Lookup(s.network, "add-host"); has {
 		if on, ok := value.Bool(v); ok && !on {
-			s.hosts += " --hosts-entry=" + s.lastIP + "=" + name
 			return s.lastIP
 		}
 	}

@@ -149,9 +149,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	c.statusXML = document.Child(c.Root, "status")
 	c.unpackConfig(document.Child(config, "crm_config"))
 	c.unpackNodes(document.Child(config, "nodes"))
-	if !set.LocationOnly {
-		c.unpackRemoteNodes()
-	}
+	c.unpackRemoteNodes(set.LocationOnly)
 	c.unpackResources(set.LocationOnly)
 	c.unpackTags(document.Child(config, "tags"))
 	if !set.LocationOnly {

@@ -72,17 +72,17 @@ func (c *Cluster) nodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 }
 
 // unpackRemoteNodes makes nodes of what resources define, and connections for
-// guest nodes.
-func (c *Cluster) unpackRemoteNodes() {
+// guest nodes unless only the nodes are wanted.
+func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	for _, e := range childList(c.resourcesXML) {
 		switch {
 		case isConnection(e):
 			c.remoteNode(document.ID(e))
 		case e.Tag == "primitive":
-			c.guestNode(e)
+			c.guestNode(e, nodesOnly)
 		case e.Tag == "group":
 			for _, k := range childList(e) {
-				c.guestNode(k)
+				c.guestNode(k, nodesOnly)
 			}
 		}
 	}
@@ -101,8 +101,8 @@ func (c *Cluster) remoteNode(name string) {
 	}
 }
 
-// guestNode makes the connection that the meta-attribute remote-node asks for.
-func (c *Cluster) guestNode(e *etree.Element) {
+// guestNode makes the node and the connection that the meta-attribute remote-node asks for.
+func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 	meta := map[string]string{"remote-connect-timeout": "60s"}
 	for set := range document.Children(e, "meta_attributes") {
 		for p := range document.Children(set, "nvpair") {
@@ -113,6 +113,9 @@ func (c *Cluster) guestNode(e *etree.Element) {
 	}
 	name := meta["remote-node"]
 	if name == "" || c.FindResource(name, MatchHistory) != nil || document.ChildWith(c.resourcesXML, "", "id", name) != nil {
+		return
+	}
+	if c.remoteNode(name); nodeOnly {
 		return
 	}
 	conn := c.connectionXML(c.resourcesXML, name, "60s")
@@ -135,7 +138,6 @@ func (c *Cluster) guestNode(e *etree.Element) {
 			pair(params, p[1], v)
 		}
 	}
-	c.remoteNode(name)
 }
 
 // connectionXML makes the element of an implied remote connection.

@@ -86,7 +86,10 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		c.warnf("ignoring recorded state for removed node %s", id)
+		// Each guest that was stopped and deleted leaves such an entry behind.
+		if !value.True(document.Get(e, "absent")) {
+			c.warnf("ignoring recorded state for removed node %s", id)
+		}
 		return
 	}
 	if n.Remote {
