@@ -106,6 +106,12 @@ func (l *Node) awaitsRemote(res lrmd.Result) bool {
 		return false
 	case asked != "" && asked != op.UserData: // its stop is under way
 		return false
+	case op.Action == "start" && res.ExitCode == outcome.NotRunning:
+		// The guest stopped meanwhile. That failure is its container's; one of the
+		// connection's start would ban the guest from this node.
+		l.stopConnection(op.Resource)
+		l.ack(op.UserData, "the guest has stopped", cib.Version{})
+		return true
 	case !runs:
 		l.letGo(op.Resource, "its connection does not run here")
 		return false
@@ -231,10 +237,38 @@ func (l *Node) beforeConnection(name, action string) {
 		state := view.RemoteState(name, "in_ccm", "false")
 		if l.Seen.Attr(name, "shutdown") != "" && r.ready && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active) {
 			document.Set(state, "absent", "true")
+			l.replicaEnds(r)
 		}
 		l.ownWrite(update(state), nil)
 		l.erase(r, "transient_attributes")
 		l.Tell(alerts.NodeEvent(name, 0, "lost"))
+	}
+}
+
+// replicaEnds fails the container of a bundle whose daemon has shut down: the container ends
+// with it. Otherwise:
+//
+//  1. the container's monitor is a minute away; 2. one node after the other fails to
+//     connect, and is banned; 3. the container is recovered, and nobody may connect it.
+func (l *Node) replicaEnds(r *remote) {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return
+	}
+	conn := c.FindResource(r.name, status.MatchExact)
+	if conn == nil || conn.Launcher == nil || !conn.Launcher.Is(status.ReplicaContainer) {
+		return
+	}
+	hosts := []*machine{l.machine}
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		hosts = append(hosts, l.remotes[name].machine)
+	}
+	for _, m := range hosts {
+		if box := m.history.Resource(conn.Launcher.ID); box != nil && box.Active() {
+			res := history.MadeUpFailure(box.ID, box.Agent, box.Given, m.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
+			res.ExitReason = "the container was stopped outside the cluster"
+			m.record(res)
+		}
 	}
 }
 

@@ -40,7 +40,8 @@ func New(cfg Config) *Table {
 		Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,
 	})
 	return Of(
-		Row{"ocf", ocfClass{Class: programs, lent: ownPrograms, connections: connections{
+		Row{"ocf", ocfClass{Class: programs, lent: ownPrograms, bundleKey: paths.Abs("/etc/pacemaker/authkey"), connections: connections{
+			guests: new(awaitedGuests),
 			dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
 		}}},
 		Row{"lsb", scripts},

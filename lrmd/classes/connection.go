@@ -25,6 +25,7 @@ const releaseLimit = time.Second
 type connections struct {
 	dialer link.Dialer
 	dir    string // has a hold file for each connection that was started here
+	guests *awaitedGuests
 }
 
 func (c connections) run(ctx context.Context, req agents.Request) agents.Result {
@@ -52,8 +53,13 @@ func (c connections) run(ctx context.Context, req agents.Request) agents.Result 
 	}
 	switch req.Action {
 	case "start", "migrate_from":
+		ctx, done := c.guests.await(ctx, req.Params["CRM_meta_container"])
+		defer done()
 		if err = link.WriteHold(file, target.Hold); err == nil {
 			err = c.dialer.Ask(ctx, target, link.Claim)
+		}
+		if err != nil && errors.Is(context.Cause(ctx), errGuestDown) {
+			return agents.Failed(agents.NotRunning, agents.StatusDone, "%v", errGuestDown)
 		}
 	case "monitor":
 		err = c.dialer.Ask(ctx, target, link.Check)

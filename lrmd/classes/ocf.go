@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/ocf"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/link"
 )
 
 //go:embed remote.xml
@@ -25,6 +26,7 @@ var connectionMetadata string
 type ocfClass struct {
 	*ocf.Class
 	connections connections
+	bundleKey   string // the file that a bundle's container is given
 	// lent returns what a bundle's container gets of this machine: paths there by paths here.
 	lent func() [][2]string
 }
@@ -35,6 +37,10 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 		return c.connections.run(ctx, req)
 	}
 	if startsGuestOfBundle(req) {
+		// Docker would make a folder in the place of a key that is missing.
+		if err := (link.Files{Authkey: c.bundleKey}).CheckShared(); err != nil {
+			return agents.Failed(agents.NotInstalled, agents.StatusDone, "%v; quorate remote authkey makes one", err)
+		}
 		req.Params = maps.Clone(req.Params)
 		for _, m := range c.lent() {
 			if !strings.Contains(req.Params["run_opts"], ":"+m[1]) { // else a storage mapping has it
@@ -42,7 +48,11 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 			}
 		}
 	}
-	return c.Class.Run(ctx, req)
+	res := c.Class.Run(ctx, req)
+	if req.Action == "monitor" && req.Interval > 0 && res.Exit == agents.NotRunning && req.Params["CRM_meta_role"] != "Stopped" {
+		c.connections.guests.down(req.Instance)
+	}
+	return res
 }
 
 // Metadata implements [Class].

@@ -105,6 +105,12 @@ func (f Files) own() (crypto.Signer, error) {
 	return nil, fmt.Errorf("%w: %s is no private key in PKCS #8 form", ErrKey, f.Key)
 }
 
+// CheckShared returns what keeps the shared key from being used.
+func (f Files) CheckShared() error {
+	_, _, err := f.shared()
+	return err
+}
+
 // shared derives a key for each side from the shared secret.
 func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	secret, err := os.ReadFile(f.Authkey)
