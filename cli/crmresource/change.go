@@ -106,7 +106,7 @@ func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	case k.o.force:
 		return []*status.Resource{r}
 	case r.Parent != nil && r.Parent.Variant == status.Clone:
-		if len(k.nvpairs(r, tag, k.o.arg)) == 0 {
+		if len(k.nvpairs(r, tag, k.o.arg)) == 0 && !impliedClone(r.Parent) {
 			k.inform("Performing %s of '%s' on '%s', the parent of '%s'", verb, k.o.arg, r.Parent.ID, r.XMLID())
 			r = r.Parent
 		}

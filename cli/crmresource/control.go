@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
@@ -67,7 +66,7 @@ func (k *call) cleanup() error {
 		if !k.o.force {
 			top = k.r.Top(false)
 		}
-		req.Resource = top.ID
+		req.Resource = cleanupName(top)
 		names = k.cleaned(top)
 	}
 	err = k.control(func(c crmd.Controller) error {
@@ -92,12 +91,33 @@ func (k *call) cleanup() error {
 	return nil
 }
 
+// cleanupName is the name by which the controller finds a resource in the configuration,
+// which does not have the clone that a bundle implies.
+func cleanupName(r *status.Resource) string {
+	if impliedClone(r) && len(r.Children) > 0 {
+		return r.Children[0].XMLID()
+	}
+	return r.ID
+}
+
+// impliedClone reports whether r is the clone that a bundle makes of its primitive.
+func impliedClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
+
+// belongsOn reports whether a primitive can have a history on a node: what runs inside a
+// replica has one only there, and nothing else has.
+func belongsOn(p *status.Resource, n *status.Node) bool {
+	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
+		return !impliedClone(p.Top(false))
+	}
+	return slices.ContainsFunc(n.Connection.Parent.Bundle.Replicas, func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
+}
+
 // cleaned says what a cleanup of the resource touches.
 func (k *call) cleaned(r *status.Resource) []string {
 	var out []string
 	for _, p := range parts(r) {
 		for _, n := range k.c.Nodes {
-			if k.n != nil && n != k.n || r.Variant == status.Clone && !slices.Contains(p.ActiveOn, n) {
+			if k.n != nil && n != k.n || !belongsOn(p, n) || r.Variant == status.Clone && !impliedClone(r) && !slices.Contains(p.ActiveOn, n) {
 				continue
 			}
 			out = append(out, fmt.Sprintf("Cleaned up %s on %s", p.ID, n.Name))
@@ -207,67 +227,4 @@ func (k *call) timedOut() error {
 		lines = append(lines, "\t"+op)
 	}
 	return exit.Errorf(exit.Timeout, "%s\nError performing operation: %s", strings.Join(lines, "\n"), exit.Timeout)
-}
-
-// restart stops a resource by its target-role, waits, and gives it its former
-// role back.
-func (k *call) restart() error {
-	top := k.r
-	if k.r.Parent != nil && k.r.Parent.Variant == status.Clone {
-		top = k.r.Top(false)
-	}
-	if !top.Active(false) {
-		return exit.Errorf(exit.Error, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
-	}
-	limit, err := duration("--timeout", k.o.timeout)
-	if err != nil {
-		return err
-	}
-	if limit == 0 {
-		limit = 5 * time.Minute
-	}
-	id := top.ID
-	former := top.Meta["target-role"]
-	return k.control(func(c crmd.Controller) error {
-		ctx, cancel := context.WithTimeout(k.ctx, limit)
-		defer cancel()
-		stopped := func() bool { r := k.find(id); return r != nil && !r.Active(false) }
-		started := func() bool { r := k.find(id); return r != nil && r.Active(false) }
-		stop := k.setRole(top, "Stopped")
-		if stop == nil {
-			stop = k.awaitIdle(ctx, c, stopped)
-		}
-		// Whatever became of the stop, the resource gets its role back.
-		if err := errors.Join(stop, k.giveRoleBack(id, former)); err != nil {
-			return err
-		}
-		return k.awaitIdle(ctx, c, started)
-	})
-}
-
-func (k *call) setRole(r *status.Resource, role string) error {
-	k.o.meta, k.o.quiet, k.o.force = true, true, true
-	k.o.arg, k.o.value = "target-role", role
-	k.r = r
-	return k.setParameter()
-}
-
-func (k *call) giveRoleBack(id, role string) error {
-	if err := k.load(); err != nil {
-		return err
-	}
-	r := k.find(id)
-	if r == nil {
-		return notFound("Resource '%s' not found", id)
-	}
-	if role != "" && !strings.EqualFold(role, "Stopped") {
-		return k.setRole(r, role)
-	}
-	k.r = r
-	for _, nv := range k.nvpairs(r, "meta_attributes", "target-role") {
-		if err := k.write(cib.Request{Op: cib.OpDelete, XPath: document.Path(nv)}); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -102,6 +102,9 @@ type ruleIDs struct{ rule, node, end string }
 // constrain writes a location constraint of the tool's own, for the lifetime
 // that was asked for.
 func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
+	if top := k.r.Top(false); impliedClone(top) && !top.Parent.Bundle.HasNode(n) {
+		k.complain("WARNING: %s runs where the containers of %s do: name the bundle to move them", k.subject(), top.Parent.ID)
+	}
 	role := "Started"
 	if k.o.promoted {
 		role = "Promoted"

@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crmresource
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// restarted returns what a restart stops, and the node that it is limited to, if any.
+func (k *call) restarted() (*status.Resource, *status.Node, error) {
+	top := k.r
+	if top.Parent != nil && (top.Parent.Variant == status.Clone || k.n != nil && top.Top(false).Variant == status.Clone) {
+		top = top.Top(true)
+	}
+	switch {
+	case top.Parent != nil && top.Parent.Bundle != nil:
+		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart that, with --node for one host", top.ID, top.Parent.ID)
+	case !top.Active(false):
+		return nil, nil, exit.Errorf(exit.Error, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
+	case k.n == nil || top.Variant != status.Clone && top.Bundle == nil:
+		return top, nil, nil
+	case !activeOn(top, k.n.Name):
+		return nil, nil, exit.Errorf(exit.Error, "crm_resource: %s is not running on %s and so cannot be restarted", k.o.resource, k.n.Name)
+	case top.Bundle != nil && top.Bundle.HasNode(k.n):
+		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a replica of %s: name its host with --node", k.n.Name, top.ID)
+	}
+	return top, k.n, nil
+}
+
+// activeOn reports whether a part of r runs on a node. The connection to a replica does not
+// count, since any node may hold it.
+func activeOn(r *status.Resource, node string) bool {
+	return slices.ContainsFunc(parts(r), func(p *status.Resource) bool {
+		return (r.Bundle == nil || p.Launcher == nil) && slices.ContainsFunc(p.ActiveOn, func(n *status.Node) bool { return n.Name == node })
+	})
+}
+
+// restart stops a resource by its target-role, waits, and gives it its former
+// role back.
+func (k *call) restart() error {
+	top, node, err := k.restarted()
+	if err != nil {
+		return err
+	}
+	limit, err := duration("--timeout", k.o.timeout)
+	if err != nil {
+		return err
+	}
+	if limit == 0 {
+		limit = 5 * time.Minute
+	}
+	id := top.ID
+	former := top.Meta["target-role"]
+	return k.control(func(c crmd.Controller) error {
+		ctx, cancel := context.WithTimeout(k.ctx, limit)
+		defer cancel()
+		if node != nil {
+			return k.restartOn(ctx, c, id, node.Name)
+		}
+		stopped := func() bool { r := k.find(id); return r != nil && !r.Active(false) }
+		started := func() bool { r := k.find(id); return r != nil && r.Active(false) }
+		stop := k.setRole(top, "Stopped")
+		if stop == nil {
+			stop = k.awaitIdle(ctx, c, stopped)
+		}
+		// Whatever became of the stop, the resource gets its role back.
+		if err := errors.Join(stop, k.giveRoleBack(id, former)); err != nil {
+			return err
+		}
+		return k.awaitIdle(ctx, c, started)
+	})
+}
+
+// restartOn bans a clone or bundle from a node until it has stopped there. The ban has an id
+// of its own, to leave an administrator's alone, which --clear still finds.
+func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
+	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id, "node", node, "score", "-INFINITY"))
+	active := func() int {
+		if r := k.find(id); r != nil {
+			return len(slices.DeleteFunc(parts(r), func(p *status.Resource) bool { return !p.Active(false) }))
+		}
+		return 0
+	}
+	before := active()
+	if err := k.write(cib.Request{Op: cib.OpModify, Section: "constraints", CanCreate: true, Data: ban}); err != nil {
+		return err
+	}
+	stop := k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r == nil || !activeOn(r, node) })
+	if err := errors.Join(stop, k.write(cib.Request{Op: cib.OpDelete, Section: "constraints", Data: ban})); err != nil {
+		return err
+	}
+	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
+}
+
+func (k *call) setRole(r *status.Resource, role string) error {
+	k.o.meta, k.o.quiet, k.o.force = true, true, true
+	k.o.arg, k.o.value = "target-role", role
+	k.r = r
+	return k.setParameter()
+}
+
+func (k *call) giveRoleBack(id, role string) error {
+	if err := k.load(); err != nil {
+		return err
+	}
+	r := k.find(id)
+	if r == nil {
+		return notFound("Resource '%s' not found", id)
+	}
+	if role != "" && !strings.EqualFold(role, "Stopped") {
+		return k.setRole(r, role)
+	}
+	k.r = r
+	for _, nv := range k.nvpairs(r, "meta_attributes", "target-role") {
+		if err := k.write(cib.Request{Op: cib.OpDelete, XPath: document.Path(nv)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
