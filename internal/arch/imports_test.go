@@ -116,7 +116,7 @@ var cores = []string{
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
 	"console/view", "console/form", "console/plan",
-	"cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
+	"cli/crm/boothconf", "cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
 	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 

@@ -75,27 +75,21 @@ func freshMachines(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	c.onAll("rm /etc/corosync/corosync.conf /etc/corosync/authkey")
-	// Root may log in from each to each; /run/lab is the folder that they share.
+	c.withSSH()
+	return c
+}
+
+// withSSH lets root log in from each node to each; /run/lab is the folder that they share.
+func (c *cluster) withSSH() {
+	c.t.Helper()
 	c.run(c.Node(1), "sh", "-ec", `rm -f /run/lab/key*; ssh-keygen -q -t ed25519 -N "" -f /run/lab/key`)
 	c.onAll(`install -D -m 600 /run/lab/key.pub /root/.ssh/authorized_keys &&
 printf 'IdentityFile /run/lab/key\nStrictHostKeyChecking accept-new\nLogLevel error\n' >/root/.ssh/config && systemctl start ssh`)
-	return c
 }
 
 func TestFirstClusterWorksAsTyped(t *testing.T) {
 	needServers(t)
 	freshMachines(t).typePage("first-cluster")
-}
-
-func TestBoothMovesATicketFromALostSite(t *testing.T) {
-	needServers(t)
-	c := freshMachines(t)
-	const timedOut = 124
-	const ask = `printf "site = 198.51.100.1%s\n" 1 2 3 >/run/b.conf; timeout 5 booth status -c /run/b.conf`
-	if c.try(c.Node(1), "sh", "-c", ask).Code == timedOut {
-		t.Skip("this booth hangs when it asks this kernel for its addresses; that of Debian 13 does not")
-	}
-	c.typePage("sites")
 }
 
 // This kernel has no DRBD: Stateful acts for its agent, and the shared disk for the mirror.

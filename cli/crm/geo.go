@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/quorate/quorate/cli/crm/boothconf"
+	"github.com/quorate/quorate/cli/crm/setup"
+)
+
+const (
+	geoInitUsage = `[-y] -s "NAME=ADDRESS…" -t "TICKET…" [-a ARBITRATOR] [--expire SECONDS] [--acquire-after SECONDS]`
+	geoJoinUsage = `[-y] -c HOST -s "NAME=ADDRESS…"`
+)
+
+// boothGroup runs booth at a site's address, under the ids that crmsh gives it.
+const boothGroup = `primitive booth-ip ocf:heartbeat:IPaddr2 params ip=%s op monitor interval=10s
+primitive booth-site ocf:pacemaker:booth-site op monitor interval=10s meta resource-stickiness=INFINITY
+group g-booth booth-ip booth-site
+`
+
+// geoOptions reads the options of a geo command, of which some are required.
+func (e *errand) geoOptions(command string, args []string, required ...string) error {
+	e.flags.BoolP("quiet", "q", false, "")
+	rest, err := e.parse(args)
+	if err != nil {
+		return err
+	}
+	if len(rest) > 0 {
+		return fmt.Errorf("cluster.%s: %s belongs to no option; put a list in quotes", command, rest[0])
+	}
+	for _, name := range required {
+		if e.flags.Lookup(name).Value.String() == "" {
+			return fmt.Errorf("cluster.%s: expected --%s", command, name)
+		}
+	}
+	return nil
+}
+
+func (e *errand) geoInit(ctx context.Context, args []string) (err error) {
+	var cfg boothconf.Config
+	clusters, tickets := e.flags.StringP("clusters", "s", "", ""), e.flags.StringP("tickets", "t", "", "")
+	e.flags.StringVarP(&cfg.Arbitrator, "arbitrator", "a", "", "")
+	e.flags.Uint16Var(&cfg.Expire, "expire", 600, "")
+	e.flags.Uint16Var(&cfg.AcquireAfter, "acquire-after", 60, "")
+	if err := e.geoOptions("geo_init", args, "clusters", "tickets"); err != nil {
+		return err
+	}
+	if cfg.Sites, err = boothconf.ParseSites(*clusters); err != nil {
+		return err
+	}
+	cfg.Tickets = boothconf.Split(*tickets)
+	booth, err := e.NewBooth(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	return e.becomeSite(ctx, booth, cfg.Sites)
+}
+
+func (e *errand) geoJoin(ctx context.Context, args []string) error {
+	host, clusters := e.flags.StringP("cluster-node", "c", "", ""), e.flags.StringP("clusters", "s", "", "")
+	if err := e.geoOptions("geo_join", args, "cluster-node", "clusters"); err != nil {
+		return err
+	}
+	sites, err := boothconf.ParseSites(*clusters)
+	if err != nil {
+		return err
+	}
+	booth, err := e.FetchBooth(ctx, *host)
+	if err != nil {
+		return err
+	}
+	return e.becomeSite(ctx, booth, sites)
+}
+
+func (e *errand) becomeSite(ctx context.Context, booth setup.Booth, sites []boothconf.Site) error {
+	plan, addr, err := e.Site(ctx, booth, sites)
+	if err := e.carryOut(ctx, plan, err); err != nil {
+		return err
+	}
+	return e.sh.addService(ctx, fmt.Sprintf(boothGroup, addr), e.sh.force)
+}
+
+func (e *errand) geoArbitrator(ctx context.Context, args []string) error {
+	host := e.flags.StringP("cluster-node", "c", "", "")
+	if err := e.geoOptions("geo_init_arbitrator", args, "cluster-node"); err != nil {
+		return err
+	}
+	booth, err := e.FetchBooth(ctx, *host)
+	if err != nil {
+		return err
+	}
+	plan, err := e.Arbitrator(ctx, booth)
+	return e.carryOut(ctx, plan, err)
+}

@@ -1,0 +1,147 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cli/crm/boothconf"
+	"github.com/quorate/quorate/cli/remote"
+)
+
+// Booth is what all sites and arbitrators have alike.
+type Booth struct{ conf, keyPath, key string }
+
+// NewBooth returns the files of a first site. A key that this machine has is kept.
+func (c Cluster) NewBooth(ctx context.Context, cfg boothconf.Config) (Booth, error) {
+	text, err := cfg.Text()
+	if err != nil {
+		return Booth{}, err
+	}
+	key, err := c.Fleet.ReadFile(ctx, c.Fleet.Self, boothconf.KeyPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		key, err = rand.Text()+rand.Text(), nil
+	}
+	return Booth{text, boothconf.KeyPath, key}, err
+}
+
+// FetchBooth returns the files that a host has.
+func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err error) {
+	if b.conf, err = c.Fleet.ReadFile(ctx, host, boothconf.Path); errors.Is(err, fs.ErrNotExist) {
+		return b, fmt.Errorf("%s has no %s: run crm cluster geo_init there first", host, boothconf.Path)
+	}
+	keys := boothconf.Values(b.conf, "authfile")
+	if err != nil || len(keys) == 0 {
+		return b, err
+	}
+	// Another site does not get to choose where root writes here.
+	if b.keyPath = path.Clean(keys[0]); path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
+		return b, fmt.Errorf("%s has booth's key in %s: move it to %s", host, b.keyPath, path.Dir(boothconf.Path))
+	}
+	b.key, err = c.Fleet.ReadFile(ctx, host, b.keyPath)
+	return b, err
+}
+
+// has reports whether an address is that of a member of a kind, "site" or "arbitrator".
+func (b Booth) has(kind string, addr netip.Addr) bool {
+	return slices.ContainsFunc(boothconf.Values(b.conf, kind), func(v string) bool {
+		a, err := netip.ParseAddr(v)
+		return err == nil && a == addr
+	})
+}
+
+// Site plans to give all nodes booth's files, and returns this cluster's address among sites.
+func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (plan Plan, addr netip.Addr, err error) {
+	f, err := c.conf(ctx, c.Fleet.Self)
+	if err != nil {
+		return nil, addr, err
+	}
+	name := f.Value("totem.cluster_name")
+	i := slices.IndexFunc(sites, func(s boothconf.Site) bool { return s.Cluster == name })
+	if i < 0 {
+		return nil, addr, fmt.Errorf("this cluster is called %s: --clusters needs %[1]s=ADDRESS", name)
+	}
+	if addr = sites[i].Address; !b.has("site", addr) {
+		return nil, addr, fmt.Errorf("%s is none of the sites in booth.conf: %s", addr, strings.Join(boothconf.Values(b.conf, "site"), ", "))
+	}
+	if _, _, err := c.members(ctx, f.Names()); err != nil {
+		return nil, addr, err
+	}
+	if node := f.Index(addr.String()); node >= 0 {
+		return nil, addr, fmt.Errorf("%s belongs to %s: a site needs a free address, which moves with booth", addr, f.Names()[node])
+	}
+	plan, err = c.installBooth(ctx, b, f.Names(), "/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker")
+	return plan, addr, err
+}
+
+// Arbitrator plans to make this machine an arbitrator.
+func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
+	self := []string{c.Fleet.Self}
+	found, err := c.probe(ctx, self)
+	switch {
+	case err != nil:
+		return nil, err
+	case found[0].running:
+		return nil, errors.New("this machine is a cluster node, and booth-arbitrator.service would stop that: use another machine")
+	case !slices.ContainsFunc(found[0].addrs, func(a address) bool { return b.has("arbitrator", a.prefix.Addr()) }):
+		return nil, fmt.Errorf("this machine has none of the arbitrators' addresses in booth.conf: %v", boothconf.Values(b.conf, "arbitrator"))
+	}
+	plan, err := c.installBooth(ctx, b, self, "boothd", "booth")
+	return append(plan, Step{what: "start the arbitrator, now and at boot", nodes: self, do: c.command("systemctl", "enable", "--now", "booth-arbitrator")}), err
+}
+
+const (
+	needProgram = `command -v "$1" >/dev/null || { echo "$1 is missing: install the package $2" >&2; exit 1; }`
+	// The status of a booth that does not run is 7.
+	tryBooth = `timeout 5 booth status || case $? in
+7) ;;
+124) echo "booth hangs, as 1.0 does on new kernels: upgrade it, or set the sysctl net.ipv6.conf.all.disable_ipv6=1" >&2; exit 1 ;;
+*) exit 1 ;;
+esac`
+)
+
+// installBooth plans to write the files that hosts lack. It replaces none: members that
+// disagree about each other could form two majorities.
+func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, program, pkg string) (Plan, error) {
+	if err := (Step{nodes: hosts}).each(ctx, c.command(remote.Script(needProgram, program, pkg)...)); err != nil {
+		return nil, err
+	}
+	var plan Plan
+	for _, file := range []struct {
+		path, text string
+		mode       fs.FileMode
+	}{{boothconf.Path, b.conf, 0o644}, {b.keyPath, b.key, 0o600}} {
+		if file.path == "" {
+			continue
+		}
+		write := Step{
+			what: "write " + file.path, undo: c.command(remote.Script(`rm -f "$QUORATE_ROOT$1"`, file.path)...),
+			do: func(ctx context.Context, host string) error {
+				return c.Fleet.WriteFile(ctx, host, file.path, file.text, file.mode)
+			},
+		}
+		for _, host := range hosts {
+			switch text, err := c.Fleet.ReadFile(ctx, host, file.path); {
+			case errors.Is(err, fs.ErrNotExist):
+				write.nodes = append(write.nodes, host)
+			case err != nil:
+				return nil, err
+			case text != file.text:
+				return nil, fmt.Errorf("%s has another %s: if that is not in use, move it away", host, file.path)
+			}
+		}
+		if write.nodes != nil {
+			plan = append(plan, write)
+		}
+	}
+	return append(plan, Step{what: "check that booth can run", nodes: hosts, do: c.command(remote.Script(tryBooth)...)}), nil
+}
