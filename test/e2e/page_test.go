@@ -18,13 +18,14 @@ const pageTimeout = 2 * time.Minute
 
 // typePage types the commands of a page of the manual in their order. Each must succeed and
 // print what the comments behind it say; docs/README.md explains them and the prompts.
-func (c *cluster) typePage(name string) {
+// swaps are pairs of a word of the page and what is typed for it.
+func (c *cluster) typePage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
 	if err != nil || len(steps(string(page))) == 0 {
 		c.t.Fatalf("%s has no commands: %v", name, err)
 	}
-	for _, s := range steps(string(page)) {
+	for _, s := range steps(strings.NewReplacer(swaps...).Replace(string(page))) {
 		user, nodes := c.prompt(s.who)
 		for _, n := range nodes {
 			check := func() error { return c.typeStep(n, user, s.line) }

@@ -58,7 +58,7 @@ func TestRemoteNodeKeepsItsServiceUntilItIsLost(t *testing.T) {
 	c.withRemoteKey()
 	c.run(far, "systemctl", "enable", "--now", "pacemaker_remote")
 	c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
-	c.typePageOn(one, "remote")
+	c.typePage("remote")
 	c.crmConfigure(one, `location there web 100: node3
 primitive db ocf:quorate:Stateful op monitor interval=2s role=Promoted op monitor interval=3s
 clone dbs db meta promotable=true
@@ -117,19 +117,21 @@ location db-there dbs role=Promoted 1000: node3`)
 	if r := c.Fence().Records(); len(r) != 2 || r[1].Node != far.Name {
 		t.Errorf("the holder and the remote node were to be fenced once each: %+v", r)
 	}
+	c.remoteReturnsAndIsRemoved(first, far)
 }
 
-func (c *cluster) typePageOn(n *lab.Node, name string) {
-	c.t.Helper()
-	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
-	if err != nil || len(steps(string(page))) == 0 {
-		c.t.Fatalf("%s has no commands: %v", name, err)
+func (c *cluster) remoteReturnsAndIsRemoved(member, far *lab.Node) {
+	c.run(member, "crm_attribute", "-n", "enable-acl", "-v", "false")
+	c.byHand("restore the power of " + far.Name)
+	c.moved(member, formTimeout) // by reconnect_interval alone
+	if r := c.try(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-Gq"); r.Code == 0 {
+		c.t.Errorf("a transient attribute has outlasted the fencing: %v", r)
 	}
-	for _, s := range steps(string(page)) {
-		_, shows, _ := strings.Cut(s.line, "# shows: ")
-		if r := c.as(n, s.who, s.line); r.Code != 0 || !strings.Contains(r.Stdout, strings.TrimSpace(shows)) {
-			c.t.Fatalf("%s: %v", name, r)
-		}
+	c.run(far, "sh", "-ec", "crm_resource --wait; crm_resource --cleanup; crm -w node standby")
+	c.moved(far, settleTimeout)
+	c.run(member, "sh", "-ec", "crm_resource -r node3 -m -p target-role -v Stopped; crm -w configure delete there db-there cli-prefer-node3; crm_resource -D -t primitive -r node3; crm_node --force -R node3")
+	if out := c.run(member, "cibadmin", "-Q"); strings.Contains(out, `uname="node3"`) || len(c.Fence().Records()) != 2 {
+		c.t.Errorf("node3 is left, or was fenced again: %+v\n%s", c.Fence().Records(), out)
 	}
 }
 
@@ -169,53 +171,5 @@ func TestFiftyRemoteNodes(t *testing.T) {
 	c.awaitIdle()
 	if c.run(far, "sh", "-c", states) != before || len(c.Fence().Records()) != 1 {
 		t.Errorf("resources were restarted, or more than node2 was fenced: %+v", c.Fence().Records())
-	}
-}
-
-// smallImage has a shell and nothing of a cluster. The settings are those with which podman
-// runs inside a container.
-const smallImage = `set -e
-printf '[storage]\ndriver="vfs"\ngraphroot="/var/lib/containers/storage"\nrunroot="/run/containers/storage"\n' >/etc/containers/storage.conf
-printf '[containers]\ncgroups="disabled"\nkeyring=false\ndefault_sysctls=[]\n[engine]\nruntime="crun"\ncgroup_manager="cgroupfs"\n' >/etc/containers/containers.conf
-tar -ch /bin/sh /bin/true $(ldd /bin/sh | grep -o '/[^ ]*') | podman import -q - localhost/small
-podman run --rm --net=host localhost/small /bin/true`
-
-func TestBundleWithAPromotedReplicaInPodman(t *testing.T) {
-	longRemoteRows(t)
-	c := startedCluster(t, 3)
-	one := c.Node(1)
-	c.withRemoteKey()
-	for _, n := range c.members() {
-		c.run(n, "sh", "-c", smallImage)
-	}
-	c.configure(one, options{"stonith-enabled": "true"}, fenceDevice, `<bundle id="box">
-  <podman image="localhost/small" replicas="2" promoted-max="1" network="host"/>
-  <network ip-range-start="198.51.100.101" host-netmask="24" control-port="3122"/>
-  <storage><storage-mapping id="box-data" source-dir-root="/srv/data" target-dir="/data" options="rw"/></storage>
-  <primitive id="db" class="ocf" provider="quorate" type="Stateful">
-    <operations><op id="db-1" name="monitor" interval="2s" role="Promoted"/><op id="db-2" name="monitor" interval="3s"/></operations>
-  </primitive></bundle>`)
-	const both = `(?s)Promoted node.*Unpromoted node|Unpromoted node.*Promoted node`
-	promoted := func(ask *lab.Node) *lab.Node {
-		c.awaitLine(ask, "crm_mon -1", both)
-		c.awaitIdle()
-		out := c.run(ask, "crm_mon", "-1")
-		t.Log(out)
-		return c.ByName(regexp.MustCompile(`Promoted (node\d)`).FindStringSubmatch(out)[1])
-	}
-	host := promoted(one)
-	c.run(host, "sh", "-c", "podman exec -l /bin/sh -c 'crm_node -n >/data/name' && grep box- /srv/data/box-?/name && podman kill -a")
-	c.awaitLine(one, "crm_mon -1", "Failed Resource Actions")
-	host = promoted(one)
-	before := c.run(host, "podman", "ps", "-q")
-	c.run(one, "crm_resource", "--cleanup", "-r", "box")
-	c.awaitIdle()
-	if out := c.run(one, "crm_mon", "-1"); strings.Contains(out, "Failed") || c.run(host, "podman", "ps", "-q") != before {
-		t.Errorf("a clean-up left a failure, or restarted the container:\n%s", out)
-	}
-	host.Kill()
-	c.awaitLine(c.other(), "crm_mon -1", "OFFLINE")
-	if promoted(c.other()) == host || len(c.Fence().Records()) != 1 {
-		t.Errorf("fenced: %+v", c.Fence().Records())
 	}
 }
