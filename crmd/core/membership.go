@@ -29,6 +29,7 @@ func (c *Core) groupJoined(self messaging.MemberID) {
 // groupLost handles the end of the connection to the group, which is joined
 // again.
 func (c *Core) groupLost() {
+	c.view.WasQuorate = false // a messaging daemon that restarts is alone at first
 	const why = "the messaging daemon went away"
 	v := c.view
 	v.Member, v.Members = messaging.MemberID{}, nil
@@ -137,6 +138,7 @@ func (c *Core) quorum(q messaging.QuorumView) {
 	had := v.Quorum.Quorate
 	left, entered := v.Peers.SetView(q)
 	v.Quorum, v.HaveQuorum = q, true
+	v.WasQuorate = v.WasQuorate || q.Quorate
 	if had && !q.Quorate {
 		c.node.QuorumLost()
 	}

@@ -70,7 +70,7 @@ func (d *Controller) maybeCompute() {
 	}
 	d.Emit(step.SetTimer{Name: timerCompute, At: d.Now.Mono + computeLimit})
 	d.Emit(step.Compute{Token: t.computing, Req: pengine.Request{
-		CIB: document.Compact(root), Now: d.Now.Wall,
+		CIB: document.Compact(d.withLostQuorum(root)), Now: d.Now.Wall,
 		Reference: fmt.Sprintf("pe_calc-dc-%d-%d", d.Now.Wall.Unix(), t.computing),
 	}})
 }

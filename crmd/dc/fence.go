@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/join"
@@ -318,4 +320,15 @@ func (d *Controller) OnFenceManual(f *wire.FenceManual) {
 		e.State, e.Why = fencing.StateFailed, "the node is a member of the cluster: it is not down"
 	}
 	d.Send(&wire.Message{FenceEvent: &e})
+}
+
+// withLostQuorum tells the policy engine that this partition has lost its quorum, where it is
+// to fence itself for that. One that is only starting never had any.
+func (d *Controller) withLostQuorum(root *etree.Element) *etree.Element {
+	if d.Quorum.Quorate || !d.WasQuorate || !slices.Contains([]string{"fence", "suicide"}, d.Options.Text("no-quorum-policy")) {
+		return root
+	}
+	root = document.Clone(root)
+	document.Set(root, "no-quorum-panic", "1")
+	return root
 }

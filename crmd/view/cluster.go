@@ -70,6 +70,7 @@ type Cluster struct {
 	Quorum     messaging.QuorumView
 	HaveQuorum bool
 	WatchesSBD bool // this node watches its mailboxes on SBD disks
+	WasQuorate bool // at some time since this controller joined the group
 	Peers      *peer.Cache
 	Election   *election.Election
 	Speakers   wire.Speakers      // which version of the messages all members know

@@ -18,7 +18,7 @@ func TestPacemakersDaemonSuites(t *testing.T) {
 		t.Skip("set E2E_PACEMAKER_SOURCE to a source tree of Pacemaker 3.0.2")
 	}
 	needServers(t)
-	for suite, least := range map[string]int{"exec": 46, "fencing": 34, "attrd": 16} {
+	for suite, least := range map[string]int{"exec": 49, "fencing": 46, "attrd": 16} {
 		t.Run(suite, func(t *testing.T) {
 			n := newCluster(t, 1).Node(1)
 			const install = `mkdir "$1/cts"; cp -r "$0/cts" "$0/python" ../cts/drive.py "$1/cts"; go build -o "$1/usr/sbin/cts-exec-helper" ../cts/exechelper`

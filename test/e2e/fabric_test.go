@@ -63,7 +63,6 @@ property fencing-check-interval=5s`)
 			if s, err := one.Status(t.Context()); err != nil || len(s.Failures) > 0 {
 				t.Errorf("%v: %+v", err, s)
 			}
-			t.Log(c.run(one, "sh", "-c", "crm_mon -1R; stonith_admin -V -H '*'; stonith_admin --readiness --output-as=xml"))
 		})
 	}
 }
@@ -125,7 +124,6 @@ property fencing-check-interval=1s`)
 	}
 	c.awaitLine(one, "crm_mon -1", "node3 cannot be fenced: device glue")
 	c.awaitLine(one, fenceMetrics, `impossible.node="node3". 1`)
-	t.Log(c.run(one, "crm_mon", "-1"))
 	c.onAll("rm /run/broken")
 
 	if r := c.try(one, "stonith_admin", "--fence", "node8"); r.Code != 105 {

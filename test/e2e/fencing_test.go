@@ -64,3 +64,24 @@ func TestFencingIsDoneOnce(t *testing.T) {
 		t.Errorf("the device that hangs was asked %d times, want once", n)
 	}
 }
+
+func TestANodeThatLosesQuorumFencesItselfWhereItIsToldTo(t *testing.T) {
+	c := startedCluster(t, 3)
+	c.configure(c.Node(1), options{"no-quorum-policy": "suicide"}, fenceDevice)
+	c.awaitLine(c.Node(1), "crm resource locate fence", "running on")
+	c.stop(c.members()...)
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
+	c.awaitIdle()
+	c.stop(c.Node(3))
+	if r := c.Fence().Records(); len(r) > 0 {
+		t.Fatalf("fenced for starting and stopping: %+v", r)
+	}
+	c.Node(2).Kill()
+	lab.Until(t, formTimeout, "node1 fences itself", func() error {
+		if c.Node(1).Running() {
+			return errors.New("it runs")
+		}
+		return nil
+	})
+}
