@@ -228,3 +228,30 @@ func TestANodeOnItsOwnAlsoStopsWhatIsStillStarting(t *testing.T) {
 		c.fatalf("r1 runs on %q", c.runningOn("r1"))
 	}
 }
+
+func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
+	c := formed(t, 982, fencing3())
+	n := c.nodes[c.runningOn("r1")[4]-'1']
+	c.lawful, c.slow["r1 start"] = true, 15*time.Second
+	c.dies("r1")
+	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
+	c.look()
+	c.crash((n.i + 1) % 3)
+	c.crash((n.i + 2) % 3)
+	c.runFor(5 * time.Second)
+	n.lrm.restart()
+	c.waitFor("its stop", time.Second, func() bool { return c.runningOn("r1") == "" })
+}
+
+func TestANodeThatRanOnWithoutItsDisksIsNotUnfencedBeforeItJoins(t *testing.T) {
+	c := newCluster(t, 983, 3, cutsOff(fencing3()))
+	for i := range c.nodes {
+		c.boot(i)
+	}
+	c.waitFor("start", time.Minute, func() bool { return c.idle() && c.allRunning() })
+	c.killMessaging(2, 4*time.Second)
+	c.killCRM(2, 8*time.Second)
+	if c.runFor(20 * time.Second); c.fenced["node3"] != 1 || !c.allRunning() {
+		c.fatalf("fenced: %v", c.fenced)
+	}
+}

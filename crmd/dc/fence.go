@@ -78,6 +78,12 @@ func (d *Controller) fireFencing(a *graph.Action) {
 		d.Log(step.Info, "a node was fenced just now, and is to leave", "target", target)
 		return // what comes of that is the answer
 	}
+	if n := d.Peers.ByName(target); action == "on" && n != nil && d.book.Phase(n.Member) != join.Confirmed {
+		// What ran there when it was cut off may still run, and must stop before it has the disks again.
+		d.Log(step.Info, "a node is unfenced once it has joined", "target", target)
+		d.confirm(a.ID, true, false, true)
+		return
+	}
 	if wait, failed := d.Fences.Pause(d.Now.Mono, action, target); wait > 0 {
 		d.Log(step.Warn, "fencing is held back after failures", "target", target, "failed", failed, "wait", wait)
 		d.fenceAgain(action, target)

@@ -55,7 +55,7 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.asked[op.Resource]; {
 	case last == "":
 		return op.Action == "stop" || op.Action == "monitor"
-	case last != key:
+	case last != key, l.lacksQuorum() && (op.Action == "start" || op.Action == "promote"):
 		return false
 	}
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)

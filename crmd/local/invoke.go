@@ -128,7 +128,7 @@ func (l *machine) writeAhead(op lrmd.Op) {
 	run := l.hand(op)
 	l.ahead[op.UserData] = op
 	l.writeResult(history.Pending(op, l.Now.Wall), nil, func(_ cib.Version, err error) {
-		if err == nil && !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy")) {
+		if err == nil && l.lacksQuorum() {
 			err = errNoQuorum
 		}
 		switch {

@@ -25,3 +25,8 @@ func (l *Node) anyActive() bool {
 func (l *Node) coldStart() bool {
 	return !l.Settled && l.joined > 0 && l.DC != (messaging.MemberID{})
 }
+
+// lacksQuorum reports whether nothing may start here for want of quorum.
+func (l *machine) lacksQuorum() bool {
+	return !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
+}
