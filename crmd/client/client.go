@@ -7,8 +7,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/server/wire"
 	"github.com/quorate/quorate/internal/ipc"
@@ -17,14 +15,14 @@ import (
 
 // A Client is a connection to crmd.
 type Client struct {
-	conn *grpc.ClientConn
+	conn *ipc.DirectConn
 	svc  crmdv1.ControllerClient
 	errs ipc.ErrorTable
 }
 
 // Dial prepares a connection to the daemon's socket; it connects when used.
 func Dial(path string, options ...ipc.DialOption) (*Client, error) {
-	conn, err := ipc.Dial(path, options...)
+	conn, err := ipc.DialDirect(path, options...)
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func TestClustersCatchMutants(t *testing.T) {
 	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
 		t.Skip("QUORATE_SIM_MUTANTS is not set")
 	}
-	complaint := regexp.MustCompile(`--- FAIL: (\S+)(?s:.*?)((_test.go:\d+|panic): .*)`)
+	complaint := regexp.MustCompile(`--- FAIL: (\S+)(?s:.*?)((seed \d+|panic): .*|$)`)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			bin := testkit.Plant(t, ".", filepath.Join("..", "..", m.file), m.old, m.planted)
