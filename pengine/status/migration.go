@@ -9,6 +9,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // onlyOp finds the one operation of a task in the history of a resource on a
@@ -110,8 +111,7 @@ func (h *entry) migrateToSuccess() {
 		rc, status = ExitCode(intAttr(from, "rc-code", 0)), ExecStatus(intAttr(from, "op-status", -1))
 	}
 	targetNewer := h.newerStateAfterMigrate(target, h.xml, from)
-	// A start there cannot be from before the resource ran here, whatever the two clocks say.
-	if sourceNewer && (targetNewer || document.ID(c.onlyOp(r.ID, "start", target, "", ExitOK)) == r.ID+"_last_0") {
+	if sourceNewer && targetNewer || from == nil && h.overtaken(source, target, targetNewer) {
 		return
 	}
 	if rc == ExitOK && status == ExecDone {
@@ -186,4 +186,27 @@ func (h *entry) announced() bool {
 	}
 	to := h.c.onlyOp(h.r.ID, "migrate_to", source.Name, h.n.Name, ExitOK)
 	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
+}
+
+// overtaken reports whether both nodes have gone on since a migrate_to that has no second
+// half. Times alone do not tell: they are whole seconds of two clocks. A migration that seems
+// unfinished has its resource restarted by each transition.
+func (h *entry) overtaken(source, target string, targetNewer bool) bool {
+	last := func(node string) (*etree.Element, graph.Key) {
+		op := document.ChildWith(h.c.History(node, h.r.ID), "lrm_rsc_op", "id", h.r.ID+"_last_0")
+		key, _ := graph.ParseKey(document.Get(op, "transition-key"))
+		return op, key
+	}
+	here, hereBy := last(source)
+	there, thereBy := last(target)
+	by, err := graph.ParseKey(document.Get(h.xml, "transition-key"))
+	switch {
+	case err != nil || here == nil || there == nil || NewerOp(here, h.xml) <= 0:
+		return false
+	case targetNewer || document.Get(there, "operation") == "start": // that cannot be from before it ran here
+		return true
+	case thereBy.UUID == by.UUID:
+		return thereBy.TransitionID > by.TransitionID
+	}
+	return thereBy.UUID == hereBy.UUID // of a later DC
 }
