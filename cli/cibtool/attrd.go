@@ -160,7 +160,7 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 		up.SetDampen = up.Dampen > 0 && !up.Pattern && isNew(ctx, store, up.Name)
 	case f.remove:
 	default:
-		return nil, exit.Errorf(exit.Usage, "attrd_updater: Must specify one of: --update, --update-both, --update-delay, --query, --delete, --refresh")
+		return f.ask(ctx, io, store)
 	}
 	return nil, attrdFailed(store.SetAttr(ctx, up))
 }
