@@ -255,3 +255,21 @@ func TestANodeThatRanOnWithoutItsDisksIsNotUnfencedBeforeItJoins(t *testing.T) {
 		c.fatalf("fenced: %v", c.fenced)
 	}
 }
+
+func TestNobodyWaitsForTheWatchdogOfANodeWhoseControllerIsBack(t *testing.T) {
+	c := formed(t, 984, byWatchdogs())
+	c.runFor(2 * time.Second)
+	c.killCRM(2, 4*time.Second)
+	c.waitFor("fencing", 4*time.Second, c.fencing)
+	c.waitFor("rest", 5*time.Second, func() bool { return c.idle() && !c.fencing() })
+}
+
+func TestAStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
+	c, far := formedWithRemotes(t, 985, "")
+	c.writeTakes[far.far.holder] = time.Second
+	far.lrm.end("r0")
+	c.waitFor("the start", time.Minute, c.runsOnce("r0"))
+	if c.runFor(10 * time.Millisecond); !history.Runs(history.Last(c.dc().core.view.HistoryOf("far", "r0"))) {
+		c.fatalf("r0 starts, and would count as stopped if the holder of the connection died now")
+	}
+}

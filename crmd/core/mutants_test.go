@@ -43,7 +43,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"a monitor reports only its first result", "lrmd/queue/queue.go", "if e.reported && v == e.last && !e.op.Every {", "if e.reported {"},
 	{"results are not remembered", "lrmd/queue/queue.go", "c.history[KeyOf(res.Op)] = res", ""},
 	{"a lost operation counts as done", "lrmd/queue/state.go", "res := lost(p, wall)", "res := lrmd.Result{Op: p.Op, CallID: p.CallID}"},
-	{"call ids begin again after a restart", "lrmd/queue/state.go", "c.lastCall = s.LastCall", "s.Recurring = nil"},
+	{"a restarted executor forgets its monitors and call ids", "lrmd/queue/state.go", "c.lastCall = s.LastCall", "s.Recurring = nil"},
 	{"any certificate will do", "lrmd/certificate/certificate.go", "if !needed || op.Action != \"start\" {", "if needed || !needed {"},
 	{"an action waits for one of its inputs", "transition/machine/machine.go", "syn.waiting++", "syn.waiting = 1"},
 	{"a failed action releases what waits for it", "transition/machine/machine.go", "if a.failed && dep.src.Priority < transition.Infinity {", "if false {"},

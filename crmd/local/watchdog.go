@@ -37,6 +37,7 @@ type watchdog struct {
 // A watchdogWait is the fencing of another node.
 type watchdogWait struct {
 	run   wire.FenceRun
+	told  messaging.MemberID // the target's controller that heard of it; another one feeds the watchdog again
 	lasts time.Duration
 	away  time.Duration // since when this node has had quorum without the target, 0 for not
 	until time.Duration
@@ -133,7 +134,7 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	default:
 		lasts = max(lasts, 2*fencing.Armed(l.NodeState(n.UUID())))
 		l.Log(step.Warn, "waiting for the watchdog of a node", "target", f.Target, "wait", lasts)
-		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{run: *f, lasts: lasts, until: l.Now.Mono + f.Timeout})
+		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{run: *f, told: n.Member, lasts: lasts, until: l.Now.Mono + f.Timeout})
 		l.AwaitWatchdogs()
 	}
 }
@@ -153,7 +154,7 @@ func (l *Node) AwaitWatchdogs() {
 		switch {
 		case away && l.Now.Mono >= w.away+w.lasts:
 			ran.OK = true
-		case !away && w.away > 0, l.Now.Mono >= w.until:
+		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
 			ran.Why, ran.Cause = w.run.Target+" is in the ring, or there is no quorum without it", string(fencing.NotItsTarget)
 		default:
 			left = append(left, w)
