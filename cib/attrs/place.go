@@ -189,6 +189,10 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
 		node := document.New("node", "id", p.NodeID, "uname", p.NodeName)
+		// A guest node has no entry yet. Without a type it would be a member, unseen and so fenced.
+		if state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.NodeID); document.Get(state, "remote_node") == "true" {
+			document.Set(node, "type", "remote")
+		}
 		node.AddChild(set)
 		return "nodes", node
 	case ScopeStatus:

@@ -64,6 +64,7 @@ func (c *cluster) troubleBundles(engine string) {
 		remade        int // containers
 	}{
 		{"grep shop-0 /srv/shop/shop-0/index.html && crm -w resource refresh", "", 0},
+		{"crm_attribute -N shop-0 -n rack -v a && crm configure show shop-0 | grep :remote", "", 0},
 		{engine + " exec " + first + " killall httpd", "server:0 2s-interval monitor on shop-0", 0},
 		{"crm -w resource cleanup server:0", "", 0},
 		{engine + " kill " + first, "-interval monitor on node", 1},
