@@ -58,7 +58,8 @@ func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar
 	case m != nil:
 		wrong, doubts = checkValues(o, m, a.Class == "stonith")
 		return append(wrong, checkRequired(conf, o, m)...), slices.Concat(doubts, checkTimeouts(o, m), checkUnique(conf, o, m))
-	case inUse(conf.Base(), a): // it may be on other nodes only
+	case inUse(conf.Base(), a), // it may be on other nodes only, or in an image
+		o.Element.Parent().Tag == "bundle" && options.Unsupported(a.Class, a.Provider, a.Type) == "":
 		return nil, []string{fmt.Sprintf("%s: cannot check the parameters: %s is not on this node", o.ID, agentName(a))}
 	}
 	return []error{sh.noAgent(ctx, a)}, nil

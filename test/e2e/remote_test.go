@@ -129,7 +129,7 @@ func (c *cluster) remoteReturnsAndIsRemoved(member, far *lab.Node) {
 	}
 	c.run(far, "sh", "-ec", "crm_resource --wait; crm_resource --cleanup; crm -w node standby")
 	c.moved(far, settleTimeout)
-	c.run(member, "sh", "-ec", "crm_resource -r node3 -m -p target-role -v Stopped; crm -w configure delete there db-there cli-prefer-node3; crm_resource -D -t primitive -r node3; crm_node --force -R node3")
+	c.run(member, "sh", "-ec", "crm -w resource stop node3; crm -w configure delete there db-there node3; crm_node --force -R node3")
 	if out := c.run(member, "cibadmin", "-Q"); strings.Contains(out, `uname="node3"`) || len(c.Fence().Records()) != 2 {
 		c.t.Errorf("node3 is left, or was fenced again: %+v\n%s", c.Fence().Records(), out)
 	}

@@ -38,16 +38,24 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 
 // ChangedIDs lists the objects that are new, different or deleted.
 func (c *Config) ChangedIDs() []string {
+	var ids []string
+	for _, o := range c.changedObjects() {
+		ids = append(ids, o.ID)
+	}
+	return ids
+}
+
+func (c *Config) changedObjects() []grammar.Object {
 	before := View(c.base)
-	var out []string
+	var out []grammar.Object
 	for _, o := range c.Objects() {
-		if old, ok := before.Find(o.ID); !ok || !document.Equal(withMembers(old.Element), withMembers(o.Element)) {
-			out = append(out, o.ID)
+		if old, ok := before.findLike(o); !ok || !document.Equal(withMembers(old.Element), withMembers(o.Element)) {
+			out = append(out, o)
 		}
 	}
 	for _, o := range before.Objects() {
-		if _, ok := c.Find(o.ID); !ok {
-			out = append(out, o.ID)
+		if _, ok := c.findLike(o); !ok {
+			out = append(out, o)
 		}
 	}
 	return out
@@ -66,12 +74,13 @@ func (c *Config) Line(id string, hide func(string) bool) string {
 func (c *Config) Diff(hide func(string) bool) []string {
 	before := View(c.base)
 	var out []string
-	for _, id := range c.ChangedIDs() {
-		if text := before.Line(id, hide); text != "" {
-			out = append(out, "- "+text)
+	style := grammar.Style{Hide: hide, OneLine: true}
+	for _, o := range c.changedObjects() {
+		if old, ok := before.findLike(o); ok {
+			out = append(out, "- "+grammar.Text(before.Context(), old, style))
 		}
-		if text := c.Line(id, hide); text != "" {
-			out = append(out, "+ "+text)
+		if now, ok := c.findLike(o); ok {
+			out = append(out, "+ "+grammar.Text(c.Context(), now, style))
 		}
 	}
 	return out

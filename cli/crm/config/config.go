@@ -185,19 +185,35 @@ func (c *Config) Refs() map[string]bool {
 	return out
 }
 
-// Find returns the object with an id; a node is also found by its name.
+// Find returns the object with an id; a node is also found by its name. A remote node
+// has the id of its connection, which is the one that is returned.
 func (c *Config) Find(id string) (grammar.Object, bool) {
 	if c.objects == nil {
 		c.objects = map[string]*etree.Element{}
 		for _, o := range slices.Backward(c.Objects()) {
-			c.objects[o.ID] = o.Element
+			if o.Kind.Name != "node" || c.objects[o.ID] == nil {
+				c.objects[o.ID] = o.Element
+			}
 		}
 	}
 	if e := c.objects[id]; e != nil {
 		return grammar.ObjectOf(e, ""), true
 	}
+	return c.findNode(id)
+}
+
+// findLike returns the object that o is a version of: a node for a node, else no node.
+func (c *Config) findLike(o grammar.Object) (grammar.Object, bool) {
+	if o.Kind.Name == "node" {
+		return c.findNode(document.Get(o.Element, "uname"))
+	}
+	old, ok := c.Find(o.ID)
+	return old, ok && old.Kind.Name != "node"
+}
+
+func (c *Config) findNode(name string) (grammar.Object, bool) {
 	for n := range document.Children(c.section("nodes", false), "node") {
-		if document.Get(n, "uname") == id {
+		if document.Get(n, "uname") == name {
 			return grammar.ObjectOf(n, ""), true
 		}
 	}

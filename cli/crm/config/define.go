@@ -29,7 +29,7 @@ func (c *Config) create(o grammar.Object) error {
 		return c.mergeNode(o)
 	}
 	old, exists := c.Find(o.ID)
-	exists = exists && (old.Kind.Name != "node" || old.ID == o.ID)
+	exists = exists && (old.Kind.Name != "node" || old.ID == o.ID && document.Get(old.Element, "type") != "remote")
 	switch {
 	case exists && isOptions(o) && old.Kind == o.Kind:
 		c.mergePairs(old.Element, o.Element)
@@ -143,15 +143,16 @@ func (c *Config) resolve(e *etree.Element) {
 // mergeNode takes up a node, or what is new of one that is there.
 func (c *Config) mergeNode(o grammar.Object) error {
 	name, id := document.Get(o.Element, "uname"), o.ID
-	old, ok := c.Find(name)
-	if !ok || old.Kind != o.Kind {
-		if other, used := c.Find(id); used && id != "" {
+	old, ok := c.findNode(name)
+	if !ok {
+		if other, used := c.Find(id); used && id != "" && (other.Kind == o.Kind || id != name) {
 			return fmt.Errorf("node %s cannot have the id %s, which %s has", name, id, document.Get(other.Element, "uname"))
 		}
 		if id == "" {
 			o.ID = name
 			o.Element.Attr = slices.Insert(o.Element.Attr, 0, etree.Attr{Key: "id", Value: name})
 		}
+		defer c.forget() // its connection may have the same id
 		return c.put(o, nil)
 	}
 	if id != "" && id != old.ID {

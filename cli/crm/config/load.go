@@ -102,10 +102,7 @@ func turn(o grammar.Object) int {
 }
 
 func (c *Config) applyOne(o grammar.Object, merge bool) error {
-	old, ok := c.Find(o.ID)
-	if o.Kind.Name == "node" {
-		old, ok = c.Find(document.Get(o.Element, "uname"))
-	}
+	old, ok := c.findLike(o)
 	switch {
 	case !ok || merge && (isOptions(o) || o.Kind.Name == "node"):
 		return c.create(o)
@@ -145,7 +142,7 @@ func mark(e *etree.Element) []*etree.Element {
 func apart(list []grammar.Object) []grammar.Object {
 	defined := map[string]bool{}
 	for _, o := range list {
-		defined[o.ID] = true
+		defined[o.ID] = defined[o.ID] || o.Kind.Name != "node"
 	}
 	var out []grammar.Object
 	var add func(o grammar.Object)
@@ -199,19 +196,20 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 
 // reduce deletes those of the old objects that are not in a list.
 func (c *Config) reduce(old, list []grammar.Object) error {
-	keep := map[string]bool{}
+	keep := map[*etree.Element]bool{}
 	for _, o := range list {
-		keep[o.ID] = true
-		keep[document.Get(o.Element, "uname")] = true
+		if now, ok := c.findLike(o); ok {
+			keep[now.Element] = true
+		}
 	}
 	for _, o := range old {
-		if keep[o.ID] || keep[document.Get(o.Element, "uname")] && o.Kind.Name == "node" {
+		now, ok := c.findLike(o) // it may have gone with another one
+		if !ok || keep[now.Element] {
 			continue
 		}
-		if _, ok := c.Find(o.ID); !ok { // it went with another one
-			continue
-		}
-		if err := c.Delete(o.ID); err != nil {
+		if o.Kind.Name == "node" {
+			c.remove(now.Element)
+		} else if err := c.Delete(o.ID); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestARemoteNodeAndItsConnectionShareAName(t *testing.T) {
+	sh, out, _ := at(t)
+	saved := filepath.Join(t.TempDir(), "saved")
+	for _, row := range [][2]string{
+		{"configure primitive far ocf:pacemaker:remote", "primitive"},
+		{"node standby far", "node primitive"},
+		{"resource stop far", "node primitive"},
+		{"configure save " + saved, "node primitive"},
+		{"configure load update " + saved, "node primitive"},
+		{"configure delete far", "node"},
+		{"configure load push " + saved, "node primitive"},
+		{`configure filter "sed '/^node far/d'"`, "primitive"},
+		{"configure load update " + saved, "node primitive"},
+		{`configure filter "sed '/^primitive far/d'"`, "node"},
+	} {
+		sh.line(t.Context(), row[0])
+		var kinds []string
+		for _, o := range sh.configuration(t.Context()).Objects() {
+			if o.ID == "far" {
+				kinds = append(kinds, o.Kind.Name)
+			}
+		}
+		if sh.failed || strings.Join(kinds, " ") != row[1] {
+			t.Fatalf("%s leaves %v, want %s\n%s", row[0], kinds, row[1], out)
+		}
+	}
+}
+
+func TestTheAgentOfABundleMayBeInItsImageOnly(t *testing.T) {
+	sh, out, _ := at(t)
+	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
+		sh.line(t.Context(), line)
+	}
+	if sh.failed || !strings.Contains(out.String(), "cannot check the parameters") {
+		t.Error(out)
+	}
+}
