@@ -91,15 +91,19 @@ func (e *Engine) inGroup() error {
 }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
+	writers, sent := 0, time.Duration(0) // at the turn before
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {
 			return
 		}
-		if e.requests.Load() >= lingerFrom {
-			rest(ctx, e.clk, lingerFor, nil)
-			bodies = append(bodies, e.out.all()...)
+		if e.clk.Now()-sent > floodLasts {
+			writers = 0
 		}
+		if writers >= lingerFrom {
+			bodies = e.linger(ctx, bodies, writers)
+		}
+		writers, sent = int(e.requests.Load()), e.clk.Now()
 		for _, b := range bodies {
 			if err := g.Multicast(ctx, b); err != nil {
 				if ctx.Err() == nil {
@@ -110,6 +114,23 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 			}
 		}
 	}
+}
+
+// linger gathers messages until there is one for each writer, or for a moment.
+func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
+	t := e.clk.NewTimer(lingerFor)
+	defer t.Stop()
+	for len(bodies) < writers {
+		select {
+		case <-e.out.more:
+			bodies = append(bodies, e.out.all()...)
+		case <-t.C():
+			return bodies
+		case <-ctx.Done():
+			return bodies
+		}
+	}
+	return bodies
 }
 
 // learnName finds out how this node is called.

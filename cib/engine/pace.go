@@ -16,9 +16,10 @@ import (
 const (
 	paceBurst = 32                    // turns that may follow each other without a pause
 	paceStep  = 10 * time.Millisecond // between turns after that
-	// From this many writes in flight on, those that come within lingerFor go to the ring
-	// together.
+	// From this many writes in flight on, as many go to the ring together, or those that
+	// come within lingerFor. A pause of floodLasts ends that.
 	lingerFrom = 6
+	floodLasts = 50 * time.Millisecond
 	lingerFor  = 5 * time.Millisecond
 )
 
