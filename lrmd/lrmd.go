@@ -136,4 +136,7 @@ type Snapshot struct {
 	Results   []Result // last of each resource, action and interval
 	Recurring []Op
 	InFlight  []Op
+	// Strays are the resources that may have been running when a former executor was stopped
+	// in this boot of the machine, and of which there is no result since.
+	Strays []string
 }

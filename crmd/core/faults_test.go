@@ -244,11 +244,7 @@ func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 }
 
 func TestANodeThatRanOnWithoutItsDisksIsNotUnfencedBeforeItJoins(t *testing.T) {
-	c := newCluster(t, 983, 3, cutsOff(fencing3()))
-	for i := range c.nodes {
-		c.boot(i)
-	}
-	c.waitFor("start", time.Minute, func() bool { return c.idle() && c.allRunning() })
+	c := newCluster(t, 983, 3, cutsOff(fencing3())).bootAndRest()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)
 	if c.runFor(20 * time.Second); c.fenced["node3"] != 1 || !c.allRunning() {
@@ -271,5 +267,19 @@ func TestAStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
 	c.waitFor("the start", time.Minute, c.runsOnce("r0"))
 	if c.runFor(10 * time.Millisecond); !history.Runs(history.Last(c.dc().core.view.HistoryOf("far", "r0"))) {
 		c.fatalf("r0 starts, and would count as stopped if the holder of the connection died now")
+	}
+}
+
+func TestServicesThatOutlivedTheirStackDoNotGetTheirDisksBack(t *testing.T) {
+	for _, parts := range []map[int]int{{}, {2: 1}} {
+		c := newCluster(t, 986, 3, cutsOff(fencing3())).bootAndRest()
+		c.killCRM(2, time.Hour)
+		c.split(parts)
+		c.runFor(10 * time.Second)
+		c.heal()
+		c.stackRestarts(2)
+		if c.runFor(10 * time.Second); c.resets != 1 || !c.allRunning() {
+			c.fatalf("%d resets", c.resets)
+		}
 	}
 }

@@ -77,6 +77,7 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 		told = append(told, fencing.Event(e))
 	}
 	c.view.Fences.Hear(told)
+	defer c.node.OnFenceHistory()
 	if from != c.view.DC || c.dc != nil {
 		return
 	}

@@ -219,7 +219,7 @@ func (l *simLRM) monitor(op lrmd.Op) int {
 }
 
 // forgetAll is an executor that was stopped in good order and started again.
-func (l *simLRM) forgetAll() { l.begin(queue.Saved{LastCall: l.core.Saved().LastCall}) }
+func (l *simLRM) forgetAll() { l.begin(l.core.Left()) }
 
 // restart kills the executor and starts it again: what was in flight is lost,
 // whether it took effect or not; recurring operations go on.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -110,11 +111,31 @@ func (l *Node) OnFenced(e fencing.Event) {
 		l.reset()
 	case l.Root == nil || !l.ready:
 		l.outlive("nobody knows what runs here")
-	case len(l.history.Resources()) == 0 && !l.CutsOff(e.Device):
-		// The stack may have restarted under running services, and the device have missed.
-		l.outlive("nothing was probed here yet")
+	case l.hasStrays():
+		l.outlive(straysWhy)
 	default:
 		l.Emit(step.SetTimer{Name: timerFenced, At: l.Now.Mono + FencedLimit})
 		l.stopAll()
+	}
+}
+
+const straysWhy = "the stack was restarted under running services, which are not probed yet"
+
+// hasStrays reports whether resources may run here that this node cannot stop, because it
+// does not know how they were started.
+func (l *Node) hasStrays() bool {
+	return slices.ContainsFunc(l.strays, func(id string) bool {
+		r := l.history.Resource(id)
+		return l.primitive(id) != nil && (r == nil || r.Last() == nil || document.Get(r.Last(), "op-status") == "-1" && !r.Active())
+	})
+}
+
+// OnFenceHistory resets a machine with strays that was cut off from its disks while it was
+// away. It would be unfenced before its probes, and they would write again.
+func (l *Node) OnFenceHistory() {
+	history := l.Fences.Shown(l.name)
+	last := slices.IndexFunc(history, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })
+	if last >= 0 && history[last].Action != "on" && l.hasStrays() && l.CutsOff(history[last].Device) {
+		l.outlive(straysWhy)
 	}
 }

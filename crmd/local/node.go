@@ -17,6 +17,7 @@ import (
 // A Node is this node's half of the controller.
 type Node struct {
 	*machine
+	strays  []string           // as the executor told them
 	remotes map[string]*remote // whose connections run here, by name
 
 	early    []earlyRun
@@ -56,6 +57,7 @@ func New(c *view.Cluster) *Node {
 // watch of it began again.
 func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	first := !l.ready
+	l.strays = snap.Strays
 	l.takeSnapshot(snap)
 	for _, r := range l.history.Resources() {
 		l.reach(r.ID)

@@ -19,6 +19,7 @@ type record struct {
 	Boot      string          `json:"boot,omitempty"`
 	Kernel    string          `json:"kernel,omitempty"`
 	LastCall  int             `json:"last_call,omitempty"`
+	Strays    []string        `json:"strays,omitempty"`
 	Accepted  *lrmd.Op        `json:"accepted,omitempty"`
 	Call      int             `json:"call,omitempty"`
 	Result    *lrmd.Result    `json:"result,omitempty"`
@@ -30,6 +31,7 @@ type record struct {
 }
 
 type replay struct {
+	strays   []string
 	version  int
 	boot     string
 	kernel   string
@@ -47,6 +49,7 @@ func (r *replay) apply(rec record) {
 	if rec.Boot != "" {
 		r.boot, r.kernel, r.version = rec.Boot, rec.Kernel, max(firstVersion, rec.Version)
 	}
+	r.strays = append(r.strays, rec.Strays...)
 	r.lastCall = max(r.lastCall, rec.LastCall, rec.Call)
 	switch {
 	case rec.Accepted != nil:
@@ -84,7 +87,7 @@ func (r *replay) drop(call int) {
 
 func (r *replay) state() State {
 	s := State{Version: r.version, Boot: r.boot, Kernel: r.kernel}
-	s.LastCall = r.lastCall
+	s.LastCall, s.Strays = r.lastCall, r.strays
 	for _, res := range r.results {
 		s.Results = append(s.Results, res)
 	}
@@ -109,7 +112,7 @@ func (r *replay) state() State {
 
 // records are the lines that say s.
 func (s State) records() []record {
-	recs := []record{{Version: Version, Boot: s.Boot, Kernel: s.Kernel, LastCall: s.LastCall}}
+	recs := []record{{Version: Version, Boot: s.Boot, Kernel: s.Kernel, LastCall: s.LastCall, Strays: s.Strays}}
 	for _, list := range [][]queue.Pending{s.Recurring, s.Once} {
 		for _, p := range list {
 			op := p.Op

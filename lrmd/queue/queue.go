@@ -32,6 +32,7 @@ type Core struct {
 	known      int
 	history    map[Key]lrmd.Result
 	requests   requests
+	strays     []string
 	out        []Output
 }
 

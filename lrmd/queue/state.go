@@ -6,10 +6,12 @@ package queue
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -20,6 +22,7 @@ const LostReason = "the executor was restarted before the operation ended"
 // once are lost and reported so, recurring ones go on at once.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall
+	c.strays = s.Strays
 	for _, r := range s.Results {
 		c.history[KeyOf(r.Op)] = r
 		if r.Op.Interval == 0 {
@@ -77,8 +80,14 @@ func (c *Core) End(wall time.Time) []Output {
 // Snapshot returns what is known, in the order of call ids.
 func (c *Core) Snapshot() lrmd.Snapshot {
 	var s lrmd.Snapshot
+	known := map[string]bool{}
 	for _, r := range c.history {
-		s.Results = append(s.Results, r)
+		s.Results, known[r.Op.Resource] = append(s.Results, r), true
+	}
+	for _, name := range c.strays {
+		if !known[name] {
+			s.Strays = append(s.Strays, name)
+		}
 	}
 	slices.SortFunc(s.Results, func(a, b lrmd.Result) int { return cmp.Compare(a.CallID, b.CallID) })
 	for _, e := range c.entries() {
@@ -94,7 +103,8 @@ func (c *Core) Snapshot() lrmd.Snapshot {
 
 // Saved returns what must survive, for a rewritten journal.
 func (c *Core) Saved() Saved {
-	s := Saved{LastCall: c.lastCall, Results: c.Snapshot().Results}
+	now := c.Snapshot()
+	s := Saved{LastCall: c.lastCall, Results: now.Results, Strays: now.Strays}
 	for _, e := range c.entries() {
 		p := Pending{CallID: e.call, Op: e.op}
 		if e.cancelled {
@@ -107,6 +117,24 @@ func (c *Core) Saved() Saved {
 		}
 	}
 	return s
+}
+
+// Left returns what an orderly stop leaves to the next executor: no result, but the names
+// of what was not stopped.
+func (c *Core) Left() Saved {
+	now, runs := c.Snapshot(), map[string]bool{}
+	for _, r := range now.Results {
+		stopped := r.Op.Action == "stop" && r.ExitCode == outcome.OK
+		absent := r.Op.Action == "monitor" && (r.ExitCode == outcome.NotRunning || r.ExitCode == outcome.NotInstalled)
+		if r.Op.Interval == 0 && r.Op.Action != "notify" {
+			runs[r.Op.Resource] = !stopped && !absent
+		}
+	}
+	for _, op := range now.InFlight {
+		runs[op.Resource] = runs[op.Resource] || op.Action != "monitor"
+	}
+	maps.DeleteFunc(runs, func(_ string, does bool) bool { return !does })
+	return Saved{LastCall: c.lastCall, Strays: append(now.Strays, slices.Sorted(maps.Keys(runs))...)}
 }
 
 // entries lists all operations by call id.

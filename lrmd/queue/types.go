@@ -86,6 +86,8 @@ type Saved struct {
 	Recurring []Pending
 	// Once are the one-shot operations that were accepted and have no result.
 	Once []Pending
+	// Strays are as in [lrmd.Snapshot].
+	Strays []string
 }
 
 // A Pending is an operation with its call id.

@@ -158,7 +158,7 @@ func (e *Executor) end() {
 	// Call ids go on, since they order the results of a resource; an agent that
 	// could not be killed must be gone before another one runs.
 	left := e.state()
-	left.Saved = queue.Saved{LastCall: left.LastCall}
+	left.Saved = e.core.Left()
 	if err := e.journal.End(left); err != nil {
 		e.cfg.Log.Error("journal is not closed", "error", err)
 	}

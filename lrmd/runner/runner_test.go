@@ -177,7 +177,7 @@ func TestOrderlyStopReportsHowEverythingEndsAndTheNextExecutorKnowsNothing(t *te
 		if w, err = next.Watch(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if s := w.Snapshot(); len(s.Results)+len(s.Recurring)+len(s.InFlight) != 0 {
+		if s := w.Snapshot(); len(s.Results)+len(s.Recurring)+len(s.InFlight) != 0 || fmt.Sprint(s.Strays) != "[a b]" {
 			t.Errorf("the next executor knows %+v", s)
 		}
 		if call, err := next.Execute(t.Context(), conformance.Op("c", "monitor", 0)); call != 5 || err != nil {

@@ -88,7 +88,7 @@ func instant(t *timestamppb.Timestamp) time.Time {
 
 // FromSnapshot makes the wire form of a snapshot.
 func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
-	p := &lrmdv1.Snapshot{Boot: s.Boot}
+	p := &lrmdv1.Snapshot{Boot: s.Boot, Strays: s.Strays}
 	for _, r := range s.Results {
 		p.Results = append(p.Results, FromResult(r))
 	}
@@ -103,7 +103,7 @@ func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
 
 // ToSnapshot is the way back.
 func ToSnapshot(p *lrmdv1.Snapshot) lrmd.Snapshot {
-	s := lrmd.Snapshot{Boot: p.GetBoot()}
+	s := lrmd.Snapshot{Boot: p.GetBoot(), Strays: p.GetStrays()}
 	for _, r := range p.GetResults() {
 		s.Results = append(s.Results, ToResult(r))
 	}

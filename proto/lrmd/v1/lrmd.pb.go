@@ -345,9 +345,11 @@ type Snapshot struct {
 	// Differs after each start of the daemon.
 	Boot string `protobuf:"bytes,1,opt,name=boot,proto3" json:"boot,omitempty"`
 	// The last of each resource, action and interval.
-	Results       []*Result `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
-	Recurring     []*Op     `protobuf:"bytes,3,rep,name=recurring,proto3" json:"recurring,omitempty"`
-	InFlight      []*Op     `protobuf:"bytes,4,rep,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
+	Results   []*Result `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
+	Recurring []*Op     `protobuf:"bytes,3,rep,name=recurring,proto3" json:"recurring,omitempty"`
+	InFlight  []*Op     `protobuf:"bytes,4,rep,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
+	// Resources that a former executor left running when it was stopped, without a result since.
+	Strays        []string `protobuf:"bytes,5,rep,name=strays,proto3" json:"strays,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,6 +408,13 @@ func (x *Snapshot) GetRecurring() []*Op {
 func (x *Snapshot) GetInFlight() []*Op {
 	if x != nil {
 		return x.InFlight
+	}
+	return nil
+}
+
+func (x *Snapshot) GetStrays() []string {
+	if x != nil {
+		return x.Strays
 	}
 	return nil
 }
@@ -1664,12 +1673,13 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06queued\x18\t \x01(\v2\x19.google.protobuf.DurationR\x06queued\x12+\n" +
 	"\x03ran\x18\n" +
 	" \x01(\v2\x19.google.protobuf.DurationR\x03ran\x12\x12\n" +
-	"\x04lost\x18\v \x01(\bR\x04lost\"\x9e\x01\n" +
+	"\x04lost\x18\v \x01(\bR\x04lost\"\xb6\x01\n" +
 	"\bSnapshot\x12\x12\n" +
 	"\x04boot\x18\x01 \x01(\tR\x04boot\x12)\n" +
 	"\aresults\x18\x02 \x03(\v2\x0f.lrmd.v1.ResultR\aresults\x12)\n" +
 	"\trecurring\x18\x03 \x03(\v2\v.lrmd.v1.OpR\trecurring\x12(\n" +
-	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\"-\n" +
+	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\x12\x16\n" +
+	"\x06strays\x18\x05 \x03(\tR\x06strays\"-\n" +
 	"\x0eExecuteRequest\x12\x1b\n" +
 	"\x02op\x18\x01 \x01(\v2\v.lrmd.v1.OpR\x02op\"*\n" +
 	"\x0fExecuteResponse\x12\x17\n" +
