@@ -31,6 +31,13 @@ tested() {
 	fi
 }
 
+check_sbd() {
+	if ! said=$("$program" sbd beside) && grep -qsiE '^SBD_SYNC_RESOURCE_STARTUP=.?(n|f|off|0)' /etc/default/sbd /etc/sysconfig/sbd; then
+		echo "obstacle sbd may reset the node when Pacemaker stops under running services: set SBD_SYNC_RESOURCE_STARTUP=yes and restart the node"
+	fi
+	echo "$said" | sed -n 's/^./remark &/p'
+}
+
 check_for_quorate() {
 	if [ ! -x "$program" ]; then
 		echo "obstacle there is no $program: install quorate-common, or copy the program there"
@@ -39,9 +46,7 @@ check_for_quorate() {
 	echo "build $("$program" version)"
 	tested "$program" corosync
 	case $(pacemakerd --version 2>/dev/null) in "Pacemaker "[01].*) echo "obstacle Pacemaker is older than 2.0: upgrade it first" ;; esac
-	if systemctl --quiet is-active sbd.service; then
-		echo "obstacle sbd runs, and cannot watch Quorate: change to another kind of fencing first"
-	fi
+	if systemctl --quiet is-active sbd.service; then check_sbd; fi
 	if systemctl --quiet is-active corosync-notifyd.service; then echo "remark corosync-notifyd will not work: use alerts"; fi
 	grep -shE '^(PCMK_[a-z_]*|COROSYNC_OPTIONS)="?[^"]' /etc/default/pacemaker /etc/default/corosync /etc/sysconfig/pacemaker /etc/sysconfig/corosync |
 		sed 's/^\([^=]*\).*/remark the daemons of Quorate do not get \1/'
@@ -55,6 +60,9 @@ check_for_quorate() {
 }
 
 check_for_pacemaker() {
+	if [ -e /run/quorate-sbd.json ]; then
+		echo "obstacle lrmd watches SBD disks, which Pacemaker leaves to sbd: move SBD_DEVICE to /etc/default/sbd, enable sbd and restart corosync"
+	fi
 	if packaged; then return; fi
 	if [ -x /usr/sbin/pacemakerd.distrib ] && [ -x /usr/sbin/crm_mon.distrib ]; then
 		tested /usr/sbin/corosync.distrib
@@ -65,7 +73,7 @@ check_for_pacemaker() {
 
 check() {
 	if [ "$to" = Quorate ]; then check_for_quorate; else check_for_pacemaker; fi
-	corosync-cpgtool 2>/dev/null | awk 'NR > 1 && /^[^ \t]/ && !/^(crmd(-[a-z]+)?|attrd|cib|stonith-ng|pacemakerd)(\\x00)?$/ {
+	corosync-cpgtool 2>/dev/null | awk 'NR > 1 && /^[^ \t]/ && !/^(crmd(-[a-z]+)?|attrd|cib|stonith-ng|pacemakerd|sbd:cluster)(\\x00)?$/ {
 		print "obstacle a program uses the process group " $1 ", and would lose it: stop that program" }'
 	if packaged; then
 		if said=$(packages --simulate 2>&1); then

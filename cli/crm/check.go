@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/forecast"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/simulate"
 )
@@ -50,7 +51,7 @@ func inspect(root *etree.Element) findings {
 			f.warnings = append(f.warnings, p.Text)
 		}
 	}
-	wrong, hints := simulate.Verify(root)
+	wrong, hints := simulate.Verify(forecast.Answered(root, time.Now()))
 	for _, w := range wrong {
 		switch {
 		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"): // the resource runs without that operation

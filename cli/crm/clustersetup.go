@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/setup"
 )
 
-const initUsage = `[-y] [-n NAME] [-N HOST]… [-i INTERFACE]… [-I] [-U] [-A ADDRESS]
-       [--qnetd-hostname HOST [--qdevice-{port|algo|tie-breaker|tls} VALUE]…] [admin|qdevice]`
+const initUsage = `[-y] [-n NAME] [-N HOST]… [-i INTERFACE]… [-I] [-U] [-A ADDRESS] [-s DISK]… [-S] [-w WATCHDOG]
+       [--qnetd-hostname HOST [--qdevice-{port|algo|tie-breaker|tls} VALUE]…] [admin|qdevice|sbd]`
 
 // carryOut shows a plan, asks, and runs it. Its parameters take what a planner returns.
 func (e *errand) carryOut(ctx context.Context, plan setup.Plan, err error) error {
@@ -61,7 +61,7 @@ func (e *errand) arbiterFlags() *ringconf.Arbiter {
 
 // found is cluster init.
 func (e *errand) found(ctx context.Context, args []string) error {
-	o, arbiter := e.setupFlags(), e.arbiterFlags()
+	o, arbiter, fencing := e.setupFlags(), e.arbiterFlags(), e.sbdFlags()
 	e.flags.StringVarP(&o.Name, "name", "n", "", "")
 	e.flags.StringSliceVarP(&o.Hosts, "node", "N", nil, "")
 	e.flags.BoolVarP(&o.IPv6, "ipv6", "I", false, "")
@@ -71,6 +71,9 @@ func (e *errand) found(ctx context.Context, args []string) error {
 	args, err := e.parse(args)
 	if err != nil {
 		return err
+	}
+	if err := fencing.check(); err != nil {
+		return fmt.Errorf("cluster.init: %w", err)
 	}
 	o.Hosts = strings.Fields(strings.Join(o.Hosts, " "))
 	var admin string
@@ -85,9 +88,9 @@ func (e *errand) found(ctx context.Context, args []string) error {
 		if err := e.carryOut(ctx, plan, err); err != nil {
 			return err
 		}
-	case stage == "admin" && admin != "", stage == "qdevice" && arbiter.Host != "":
+	case stage == "admin" && admin != "", stage == "qdevice" && arbiter.Host != "", stage == "sbd" && fencing.enable:
 	default:
-		return fmt.Errorf("cluster.init: expected no stage, admin with -A, or qdevice with --qnetd-hostname, not %s", stage)
+		return fmt.Errorf("cluster.init: expected no stage, admin with -A, sbd with -s or -S, or qdevice with --qnetd-hostname, not %s", stage)
 	}
 	if arbiter.Host != "" {
 		plan, err := e.SetArbiter(ctx, *arbiter)
@@ -95,8 +98,8 @@ func (e *errand) found(ctx context.Context, args []string) error {
 			return err
 		}
 	}
-	if admin == "" {
-		return nil
+	if err := e.enableSBD(ctx, fencing); err != nil || admin == "" {
+		return err
 	}
 	return e.sh.addService(ctx, admin, e.sh.force)
 }

@@ -110,6 +110,9 @@ func (s *State) Obstacles() []string {
 	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
 		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop meanwhile")
 	}
+	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
+		out = append(out, "stonith-watchdog-timeout could reset a node that runs services while it waits for the others: set it to 0 meanwhile")
+	}
 	return slices.Compact(out)
 }
 

@@ -15,7 +15,9 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/sched"
 	sim "github.com/quorate/quorate/pengine/simulate"
@@ -127,8 +129,26 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
+// Answered returns the document as it will be once the DC has answered a new
+// stonith-watchdog-timeout with have-watchdog. Until then it seems to have no way to fence.
+func Answered(root *etree.Element, now time.Time) *etree.Element {
+	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
+		return root
+	}
+	root = document.Clone(root)
+	config := document.Section(root, "crm_config")
+	const id = "forecast-watchdog" // for a document that lacks the option
+	document.Add(document.Add(config, "cluster_property_set", "id", id), "nvpair", "id", id+"-pair", "name", "have-watchdog")
+	for pair := range document.All(config, "nvpair") {
+		if document.Get(pair, "name") == "have-watchdog" {
+			document.Set(pair, "value", "true")
+		}
+	}
+	return root
+}
+
 func input(root *etree.Element, now time.Time) (sched.Input, error) {
-	up, err := schema.Upgrade(root, schema.Newest())
+	up, err := schema.Upgrade(Answered(root, now), schema.Newest())
 	if err != nil {
 		return sched.Input{}, err
 	}

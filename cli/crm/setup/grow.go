@@ -210,7 +210,7 @@ func (c Cluster) admit(r *ring, f *ringconf.File, via string, m machine, o Optio
 	r.hosts, r.texts = append(slices.Clip(r.hosts), m.host), append(slices.Clip(r.texts), text)
 	host := []string{m.host}
 	return slices.Concat(
-		Plan{c.clear(host), c.configure(host, text), c.copySecrets(via, cmp.Or(f.Value("totem.keyfile"), authkey), host)},
+		Plan{c.clear(host), c.configure(host, text), c.copySecrets(via, cmp.Or(f.Value("totem.keyfile"), authkey), host), c.copySBD(via, host)},
 		announce,
 		Plan{c.start(host), c.await(via, []string{m.name})},
 	), err

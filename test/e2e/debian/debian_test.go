@@ -87,13 +87,14 @@ type command = func(ts *testscript.TestScript, neg bool, args []string)
 //	boot                    fresh nodes, with the script's files in /root
 //	node1 COMMAND           and node2, node3, all
 //	until NODE COMMAND      repeats it until it succeeds
+//	disk PATH               gives all nodes one empty disk
 //	first-release           puts what its make install wrote into /root/first
 //	fetch ADDRESS           starts to fetch the page each 50 ms
 //	no-failed-fetch         stops that
 func (s *session) commands() map[string]command {
 	cmds := map[string]command{
 		"boot": s.boot, "all": s.on(s.lab.Nodes()...), "until": s.until, "first-release": s.firstRelease,
-		"fetch": s.fetch, "no-failed-fetch": s.noFailedFetch,
+		"disk": s.disk, "fetch": s.fetch, "no-failed-fetch": s.noFailedFetch,
 	}
 	for _, n := range s.lab.Nodes() {
 		cmds[n.Name] = s.on(n)
@@ -105,6 +106,15 @@ func (s *session) boot(ts *testscript.TestScript, _ bool, _ []string) {
 	ts.Check(errors.Join(s.lab.Renew(s.t.Context()), s.lab.Boot(s.t.Context())))
 	s.share(ts, ts.MkAbs("."), "root")
 	s.on(s.lab.Nodes()...)(ts, false, []string{"sh /srv/prepare.sh"})
+}
+
+func (s *session) disk(ts *testscript.TestScript, _ bool, args []string) {
+	d, err := s.lab.NewDisk(s.t.Context())
+	ts.Check(err)
+	ts.Defer(func() { d.Close() })
+	for _, n := range s.lab.Nodes() {
+		ts.Check(d.Attach(s.t.Context(), n, args[0]))
+	}
 }
 
 func (s *session) share(ts *testscript.TestScript, from, to string) {

@@ -1,0 +1,60 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/quorate/quorate/agents/sbd"
+)
+
+// sbdOptions are those of cluster init for fencing by shared disks and watchdogs.
+type sbdOptions struct {
+	devices  []string
+	enable   bool
+	watchdog string
+}
+
+func (e *errand) sbdFlags() *sbdOptions {
+	o := &sbdOptions{}
+	e.flags.StringArrayVarP(&o.devices, "sbd-device", "s", nil, "")
+	e.flags.BoolVarP(&o.enable, "enable-sbd", "S", false, "")
+	e.flags.StringVarP(&o.watchdog, "watchdog", "w", "", "")
+	return o
+}
+
+// check also splits lists of devices, and lets them imply -S.
+func (o *sbdOptions) check() error {
+	switch list := strings.Join(o.devices, ";"); {
+	case strings.ContainsAny(list+o.watchdog, "\"'\\\n"):
+		return errors.New("the paths of -s and -w may have no quotes, backslashes or line breaks")
+	case len(o.devices) > 0:
+		o.devices, o.enable = sbd.SplitDevices(list), true
+		return sbd.CheckDevices(o.devices)
+	case o.watchdog != "" && !o.enable:
+		return errors.New("-w needs -s or -S")
+	}
+	return nil
+}
+
+func (e *errand) enableSBD(ctx context.Context, o *sbdOptions) error {
+	if !o.enable {
+		return nil
+	}
+	plan, err := e.SetSBD(ctx, o.devices, o.watchdog)
+	if err := e.carryOut(ctx, plan, err); err != nil {
+		return err
+	}
+	if len(o.devices) > 0 {
+		// With the delay, two nodes that are cut from each other seldom reset each other.
+		const device = "primitive stonith-sbd stonith:fence_quorate_sbd params pcmk_delay_max=15s op monitor interval=1h"
+		if err := e.sh.addService(ctx, device, e.sh.force); err != nil {
+			return err
+		}
+	}
+	e.sh.info("setting stonith-enabled=true")
+	return e.Fleet.Run(ctx, e.Fleet.Self, nil, nil, "crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "true")
+}

@@ -1,0 +1,117 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/cli/remote"
+)
+
+// The scripts work on the settings of a node's daemons, $f.
+const (
+	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
+	// checkSBD takes the watchdog and the devices that are asked for; either may be empty.
+	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
+setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
+dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
+[ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or softdog, or name another with -w"
+[ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is $has already: change it in $f while the cluster is stopped"
+if systemctl --quiet is-active sbd.service; then fail "sbd runs and holds the watchdog"; fi`
+	// setVariables keeps the file under the suffix $1, and sets the lines of $2 in it.
+	setVariables = defaultsFile + `[ -n "$2" ] || exit 0
+touch "$f"; cp -p "$f" "$f.$1"
+printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\' "$f"; printf '%s\n' "$line" >>"$f"; done`
+	unsetVariables = defaultsFile + `[ ! -e "$f.$1" ] || mv "$f.$1" "$f"`
+	// SBD_OPTS is left out: it names one node's slot.
+	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
+	restartLRM    = "\nsystemctl restart quorate-lrmd.service"
+)
+
+// SetSBD plans to have all nodes watch disks, or without any to fence by watchdogs alone.
+// An empty watchdog leaves each node its own. The caller adds a device and enables fencing.
+func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) (Plan, error) {
+	list := strings.Join(devices, ";")
+	f, err := c.conf(ctx, c.Fleet.Self)
+	switch {
+	case err != nil:
+		return nil, err
+	case list == "" && f.Value("quorum.two_node") == "1":
+		return nil, errors.New("two nodes cannot fence by watchdogs alone: add an arbitration server with --qnetd-hostname, or name a disk with -s")
+	}
+	r, via, err := c.members(ctx, f.Names())
+	if err != nil {
+		return nil, err
+	}
+	if len(r.stopped) > 0 {
+		return nil, fmt.Errorf("the cluster does not run on %s: start it there first", strings.Join(r.stopped, ", "))
+	}
+	check := Step{nodes: r.hosts}
+	if err := check.each(ctx, c.command(remote.Script(checkSBD, watchdog, list)...)); err != nil {
+		return nil, err
+	}
+	var plan Plan
+	var lines []string
+	if watchdog != "" {
+		lines = append(lines, "WATCHDOG_DEVICE="+watchdog)
+	}
+	for _, path := range devices {
+		plan = append(plan, c.format(path, via, r.hosts)...)
+	}
+	if list != "" {
+		lines = append(lines, `SBD_DEVICE="`+list+`"`)
+	}
+	if len(lines) > 0 {
+		plan = append(plan, Step{
+			what: "set " + strings.Join(lines, " ") + " in /etc/default/quorate, and restart lrmd", nodes: r.hosts,
+			do:   c.command(remote.Script(setVariables+restartLRM, c.stamp(), strings.Join(lines, "\n"))...),
+			undo: c.command(remote.Script(unsetVariables+restartLRM, c.stamp())...),
+		})
+	}
+	if list == "" {
+		return append(plan, Step{
+			what: "set stonith-watchdog-timeout=10s", nodes: []string{via},
+			do: c.command("crm_attribute", "--type", "crm_config", "--name", "stonith-watchdog-timeout", "--update", "10s"),
+		}), nil
+	}
+	return append(plan, Step{what: "answer a test message from " + via, nodes: r.hosts, do: func(ctx context.Context, node string) error {
+		return c.command("quorate", "sbd", "message", node, sbd.Test.String())(ctx, via)
+	}}), nil
+}
+
+func (c Cluster) format(path, via string, hosts []string) Plan {
+	return Plan{{
+		what: "format " + path + " if it is empty; this is not undone", nodes: []string{via},
+		do: c.command(remote.Script(`quorate sbd -d "$1" dump >/dev/null 2>&1 || quorate sbd -d "$1" create`, path)...),
+	}, {
+		what: "check that " + path + " is the disk that " + via + " has", nodes: hosts,
+		do: func(ctx context.Context, node string) error {
+			want, err1 := c.Fleet.Output(ctx, via, "quorate", "sbd", "-d", path, "dump")
+			got, err2 := c.Fleet.Output(ctx, node, "quorate", "sbd", "-d", path, "dump")
+			if err := errors.Join(err1, err2); err != nil || got == want {
+				return err
+			}
+			return fmt.Errorf("%s has another disk at that path: name it by /dev/disk/by-id", node)
+		},
+	}}
+}
+
+// copySBD gives a new node the disks and the watchdog of a member, or it could not be fenced.
+func (c Cluster) copySBD(from string, hosts []string) Step {
+	return Step{
+		what: "copy any settings for SBD and the watchdog from " + from, nodes: hosts,
+		do: func(ctx context.Context, host string) error {
+			lines, err := c.Fleet.Output(ctx, from, remote.Script(showVariables)...)
+			if err != nil {
+				return err
+			}
+			return c.command(remote.Script(setVariables, c.stamp(), strings.TrimSpace(lines))...)(ctx, host)
+		},
+		undo: c.command(remote.Script(unsetVariables, c.stamp())...),
+	}
+}
