@@ -199,10 +199,16 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 
 // Deadline is the time at which [Ticked] is due; ok is false for never.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	if !c.cast {
-		return 0, false
+	// A node that waits for the word on a new ring keeps the quorum of the old one. It may
+	// only as long as it would see another leader arise.
+	waits := c.known && !c.decided && c.reads > 0
+	switch {
+	case c.cast, waits && c.leading:
+		return c.trust(), true
+	case waits:
+		return c.lastRead + 2*c.cfg.limit(), true
 	}
-	return c.trust(), true
+	return 0, false
 }
 
 // trust is the time up to which this node counts on the leader that it knows.
@@ -219,7 +225,7 @@ func (c *Core) expire() {
 		c.leading = false
 		c.emit(&Notice{Warn: true, Text: "leadership of the disk lost", Args: []any{"reason", "the lease was not renewed in time"}})
 	}
-	if c.cast && c.now >= c.trust() {
+	if at, ok := c.Deadline(); ok && c.now >= at {
 		c.vote(false)
 	}
 }

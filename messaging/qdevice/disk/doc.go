@@ -26,7 +26,7 @@
 //
 // So every trust in a leader ends before the next one is sure of itself. A torn
 // write fails its checksum and counts as a value that nobody has written. A disk
-// that hangs or fails gives no vote.
+// that hangs or fails gives no vote, and says so within 2 D to a node that is no leader.
 //
 // A leader whose heuristics fail, or who sees a larger part of the cluster on the
 // disk than its own, steps down. The leader names the nodes that do not write any

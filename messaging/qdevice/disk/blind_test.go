@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disk
+
+import (
+	"testing"
+	"time"
+)
+
+// Until it is told yes or no, a node keeps the quorum of its old ring, and feeds its watchdog.
+func TestANodeCutFromRingAndDiskIsToldNoBeforeTheOtherHasWaitedLong(t *testing.T) {
+	worlds(t, 20, func(w *world) {
+		w.calm = true
+		w.populate(2)
+		w.run(5 * time.Second)
+		cut, other := w.nodes[w.seed%2], w.nodes[1-w.seed%2]
+		cut.next = time.Hour // its disk hangs
+		w.run(time.Duration(w.between(0, 1000)) * time.Millisecond)
+		w.sides[1], w.seq = 1, w.seq+1
+		w.takeUp(0)
+		w.takeUp(1)
+		for end := w.now + other.core.cfg.Failover(); !other.cast && w.now < end; {
+			w.run(tick)
+		}
+		if w.run(cut.core.cfg.lease()/2 + tick); !other.cast || !cut.core.decided || cut.cast {
+			t.Fatalf("seed %d: told: %t; %v", w.seed, cut.core.decided, w.describe())
+		}
+	})
+}
