@@ -21,7 +21,7 @@ func debianServers() lab.Packages {
 		return lab.Packages{Names: strings.Fields(serverPackages), Cache: dir}
 	}
 	if dir := os.Getenv("E2E_SBD"); dir != "" {
-		return lab.Packages{Names: []string{"sbd", "fence-agents"}, Cache: dir}
+		return lab.Packages{Names: []string{"sbd", "fence-agents", "bindfs"}, Cache: dir}
 	}
 	return lab.Packages{}
 }

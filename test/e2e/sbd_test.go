@@ -132,9 +132,7 @@ func TestSBDSharesTheQuorumDisk(t *testing.T) {
 // debianSBD leaves Debian's settings alone, but for those that reach beyond a node.
 func debianSBD(t *testing.T) sbdCluster {
 	t.Helper()
-	if os.Getenv("E2E_SBD") == "" {
-		t.Skip("set E2E_SBD to a folder, into which Debian's sbd is installed")
-	}
+	needSBDPackages(t)
 	c := newSBDCluster(t, 3)
 	c.onAll("printf '%s\n' SBD_WATCHDOG_DEV=/dev/null SBD_MOVE_TO_ROOT_CGROUP=no SBD_TIMEOUT_ACTION=noflush,reboot 'SBD_OPTS=-R -s 2' >>/etc/default/sbd")
 	return c
@@ -202,4 +200,22 @@ func TestDebiansSBDAndOursFenceEachOther(t *testing.T) {
 		}
 		c.run(c.Node(3), "crm_resource", "--delete", "-t", "primitive", "-r", id)
 	}
+}
+
+func needSBDPackages(t *testing.T) {
+	t.Helper()
+	if os.Getenv("E2E_SBD") == "" || os.Getenv("E2E_SERVERS") != "" {
+		t.Skip("set E2E_SBD, without E2E_SERVERS, to a folder into which Debian's sbd and bindfs are installed")
+	}
+}
+
+// A write to a frozen file system cannot be interrupted, like one to a disk without paths.
+func TestSBDFencesPastADiskThatHangs(t *testing.T) {
+	needWatchdogRows(t)
+	c := newSBDCluster(t, 1)
+	c.run(c.Node(1), "sh", "-exc", `mkfs.ext4 -q $0; mount $0 /mnt; truncate -s 1M /a /b /mnt/c
+echo 'SBD_DEVICE=/a;/b;/mnt/c' >>/etc/default/quorate; quorate sbd -1 2 -2 0 create; quorate sbd allocate other
+trap 'fsfreeze -u /mnt' EXIT; fsfreeze -f /mnt
+{ fence_quorate_sbd -o reboot -n other && echo fenced; } >/tmp/said 2>&1 &
+timeout 12 tail --pid $! -f /dev/null; grep fenced /tmp/said; ps -eLo stat | grep ^D`, sbdDisk)
 }

@@ -1,0 +1,140 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// A safePair is two nodes with watchdogs and no fence device.
+type safePair struct {
+	*cluster
+	atBoot string // a script
+}
+
+func newSafePair(t *testing.T, atBoot string, quorum ...string) safePair {
+	t.Helper()
+	needWatchdogRows(t)
+	p := safePair{newCluster(t, 2, quorum...), atBoot}
+	p.arm()
+	return p
+}
+
+func (p safePair) arm() {
+	p.t.Helper()
+	p.onAll("echo WATCHDOG_DEVICE=software >>/etc/default/quorate; rm -f /run/lab/witness")
+	p.onAll(p.atBoot)
+	p.up()
+	p.startWeb(noFencing)
+	p.typePage("two-nodes")
+}
+
+// holds puts the web group on a node whose watchdog is armed.
+func (p safePair) holds(n *lab.Node) {
+	p.t.Helper()
+	p.crmConfigure(n, "location here web inf: "+n.Name)
+	p.arrives(n)
+	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
+}
+
+// loses does something to the holder, whose web server refuses to stop: only a reset keeps
+// the witness from seeing two holders.
+func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
+	p.t.Helper()
+	p.holds(n)
+	p.run(n, "sh", "-ec", `d=/run/systemd/system/labweb.service.d; mkdir -p $d
+printf '[Service]\nExecStop=\nExecStop=/bin/sleep infinity\nTimeoutStopSec=infinity\n' >$d/hang.conf; systemctl daemon-reload`)
+	began := time.Now()
+	fault(n)
+	p.figure(what+": to the reset", p.awaitReset(n))
+	left := p.moved(n, formTimeout)
+	p.figure(what+": to the group whole elsewhere", time.Since(began))
+	p.must(left.Unblock(p.t.Context()), n.Boot(p.t.Context()))
+	p.run(n, "sh", "-ec", p.atBoot)
+	p.up()
+}
+
+func (p safePair) cut(n *lab.Node) {
+	p.must(n.Block(p.t.Context(), p.other(n)), p.other(n).Block(p.t.Context(), n))
+}
+
+func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
+
+// Each node reaches the file through a bindfs of its own, which can hang as a mount of NFS does.
+func TestSafeModeWithAFileForAWitness(t *testing.T) {
+	needSBDPackages(t)
+	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && { [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
+		"device {", "model: disk", "votes: 1", "disk {", "path: /srv/server/witness", "}", "}")
+	leader := func() *lab.Node {
+		p.awaitVotes(3, p.members()...)
+		if regexp.MustCompile(`Leader:\s+2\n`).MatchString(p.run(p.Node(1), "corosync-qdevice-tool", "-s")) {
+			return p.Node(2)
+		}
+		return p.Node(1)
+	}
+	p.loses(p.other(leader()), "cut between the nodes", p.cut)
+	p.loses(leader(), "cut from node and witness", func(n *lab.Node) {
+		n.Signal("bindfs", syscall.SIGSTOP)
+		p.cut(n)
+	})
+	p.loses(leader(), "power loss", (*lab.Node).Kill)
+	p.loses(leader(), "stack hangs", stall)
+
+	active := leader()
+	p.holds(active)
+	for _, n := range p.members() {
+		n.Signal("bindfs", syscall.SIGSTOP)
+	}
+	p.awaitVotes(2, p.members()...)
+	p.stays(active, 12*time.Second)
+	p.cut(active)
+	lab.Until(t, formTimeout, "both halves give up", p.nobody(addressThing))
+	lab.For(t, 15*time.Second, "neither goes on", p.nobody(addressThing))
+}
+
+func TestSafeModeWithATieBreakerAndAPingNode(t *testing.T) {
+	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
+	one, two, router := p.Node(1), p.Node(2), p.Node(3)
+	page, err := os.ReadFile("../../docs/operations/two-nodes.md")
+	p.must(err, router.Boot(t.Context()))
+	pings := regexp.MustCompile("primitive ping[^`]*").FindString(string(page))
+	p.crmConfigure(one, strings.Replace(pings, "192.0.2.1", router.Address().String(), 1))
+	p.awaitLine(one, "attrd_updater -QA -n pingd", `(?s)value="1".*value="1"`)
+	p.holds(one)
+	p.must(router.Block(t.Context(), one))
+	p.moved(one, formTimeout)
+	p.must(router.Unblock(t.Context()))
+	p.arrives(one)
+
+	p.loses(two, "cut between the nodes", p.cut) // both reach the router
+	p.loses(two, "power loss", (*lab.Node).Kill)
+	p.loses(two, "stack hangs", stall)
+
+	p.holds(two)
+	one.Kill()
+	lab.Until(t, settleTimeout, "the second node gives up", p.nobody(addressThing))
+	lab.For(t, 15*time.Second, "it does not go on", p.nobody(addressThing))
+	p.run(two, "corosync-quorumtool", "-e", "1")
+	p.arrives(two)
+}
+
+func TestSafeModeWithAnArbitrationServer(t *testing.T) {
+	needWatchdogRows(t)
+	p := safePair{newCluster(t, 2), "true"}
+	for _, n := range p.members() {
+		p.configureNode(n, lab.CorosyncConf(2, netDevice(p.Node(3))...))
+	}
+	p.startArbiter(p.Node(3))
+	p.arm()
+	p.loses(p.Node(2), "cut between the nodes", p.cut)
+	p.awaitVotes(3, p.members()...)
+	p.loses(p.Node(1), "cut from node and witness", func(n *lab.Node) { p.must(n.Silence()) })
+}
