@@ -170,7 +170,7 @@ var mutants = []mutant{
 	{"the next leader of the disk does not wait for the end of the lease", "qdevice/disk/core.go", "case started-c.leader.since >= c.cfg.patience() && c.candidate():", "case started-c.leader.since >= c.cfg.limit() && c.candidate():", "", oneDisk},
 	{"a leader that was seen once is believed", "qdevice/disk/core.go", "trusted: c.lastRead, changed: c.reads > 0}", "trusted: ev.Start, changed: true}\nreturn", "", oneDisk},
 	{"terms of the disk do not grow", "qdevice/disk/core.go", "r.Term = c.term + 1", "r.Term = c.term", "", oneDisk},
-	{"who lost the disk keeps its vote", "qdevice/disk/core.go", "	if c.cast && c.now >= c.trust() {\n		c.vote(false)", "	if false {\n		c.vote(false)", "", oneDisk},
+	{"who lost the disk keeps its vote", "qdevice/disk/core.go", "	if at, ok := c.Deadline(); ok && c.now >= at {\n		c.vote(false)", "	if false {\n		c.vote(false)", "", oneDisk},
 	{"who claims the disk does not wait", "qdevice/disk/core.go", "if c.verify == 0 || started < c.verify {", "if c.verify == 0 {", "", "^TestAWriteThatComesLateIsNoNews$"},
 
 	{"a ring uses the newest version of its lowest member", "commit.go", "ct.Speaks = ct.Speaks.And(c.cfg.Speaks); ", "", "one version on a ring", ""},
