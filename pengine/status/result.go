@@ -459,10 +459,15 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		r.Set(PromotePending)
 		r.Role = RolePromoted
 	case "stop":
-		// An older record may say that it is active, which it soon is not: without
-		// another stop, what comes after it would not wait for its next start.
-		if r.Role >= RoleStarted {
-			h.c.intendStop(r, h.n)
+		// This record has replaced that of the start, and the resource runs until the stop ends.
+		// Without another stop, neither what comes after it nor a shutdown would wait.
+		if r.Role < RoleStarted {
+			r.setActive()
+		}
+		h.c.intendStop(r, h.n)
+	case "demote":
+		if r.Role < RoleStarted { // likewise
+			r.Role = RolePromoted
 		}
 	case "migrate_from":
 		// Usually the source's record says that it arrives here. That may be gone or outdated.
