@@ -13,8 +13,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/transition"
 )
 
@@ -281,5 +283,13 @@ func TestServicesThatOutlivedTheirStackDoNotGetTheirDisksBack(t *testing.T) {
 		if c.runFor(10 * time.Second); c.resets != 1 || !c.allRunning() {
 			c.fatalf("%d resets", c.resets)
 		}
+	}
+}
+
+func TestAFencingThatADeposedDCBeginsIsNotPendingForEver(t *testing.T) {
+	c := formed(t, 987, fencing3())
+	c.send(c.nodes[(c.dc().i+1)%3], &wire.Message{FenceEvent: &wire.FenceEvent{ID: "late", Target: "node3", Action: "reboot", State: fencing.StatePending}})
+	if c.runFor(time.Minute); c.fencing() {
+		c.fatalf("it is pending")
 	}
 }

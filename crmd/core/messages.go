@@ -31,7 +31,9 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 			c.dcSays = *m.DCState
 		}
 	case m.FenceEvent != nil:
-		c.onFenceEvent(fencing.Event(*m.FenceEvent))
+		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // nobody would end what a deposed DC begins
+			c.onFenceEvent(fencing.Event(*m.FenceEvent))
+		}
 	case m.FenceHistory != nil:
 		c.onFenceHistory(from, m.FenceHistory)
 	case m.FenceForget != nil:
