@@ -34,6 +34,7 @@ func (c *cluster) membership() {
 		return
 	}
 	c.ring++
+	c.missed = false
 	for _, n := range c.nodes {
 		if !n.up || n.noBus {
 			continue
@@ -107,6 +108,7 @@ func (c *cluster) send(n *simNode, m *wire.Message) {
 	}
 	from := n.member
 	for _, o := range c.nodes {
+		c.missed = c.missed || o.inGroup && c.part[o.i] != c.part[n.i] && slices.Contains(o.known(), from)
 		if o.inGroup && c.part[o.i] == c.part[n.i] {
 			msg, err := wire.Decode(b)
 			if err != nil {
@@ -123,6 +125,7 @@ func (c *cluster) send(n *simNode, m *wire.Message) {
 // split puts nodes into partitions; heal brings them together.
 func (c *cluster) split(part map[int]int) {
 	c.tracef("partition %v", part)
+	c.notice()
 	for _, n := range c.nodes {
 		c.blame(n.name)
 	}
@@ -135,6 +138,7 @@ func (c *cluster) split(part map[int]int) {
 
 func (c *cluster) heal() {
 	c.tracef("heal")
+	c.notice()
 	c.part = map[int]int{}
 	// The CIBs meet, before the groups or after: the best version wins.
 	var best *simNode
@@ -159,5 +163,13 @@ func (c *cluster) ringGoesOn() {
 	c.ringWaits, c.postponed = false, nil
 	for _, f := range postponed {
 		f()
+	}
+}
+
+// notice has a partition show before it ends, where it has cost a member a message: a ring
+// loses none without a change of the membership.
+func (c *cluster) notice() {
+	if c.missed {
+		c.membership()
 	}
 }
