@@ -38,6 +38,9 @@ type Tool struct {
 	// Computes tells that the tool looks at nothing but its computation, so that
 	// a signal is to end it at once.
 	Computes bool
+	// Brief tells that on a cluster the tool mostly ends within milliseconds, and that
+	// a signal leaves nothing half done there.
+	Brief bool
 	// Run carries the tool out; args are without the name. It returns the exit
 	// code.
 	Run func(ctx context.Context, io *IO, args []string) int

@@ -28,12 +28,12 @@ type Options struct {
 // Tools lists the tools.
 func Tools(opts Options) []cli.Tool {
 	return []cli.Tool{
-		{Name: "cibadmin", Short: "query and edit the cluster configuration", Run: cibadmin},
-		{Name: "crm_attribute", Short: "query and update cluster options and node attributes", Run: crmAttribute},
+		{Name: "cibadmin", Short: "query and edit the cluster configuration", Brief: true, Run: cibadmin},
+		{Name: "crm_attribute", Short: "query and update cluster options and node attributes", Brief: true, Run: crmAttribute},
 		{Name: "crm_standby", Short: "query or set the standby mode of a node", Run: crmStandby},
-		{Name: "crm_master", Short: "query or set a promotion score", Run: crmMaster},
+		{Name: "crm_master", Short: "query or set a promotion score", Brief: true, Run: crmMaster},
 		{Name: "crm_failcount", Short: "query or delete fail counts", Run: crmFailcount},
-		{Name: "attrd_updater", Short: "query and update node attributes", Run: attrdUpdater},
+		{Name: "attrd_updater", Short: "query and update node attributes", Brief: true, Run: attrdUpdater},
 		{Name: "crm_verify", Short: "check a configuration for errors", Run: func(ctx context.Context, io *cli.IO, args []string) int {
 			return crmVerify(ctx, io, args, opts.Schedule)
 		}},

@@ -12,8 +12,10 @@ import (
 	"os/signal"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/quick"
 )
 
@@ -22,9 +24,8 @@ func main() {
 	tools := quick.Tools()
 	for _, t := range tools {
 		if t.Name == name {
-			ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-			code := quick.CarryOut(ctx, t, cli.OS(name), os.Args[1:])
-			os.Exit(code)
+			stdio := cli.OS(name)
+			os.Exit(quick.CarryOut(interruptible(t.Brief && cibsource.File(stdio) == ""), t, stdio, os.Args[1:]))
 		}
 	}
 	for _, t := range tools {
@@ -32,4 +33,21 @@ func main() {
 			fmt.Println(t.Name)
 		}
 	}
+}
+
+// interruptible returns a context that a signal ends. Catching signals takes three threads,
+// so a brief tool does it only once it takes long; until then a signal ends the process.
+func interruptible(brief bool) context.Context {
+	const long = 50 * time.Millisecond
+	ctx, cancel := context.WithCancel(context.Background())
+	catch := func() {
+		caught, _ := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
+		context.AfterFunc(caught, cancel)
+	}
+	if brief {
+		time.AfterFunc(long, catch)
+	} else {
+		catch()
+	}
+	return ctx
 }
