@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/beevik/etree"
@@ -66,6 +67,12 @@ func (s *source) close() {
 func (s *source) view(ctx context.Context, show statusview.Options) (*statusview.View, error) {
 	ask, cancel := context.WithTimeout(ctx, cibTimeout)
 	defer cancel()
+	v := &statusview.View{Options: show}
+	var beside sync.WaitGroup // on a busy node each answer waits for the processor
+	defer beside.Wait()
+	if s.cluster {
+		beside.Go(func() { s.askController(ask, v) })
+	}
 	root, err := cibsource.Read(ask, s.store)
 	if err != nil {
 		return nil, err
@@ -74,10 +81,7 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	if err != nil {
 		return nil, exit.Errorf(exit.DataErr, "%w", err)
 	}
-	v := &statusview.View{Cluster: c, Options: show}
-	if s.cluster {
-		s.askController(ctx, v)
-	}
+	v.Cluster = c
 	return v, nil
 }
 

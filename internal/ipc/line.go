@@ -157,7 +157,7 @@ func (l *line) receive() (body []byte, answer *status.Status, err error) {
 				return nil, nil, fmt.Errorf("ipc: answer of more than %d bytes", MaxMessage)
 			}
 			if len(body) == maxFrame { // the first of many
-				body = slices.Grow(body, int(min(binary.BigEndian.Uint32(body[1:]), believed)))
+				body = slices.Grow(body, int(min(binary.BigEndian.Uint32(body[1:]), MaxMessage)))
 			}
 		case *http2.MetaHeadersFrame:
 			if f.StreamEnded() {
