@@ -121,6 +121,7 @@ type waiter struct {
 // wait returns when the process has exited and is reaped.
 func (w *waiter) wait() {
 	defer close(w.exited)
+	awaitEnd(w.p.Pid)
 	for {
 		err := unix.Waitid(unix.P_PID, w.p.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
 		if !errors.Is(err, unix.EINTR) {

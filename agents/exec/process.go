@@ -139,3 +139,21 @@ func Errno(err error) (syscall.Errno, bool) {
 	ok := errors.As(err, &errno)
 	return errno, ok
 }
+
+// awaitEnd waits for the end of a child as for a socket, where the kernel can (from Linux
+// 5.10). A thread that waits in a system call keeps Go's monitor thread busy, which was a
+// quarter of what the executor spent on a monitor.
+func awaitEnd(pid int) {
+	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
+	if err != nil {
+		return
+	}
+	f := os.NewFile(uintptr(fd), "pidfd")
+	defer f.Close()
+	if raw, err := f.SyscallConn(); err == nil {
+		_ = raw.Read(func(uintptr) bool { // the caller waits again in any case
+			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
+			return n > 0 || err != nil
+		})
+	}
+}
