@@ -19,8 +19,8 @@ type Controller interface {
 	// Peers lists the nodes that the controller knows.
 	Peers(ctx context.Context) ([]Peer, error)
 	// Fence asks for a node to be fenced by the cluster: action off, reboot or on.
-	// It returns when the fencing is confirmed or has failed. A tag names the caller in the history.
-	Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error
+	// It returns when the fencing is confirmed or has failed. See also [WithTag].
+	Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error
 	// ConfirmFenced is the operator's word that a node is off (stonith_admin -C).
 	ConfirmFenced(ctx context.Context, node string) error
 	// FenceHistory lists fencing operations, newest first; "" and "*" are all
@@ -91,4 +91,17 @@ type CleanupRequest struct {
 	// FailuresOnly keeps the history of what did not fail (cleanup), else all of
 	// it is forgotten (refresh).
 	FailuresOnly bool
+}
+
+type tagKey struct{}
+
+// WithTag returns a context whose fencings name their caller by a tag in the history.
+func WithTag(ctx context.Context, tag string) context.Context {
+	return context.WithValue(ctx, tagKey{}, tag)
+}
+
+// Tag returns what [WithTag] has set, or "".
+func Tag(ctx context.Context) string {
+	tag, _ := ctx.Value(tagKey{}).(string)
+	return tag
 }

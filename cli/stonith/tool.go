@@ -191,7 +191,7 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		}
 	}
 	timeout, delay := time.Duration(o.timeout)*time.Second, time.Duration(o.delay)*time.Second
-	err := c.Fence(ctx, o.arg, action, o.tag, timeout, delay)
+	err := c.Fence(crmd.WithTag(ctx, o.tag), o.arg, action, timeout, delay)
 	if err == nil || errors.Is(err, ipc.ErrUnavailable) || errors.Is(err, ipc.ErrDenied) || errors.Is(err, crmd.ErrDenied) {
 		return err
 	}

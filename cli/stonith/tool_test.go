@@ -50,7 +50,8 @@ func (d *double) Peers(context.Context) ([]crmd.Peer, error) {
 func (d *double) FenceDevices(context.Context, string) ([]string, error) { return []string{"ups"}, nil }
 
 // Fence works for node7 alone.
-func (d *double) Fence(_ context.Context, node, action, tag string, _, _ time.Duration) error {
+func (d *double) Fence(ctx context.Context, node, action string, _, _ time.Duration) error {
+	tag := crmd.Tag(ctx)
 	if node != "node7" {
 		cause := map[string]fencing.Cause{"slow": fencing.TimedOut, "stranger": fencing.NoDevice}[node]
 		return &crmd.FenceError{Err: crmd.ErrFencing, Cause: string(cause)}

@@ -212,7 +212,7 @@ func (controller) FenceHistory(context.Context, string) ([]crmd.FenceEvent, erro
 func (c controller) Cleanup(context.Context, crmd.CleanupRequest) error { c.u.Calls.Add(1); return nil }
 
 // Fence always fails.
-func (c controller) Fence(context.Context, string, string, string, time.Duration, time.Duration) error {
+func (c controller) Fence(context.Context, string, string, time.Duration, time.Duration) error {
 	c.u.Calls.Add(1)
 	return crmd.ErrFencing
 }

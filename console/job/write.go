@@ -148,7 +148,7 @@ func (j *Job) perform(ctx context.Context, step plan.Step, s *view.Scene) error 
 	switch step.Kind {
 	case plan.Fence:
 		j.fenced = true
-		return controller.Fence(ctx, step.Name, s.Options.FencingAction, "", time.Duration(s.Options.FencingTimeoutMS)*time.Millisecond, 0)
+		return controller.Fence(ctx, step.Name, s.Options.FencingAction, time.Duration(s.Options.FencingTimeoutMS)*time.Millisecond, 0)
 	case plan.ConfirmOff:
 		return controller.ConfirmFenced(ctx, step.Name)
 	case plan.AwaitNode:

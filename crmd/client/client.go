@@ -51,9 +51,9 @@ func (c *Client) Peers(ctx context.Context) ([]crmd.Peer, error) {
 }
 
 // Fence implements [crmd.Controller].
-func (c *Client) Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error {
+func (c *Client) Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error {
 	_, err := c.svc.Fence(ctx, &crmdv1.FenceRequest{
-		Node: node, Action: action, Timeout: wire.Duration(timeout), Delay: wire.Duration(delay), Tag: tag,
+		Node: node, Action: action, Timeout: wire.Duration(timeout), Delay: wire.Duration(delay), Tag: crmd.Tag(ctx),
 	})
 	return wire.ToFenceError(err)
 }

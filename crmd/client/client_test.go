@@ -44,7 +44,7 @@ func (d *double) Peers(context.Context) ([]crmd.Peer, error) {
 	return []crmd.Peer{{ID: 1, Name: "node1", State: "member", Controller: true}, {ID: 2, Name: "node2", State: "lost"}}, d.err
 }
 
-func (d *double) Fence(_ context.Context, node, action, _ string, timeout, delay time.Duration) error {
+func (d *double) Fence(_ context.Context, node, action string, timeout, delay time.Duration) error {
 	d.asked = fmt.Sprint("fence ", node, " ", action, " ", timeout, " ", delay)
 	return d.err
 }
@@ -150,7 +150,7 @@ func TestRequestsSurviveTheWire(t *testing.T) {
 		call func() error
 		want string
 	}{
-		{func() error { return c.Fence(ctx, "n", "reboot", "", time.Minute, -time.Second) }, "fence n reboot 1m0s -1s"},
+		{func() error { return c.Fence(ctx, "n", "reboot", time.Minute, -time.Second) }, "fence n reboot 1m0s -1s"},
 		{func() error { return c.ConfirmFenced(ctx, "n") }, "confirm n"},
 		{func() error { return c.ClearFenceHistory(ctx, "n") }, "clear n"},
 		{
@@ -173,7 +173,7 @@ func TestErrorsKeepTheirMeaning(t *testing.T) {
 	d, c := open(t)
 	for _, want := range []error{crmd.ErrNoDC, crmd.ErrNoNode, crmd.ErrInvalid, crmd.ErrFencing, crmd.ErrBusy, crmd.ErrClosed} {
 		d.err = fmt.Errorf("%w: of n", want)
-		if err := c.Fence(t.Context(), "n", "off", "", 0, 0); !errors.Is(err, want) {
+		if err := c.Fence(t.Context(), "n", "off", 0, 0); !errors.Is(err, want) {
 			t.Errorf("%v arrived as %v", want, err)
 		}
 	}

@@ -42,11 +42,11 @@ func (c *userController) may(ctx context.Context, decide func(calls.Rights) erro
 }
 
 // Fence implements [crmd.Controller].
-func (c *userController) Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error {
+func (c *userController) Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error {
 	if err := c.may(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
 		return err
 	}
-	return c.Engine.Fence(ctx, node, action, tag, timeout, delay)
+	return c.Engine.Fence(ctx, node, action, timeout, delay)
 }
 
 // ConfirmFenced implements [crmd.Controller].

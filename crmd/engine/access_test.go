@@ -18,7 +18,7 @@ import (
 func TestAWatcherAsksForNothingThatChanges(t *testing.T) {
 	asks := map[string]func(context.Context, crmd.Controller) error{
 		"Fence": func(ctx context.Context, c crmd.Controller) error {
-			return c.Fence(ctx, "node2", "off", "", time.Second, 0)
+			return c.Fence(ctx, "node2", "off", time.Second, 0)
 		},
 		"ConfirmFenced": func(ctx context.Context, c crmd.Controller) error {
 			return c.ConfirmFenced(ctx, "node2")

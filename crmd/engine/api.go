@@ -102,9 +102,9 @@ func (e *Engine) Peers(ctx context.Context) ([]crmd.Peer, error) {
 }
 
 // Fence implements [crmd.Controller].
-func (e *Engine) Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error {
+func (e *Engine) Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error {
 	return e.call(ctx, func(t step.Token) step.Event {
-		return step.Fence{Token: t, Node: node, Action: action, Tag: tag, Timeout: timeout, Delay: delay}
+		return step.Fence{Token: t, Node: node, Action: action, Tag: crmd.Tag(ctx), Timeout: timeout, Delay: delay}
 	})
 }
 

@@ -216,7 +216,7 @@ func TestNodesAnswerForEachOther(t *testing.T) {
 		if err != nil || len(peers) != 3 || !peers[2].Controller {
 			t.Errorf("%+v %v", peers, err)
 		}
-		if err := l.nodes[0].eng.Fence(t.Context(), "node2", "reboot", "", time.Second, 0); !errors.Is(err, crmd.ErrFencing) {
+		if err := l.nodes[0].eng.Fence(t.Context(), "node2", "reboot", time.Second, 0); !errors.Is(err, crmd.ErrFencing) {
 			t.Errorf("fencing without a device: %v", err)
 		}
 		var list []crmd.FenceEvent

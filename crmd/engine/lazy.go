@@ -73,12 +73,12 @@ func (l *Lazy) Peers(ctx context.Context) ([]crmd.Peer, error) {
 }
 
 // Fence implements [crmd.Controller].
-func (l *Lazy) Fence(ctx context.Context, node, action, tag string, timeout, delay time.Duration) error {
+func (l *Lazy) Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error {
 	e, err := l.get()
 	if err != nil {
 		return err
 	}
-	return e.Fence(ctx, node, action, tag, timeout, delay)
+	return e.Fence(ctx, node, action, timeout, delay)
 }
 
 // ConfirmFenced implements [crmd.Controller].

@@ -77,7 +77,7 @@ func (s *service) Peers(ctx context.Context, _ *crmdv1.PeersRequest) (*crmdv1.Pe
 }
 
 func (s *service) Fence(ctx context.Context, r *crmdv1.FenceRequest) (*crmdv1.FenceResponse, error) {
-	err := s.of(ctx).Fence(ctx, r.GetNode(), r.GetAction(), r.GetTag(), r.GetTimeout().AsDuration(), r.GetDelay().AsDuration())
+	err := s.of(ctx).Fence(crmd.WithTag(ctx, r.GetTag()), r.GetNode(), r.GetAction(), r.GetTimeout().AsDuration(), r.GetDelay().AsDuration())
 	return &crmdv1.FenceResponse{}, wire.FromFenceError(err)
 }
 
