@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/acl"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
 )
 
@@ -43,8 +44,11 @@ func TestAWatcherAsksForNothingThatChanges(t *testing.T) {
 		l.until("cluster", l.idle)
 		l.configure(`crm_config <crm_config><cluster_property_set id="acl"><nvpair id="acl-on" name="enable-acl" value="true"/></cluster_property_set></crm_config>`,
 			`acls <acls><acl_role id="look"><acl_permission id="w" kind="read" xpath="/cib"/></acl_role><acl_target id="watcher"><role id="look"/></acl_target></acls>`)
-		l.until("lists", l.idle)
 		for _, n := range l.nodes {
+			l.until("lists", func() bool { // a controller is idle too before its watch brings them
+				seen, _ := ask(t.Context(), n.eng, func() bool { return document.ByID(n.eng.core.Document(), "acl_target", "watcher") != nil })
+				return seen && l.idle()
+			})
 			lazy := &Lazy{}
 			early := lazy.As(acl.User{Name: "watcher"})
 			lazy.Set(n.eng)
