@@ -44,7 +44,7 @@ type cluster struct {
 	// ringWaits: no ring forms before a member whose daemon died is back or given up.
 	ringWaits bool
 	postponed []func()
-	missed bool // a message has not reached a member of its sender's group
+	missed    bool        // a message has not reached a member of its sender's group
 	part      map[int]int // node index → partition
 	ring      uint64
 	client    uint64
