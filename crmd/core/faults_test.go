@@ -293,3 +293,15 @@ func TestAFencingThatADeposedDCBeginsIsNotPendingForEver(t *testing.T) {
 		c.fatalf("it is pending")
 	}
 }
+
+func TestAWatchdogIsNotFedWithoutQuorumForServicesThatOutlivedTheirStack(t *testing.T) {
+	c := formed(t, 988, byWatchdogs())
+	c.runFor(2 * time.Second)
+	c.split(map[int]int{2: 1})
+	c.killCRM(2, time.Hour)
+	c.runFor(2 * time.Second)
+	c.stackRestarts(2)
+	if c.runFor(20 * time.Second); c.resets != 1 || !c.allRunning() {
+		c.fatalf("%d resets", c.resets)
+	}
+}

@@ -34,7 +34,7 @@ func beyond(list, other []Event) []Event {
 	has := best(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {
 		o, known := has[e.ID]
-		return e.State == StatePending || known && compareAccounts(e, o) <= 0
+		return e.State == StatePending || known && o.State != StatePending && compareAccounts(e, o) <= 0
 	})
 }
 

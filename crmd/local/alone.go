@@ -7,10 +7,7 @@ import (
 	"maps"
 	"math"
 	"strconv"
-	"strings"
 	"time"
-
-	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
@@ -185,16 +182,6 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 		}
 	}
 	return timeout
-}
-
-// primitive finds the configuration of a resource, nil where it has none.
-func (l *Node) primitive(rsc string) *etree.Element {
-	base, _, _ := strings.Cut(rsc, ":")
-	resources := document.Section(l.Root, "resources")
-	if resources == nil {
-		return nil
-	}
-	return document.ByID(resources, "primitive", base)
 }
 
 // stoppedAlone goes on after a stop.

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -120,15 +119,6 @@ func (l *Node) OnFenced(e fencing.Event) {
 }
 
 const straysWhy = "the stack was restarted under running services, which are not probed yet"
-
-// hasStrays reports whether resources may run here that this node cannot stop, because it
-// does not know how they were started.
-func (l *Node) hasStrays() bool {
-	return slices.ContainsFunc(l.strays, func(id string) bool {
-		r := l.history.Resource(id)
-		return l.primitive(id) != nil && (r == nil || r.Last() == nil || document.Get(r.Last(), "op-status") == "-1" && !r.Active())
-	})
-}
 
 // OnFenceHistory resets a machine with strays that was cut off from its disks while it was
 // away. It would be unfenced before its probes, and they would write again.

@@ -5,7 +5,11 @@ package local
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/messaging"
 )
@@ -29,4 +33,23 @@ func (l *Node) coldStart() bool {
 // lacksQuorum reports whether nothing may start here for want of quorum.
 func (l *machine) lacksQuorum() bool {
 	return !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
+}
+
+// hasStrays reports whether resources may run here that this node cannot stop, because it
+// does not know how they were started.
+func (l *Node) hasStrays() bool {
+	return slices.ContainsFunc(l.strays, func(id string) bool {
+		r := l.history.Resource(id)
+		return l.primitive(id) != nil && (r == nil || r.Last() == nil || document.Get(r.Last(), "op-status") == "-1" && !r.Active())
+	})
+}
+
+// primitive finds the configuration of a resource, nil where it has none.
+func (l *Node) primitive(rsc string) *etree.Element {
+	base, _, _ := strings.Cut(rsc, ":")
+	resources := document.Section(l.Root, "resources")
+	if resources == nil {
+		return nil
+	}
+	return document.ByID(resources, "primitive", base)
 }

@@ -69,7 +69,7 @@ func (l *Node) watchdogTick() {
 	} else if why != "" {
 		w.note, timeout = why, 0
 	}
-	runs := !l.ready || len(l.handed)+len(l.accepted) > 0 || slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
+	runs := !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 || slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
 	switch {
 	case w.doomed:
 	case timeout > 0:

@@ -1,0 +1,25 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestTheEndOfAnOperationThatTheDCStillCarriesOutIsTold(t *testing.T) {
+	member, dc := NewLog(), NewLog()
+	member.Record(0, Event{ID: "x", State: StateSuccess})
+	dc.Record(0, Event{ID: "x", State: StatePending})
+	if !member.KnowsMore(dc.Shown("")) {
+		t.Fatal("the member keeps it to itself")
+	}
+	dc.Hear(member.Shown(""))
+	if !dc.Record(0, Event{ID: "x", State: StateFailed}) || dc.Fenced("") {
+		t.Error("what was only heard decides something")
+	}
+	if !slices.Equal(dc.Shown(""), member.Shown("")) {
+		t.Errorf("%v and %v", dc.Shown(""), member.Shown(""))
+	}
+}
