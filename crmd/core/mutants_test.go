@@ -25,7 +25,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"nobody waits for a node that is cut off", "crmd/dc/isolation.go", "return min(wait, d.Cfg.IsolationLimit)", "return 0 * wait"},
 	{"actions on a lost node are awaited", "crmd/dc/identity.go", "d.failNode(n)", ""},
 	{"a failed action is confirmed as done", "crmd/dc/change.go", "d.confirm(id, e.failed(), canFail, false)\n\td.failure(e, canFail, false)", "d.confirm(id, false, canFail, false)"},
-	{"a failed monitor is no news", "crmd/dc/change.go", "d.wantAfter(e.opKey+\" \"+e.uuid, what+e.opKey)", ""},
+	{"a failed monitor is no news", "crmd/dc/change.go", "d.abort(what + e.opKey)", ""},
 	{"a failure counts twice", "crmd/dc/fire.go", "value := \"value++\"", "value := \"value+=2\""},
 	{"a joining node's history is not compared", "crmd/dc/join.go", "if !j.Written && !d.hasHistory(n, j.LRM) {", "if false {"},
 	{"plans are made before own writes show", "crmd/dc/compute.go", "case len(d.writes) > 0 || d.behind():", "case false:"},

@@ -249,3 +249,12 @@ func TestRecoveryComesWhileTheConfigurationChanges(t *testing.T) {
 		c.fatalf("recovery took %v", took)
 	}
 }
+
+func TestAResourceThatRunsBetweenItsFailuresIsRecoveredAtOnceEachTime(t *testing.T) {
+	c := formed(t, 871, eachSecond(plain()))
+	for range 10 {
+		c.runFor(2 * time.Second)
+		c.dies("r0")
+		c.waitFor("recovery", 1300*time.Millisecond, c.runsOnce("r0"))
+	}
+}

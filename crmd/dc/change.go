@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -201,7 +202,8 @@ func (d *Controller) news(what string, e event) {
 	if e.interval != "0" {
 		what = "change in recurring result: "
 	}
-	if e.failed() {
+	// A monitor that has passed fails an interval later at the soonest, which is brake enough.
+	if e.failed() && history.Millis(e.interval) < time.Second {
 		d.wantAfter(e.opKey+" "+e.uuid, what+e.opKey)
 		return
 	}
