@@ -12,6 +12,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"slices"
@@ -63,9 +64,13 @@ func newLine(life context.Context, conn net.Conn) (*line, error) {
 	if _, _, err := (peerTransport{trusted: trustedServer()}).ClientHandshake(life, "", conn); err != nil {
 		return nil, err
 	}
+	var quick io.ReadWriter
 	quick, err := newQuickConn(conn)
 	if err != nil {
 		return nil, err
+	}
+	if raceDetector { // it learns only from ordinary system calls that an answer follows its request
+		quick = conn
 	}
 	l := &line{conn: conn, out: bufio.NewWriter(quick), stream: 1, room: firstWindow, taken: lineWindow}
 	l.unwatch = context.AfterFunc(life, l.hangUp)
