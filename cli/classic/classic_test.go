@@ -78,6 +78,7 @@ func TestClustatListsMembersAndServices(t *testing.T) {
 		"Member Status: Quorate":                   {},
 		"a 1 Online, Local, rgmanager b 2 Offline": {},
 		"----- service:group-mail (none) stopped":  {service: "service:group-mail"},
+
 		`"service:group-web" state="112" state_str="started" flags="0" flags_str="" owner="a"`: {xml: true},
 	} {
 		if got, err := seenFromA(t, "web").list(l); err != nil || !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
