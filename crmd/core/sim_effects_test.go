@@ -40,7 +40,7 @@ func (n *simNode) effect(e step.Action) {
 		}
 		n.inGroup, n.crm, n.exited = false, false, e.Err
 		n.crmGen++
-		c.groupChange(nil, []messaging.MemberChange{{Member: was, Reason: messaging.ReasonLeave}}, c.part[n.i])
+		c.groupChange([]messaging.MemberChange{{Member: was, Reason: messaging.ReasonLeave}}, c.part[n.i])
 	case step.Send:
 		if n.inGroup {
 			c.send(n, e.Msg)
@@ -143,7 +143,7 @@ func (n *simNode) effectMore(e step.Action) {
 		n.exited = e.Err
 		n.crm, n.inGroup = false, false
 		n.crmGen++
-		c.groupChange(nil, []messaging.MemberChange{{Member: n.member, Reason: messaging.ReasonProcDown}}, c.part[n.i])
+		c.groupChange([]messaging.MemberChange{{Member: n.member, Reason: messaging.ReasonProcDown}}, c.part[n.i])
 	}
 }
 
@@ -190,7 +190,7 @@ func (n *simNode) joinGroup(crm int) func() {
 		n.setKnown(nil)
 		self := n.member
 		n.later("group", 0, step.GroupJoined{Self: self})
-		n.c.groupChange(nil, nil, n.c.part[n.i])
+		n.c.groupChange(nil, n.c.part[n.i])
 	}
 }
 

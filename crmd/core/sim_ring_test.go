@@ -43,7 +43,7 @@ func (c *cluster) membership() {
 		n.later("quorum", c.jitter(3*time.Millisecond), step.Quorum{View: v})
 	}
 	for _, p := range c.partitions() {
-		c.groupChange(nil, nil, p)
+		c.groupChange(nil, p)
 	}
 }
 
@@ -58,9 +58,9 @@ func (c *cluster) partitions() []int {
 
 // groupChange delivers a configuration change to the controllers of a
 // partition. Each compares it with the members that it knew.
-func (c *cluster) groupChange(joined, left []messaging.MemberChange, part int) {
+func (c *cluster) groupChange(left []messaging.MemberChange, part int) {
 	if c.ringWaits {
-		c.postponed = append(c.postponed, func() { c.groupChange(joined, left, part) })
+		c.postponed = append(c.postponed, func() { c.groupChange(left, part) })
 		return
 	}
 	var members []messaging.MemberID

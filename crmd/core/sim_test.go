@@ -367,7 +367,7 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 	was := n.member
 	n.crm, n.inGroup = false, false
 	n.crmGen++
-	c.groupChange(nil, []messaging.MemberChange{{Member: was, Reason: messaging.ReasonProcDown}}, c.part[i])
+	c.groupChange([]messaging.MemberChange{{Member: was, Reason: messaging.ReasonProcDown}}, c.part[i])
 	gen := n.gen
 	c.after(back, func() {
 		if n.gen == gen && !n.crm {
