@@ -11,7 +11,8 @@ import (
 )
 
 // Nodes that were apart, or began later than others, have seen different operations. They
-// tell each other of those, so that all show one history. Nothing is decided by it.
+// tell each other of those, so that all show one history. It confirms no fencing; only a
+// node that learns from it that it was cut off may reset itself.
 
 // Hear takes in operations that ended elsewhere.
 func (l *Log) Hear(events []Event) {

@@ -184,7 +184,7 @@ type FenceManual struct{ Target, Client, Origin string }
 // A FenceHistory brings a newcomer up to date.
 type FenceHistory struct {
 	Events []FenceEvent
-	Heard  []FenceEvent `codec:",omitempty"` // from other nodes; they are only shown
+	Heard  []FenceEvent `codec:",omitempty"` // from other nodes; they confirm no fencing
 }
 
 // A FenceForget has all nodes forget finished fencing operations against a target;
