@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/client"
+	"github.com/quorate/quorate/messaging/conformance"
 )
 
 var program string
@@ -184,6 +185,10 @@ func newTraffic(t *testing.T, c *Cluster) *traffic {
 			t.Fatal(err)
 		}
 		tr.groups = append(tr.groups, g)
+	}
+	// Join returns before the ring has ordered it, and a member gets no earlier message.
+	for _, g := range tr.groups {
+		conformance.Read(t, g, func(ev messaging.Event) bool { return conformance.Members(ev) == len(tr.groups) })
 	}
 	return tr
 }
