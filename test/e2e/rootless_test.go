@@ -233,8 +233,8 @@ func TestRootlessDaemonsAreStartedAgain(t *testing.T) {
 	active := b.startSite()
 	for _, d := range daemons() {
 		before := active.Log()
-		if active.KillDaemon(d.name) != 1 {
-			t.Fatalf("no %s to kill", d.name)
+		if found := active.KillDaemon(d.name); found != 1 {
+			t.Fatalf("%d processes of %s, want one", found, d.name)
 		}
 		lab.Until(t, settleTimeout, d.name+" is started again", func() error {
 			if !strings.Contains(active.Log()[len(before):], "starting again") {

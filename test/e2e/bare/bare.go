@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit"
 )
 
 // nobody is who the nodes are run as where the test program is root.
@@ -243,12 +245,12 @@ func Processes(root, name string) []int {
 		if err != nil || !bytes.Contains(append(env, 0), want) {
 			continue
 		}
-		if comm, _ := os.ReadFile(d + "/comm"); name != "" && strings.TrimSpace(string(comm)) != name {
-			continue
-		}
 		if p, err := strconv.Atoi(filepath.Base(d)); err == nil {
 			out = append(out, p)
 		}
+	}
+	if name != "" {
+		return testkit.Instances(out, name)
 	}
 	return out
 }

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit"
 )
 
 // A Result is what a command in a node said and how it ended. Code is -1 where
@@ -108,8 +110,10 @@ func (n *Node) ReadFile(path string) (string, error) {
 	return string(b), err
 }
 
-// Processes lists the node's processes of that name, as seen from here.
-func (n *Node) Processes(name string) []int {
+// Processes lists the node's processes of that name without their forks, as seen from here.
+func (n *Node) Processes(name string) []int { return testkit.Instances(n.named(name), name) }
+
+func (n *Node) named(name string) []int {
 	ns, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", n.pid()))
 	if err != nil {
 		return nil
@@ -124,13 +128,14 @@ func (n *Node) Processes(name string) []int {
 }
 
 // Signal sends a signal to every process of that name and returns how many
-// there were.
+// there were, not counting their forks.
 func (n *Node) Signal(name string, sig syscall.Signal) int {
-	found := n.Processes(name)
+	found := n.named(name)
+	count := len(testkit.Instances(found, name))
 	for _, p := range found {
 		_ = syscall.Kill(p, sig)
 	}
-	return len(found)
+	return count
 }
 
 // Freeze stops all processes of the node, as a hypervisor's pause does.

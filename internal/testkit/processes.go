@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package testkit
+
+import (
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Instances returns those of the processes that run a program of that name, without
+// their forks: until its exec, what a daemon starts goes by the daemon's name.
+func Instances(pids []int, name string) []int {
+	parents := map[int]int{}
+	for _, pid := range pids {
+		stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended
+		rest, named := strings.CutPrefix(string(stat), strconv.Itoa(pid)+" ("+name+") ")
+		if fields := strings.Fields(rest); named && len(fields) > 1 {
+			parents[pid], _ = strconv.Atoi(fields[1])
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(pids), func(pid int) bool {
+		parent, named := parents[pid]
+		_, forked := parents[parent]
+		return !named || forked
+	})
+}
