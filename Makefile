@@ -11,7 +11,8 @@ TEST_TIMEOUT ?= 35m
 
 # Programs, tests and the linter share what is compiled if all are built alike.
 export CGO_ENABLED := 0
-export GOFLAGS     := -trimpath -buildvcs=false $(GOFLAGS)
+# gRPC's trace page uses templates, for whose sake the linker would keep every method.
+export GOFLAGS     := -trimpath -buildvcs=false -tags=grpcnotrace $(GOFLAGS)
 
 BIN     := bin
 # Tools are pinned in their own module; each is built once into bin/tools.
