@@ -51,7 +51,7 @@ func openerOf(options []DialOption) opener {
 func Dial(path string, options ...DialOption) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+path,
 		grpc.WithContextDialer(openerOf(options)),
-		grpc.WithTransportCredentials(peerTransport{trusted: trustedServer()}),
+		grpc.WithTransportCredentials(peerTransport{trusted: trustedServer}),
 		grpc.WithAuthority("localhost"),
 		grpc.WithNoProxy(),
 		grpc.WithDisableServiceConfig(),

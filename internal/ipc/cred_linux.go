@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"sync"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -127,10 +126,10 @@ func (t peerTransport) Clone() credentials.TransportCredentials { return t }
 func (t peerTransport) OverrideServerName(string) error { return nil }
 
 // trustedServer accepts root, the daemons' user and the caller's own user.
-var trustedServer = sync.OnceValue(func() func(uint32) bool {
-	own := uint32(os.Geteuid())
-	hacluster, ok := lookupUser(UserName)
-	return func(uid uint32) bool {
-		return uid == 0 || uid == own || ok && uid == hacluster
+func trustedServer(uid uint32) bool {
+	if uid == 0 || uid == uint32(os.Geteuid()) {
+		return true
 	}
-})
+	daemons, known := daemonsUser()
+	return known && uid == daemons
+}

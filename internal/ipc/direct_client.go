@@ -208,7 +208,7 @@ type DirectStream struct {
 var _ grpc.ClientStream = (*DirectStream)(nil)
 
 func newDirectStream(ctx context.Context, nc net.Conn, method string) (*DirectStream, error) {
-	_, info, err := (peerTransport{trusted: trustedServer()}).ClientHandshake(ctx, "", nc)
+	_, info, err := (peerTransport{trusted: trustedServer}).ClientHandshake(ctx, "", nc)
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,7 @@ type line struct {
 
 // newLine begins a connection that ends with a context at the latest.
 func newLine(life context.Context, conn net.Conn) (*line, error) {
-	if _, _, err := (peerTransport{trusted: trustedServer()}).ClientHandshake(life, "", conn); err != nil {
+	if _, _, err := (peerTransport{trusted: trustedServer}).ClientHandshake(life, "", conn); err != nil {
 		return nil, err
 	}
 	var quick io.ReadWriter
