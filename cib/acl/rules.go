@@ -89,8 +89,12 @@ func List(root *etree.Element, u User) Rules {
 // on whether its rule holds or not, and never off.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
+	config := document.Section(root, "crm_config")
+	if !options.Mentions(config, option) {
+		return false
+	}
 	always := &etree.Element{Tag: "crm_config"}
-	for set := range document.Children(document.Section(root, "crm_config"), "cluster_property_set") {
+	for set := range document.Children(config, "cluster_property_set") {
 		if document.Child(set, "rule") == nil {
 			always.Child = append(always.Child, set) // without AddChild, which would take it out of the document
 			continue

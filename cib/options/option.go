@@ -77,6 +77,7 @@ type Option struct {
 	Generated bool   // set by the cluster itself
 	Documents Daemon // the daemons whose metadata list it
 
+	spelled  []string          // its spellings, once it is in the table
 	words    []string          // accepted beside numbers, or beside Values
 	same     map[string]string // what else some of the words mean
 	instead  string            // what a value that is not understood means; "" is Default

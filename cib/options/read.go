@@ -39,9 +39,21 @@ func Evaluate(config *etree.Element, in *rule.Input) Cluster {
 	return Cluster{values: values}
 }
 
+// Mentions reports whether a pair anywhere in crm_config names a cluster option. Where
+// none does its default holds, which is found much faster so than by [Evaluate].
+func Mentions(config *etree.Element, name string) bool {
+	names := option(name).spelled
+	for nv := range document.All(config, "nvpair") {
+		if slices.Contains(names, nv.SelectAttrValue("name", "")) {
+			return true
+		}
+	}
+	return false
+}
+
 // Lookup finds the row of an option by any of its names.
 func Lookup(kind Kind, name string) (*Option, bool) {
-	o, ok := index()[key{kind, name}]
+	o, ok := shelfOf(kind).byName[name]
 	return o, ok
 }
 
@@ -56,7 +68,7 @@ func option(name string, types ...Type) *Option {
 
 // set returns the value of an option as it was written, where it can be used.
 func (c Cluster) set(o *Option) (string, bool) {
-	for _, n := range o.spellings() {
+	for _, n := range o.spelled {
 		if v, has := c.values[n]; has {
 			return v, o.Valid(v)
 		}

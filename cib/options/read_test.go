@@ -130,6 +130,10 @@ func TestUnknownNamesAndWrongTypesAreMistakesOfTheProgram(t *testing.T) {
 }
 
 func TestNamesAreUnique(t *testing.T) {
+	type key struct {
+		kind Kind
+		name string
+	}
 	seen := map[key]string{}
 	for _, o := range table() {
 		for _, n := range o.Names() {
@@ -138,6 +142,24 @@ func TestNamesAreUnique(t *testing.T) {
 				t.Errorf("%s names both %s and %s", n, seen[k], o.Name)
 			}
 			seen[k] = o.Name
+		}
+	}
+}
+
+// table lists the rows of all kinds.
+func table() (rows []*Option) {
+	for kind := range shelves {
+		rows = append(rows, Of(Kind(kind))...)
+	}
+	return rows
+}
+
+func TestMentionsFindsAnOptionByEachName(t *testing.T) {
+	for name, want := range map[string]bool{"stonith-enabled": true, "stonith_enabled": true, "fencing-enabled": true, "stonith-action": false} {
+		config := document.New("crm_config")
+		document.Add(document.Add(document.Add(config, "cluster_property_set"), "attributes"), "nvpair", "name", name)
+		if got := Mentions(config, "stonith-enabled"); got != want {
+			t.Errorf("Mentions with a pair %s = %t, want %t", name, got, want)
 		}
 	}
 }

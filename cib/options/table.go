@@ -8,52 +8,49 @@ import (
 	"sync"
 )
 
-// key is what rows are found by.
-type key struct {
-	kind Kind
-	name string
+// A shelf has the rows of one kind, and finds each by all its names.
+type shelf struct {
+	rows   []*Option
+	byName map[string]*Option
 }
 
-// table has all rows, and index finds them. They are made when somebody asks: most calls
-// of a tool do not.
-var table, index = func() (func() []Option, func() map[key]*Option) {
-	both := sync.OnceValues(build)
-	return func() []Option { t, _ := both(); return t }, func() map[key]*Option { _, i := both(); return i }
-}()
+// shelves are filled when somebody asks: most calls of a tool need one or none.
+var shelves = [...]func() shelf{
+	OfCluster:       shelve(OfCluster, 0, func() []Option { return clusterOptions }),
+	OfPrimitive:     shelve(OfPrimitive, 0, func() []Option { return metaAttributes }),
+	OfCollection:    shelve(OfCollection, 0, func() []Option { return collectionAttributes }),
+	OfOperation:     shelve(OfOperation, 0, func() []Option { return operationAttributes }),
+	OfDevice:        shelve(OfDevice, Fenced, func() []Option { return slices.Concat(deviceParameters, actionParameters()) }),
+	OfConfiguration: shelve(OfConfiguration, 0, func() []Option { return sections }),
+}
 
-// build joins the tables and files each row under all its names.
-func build() ([]Option, map[key]*Option) {
-	var all []Option
-	add := func(k Kind, documents Daemon, rows []Option) {
-		for _, o := range rows {
-			o.Kind = k
+func shelve(kind Kind, documents Daemon, table func() []Option) func() shelf {
+	return sync.OnceValue(func() shelf {
+		rows := table()
+		s := shelf{make([]*Option, len(rows)), make(map[string]*Option, 2*len(rows))}
+		for i := range rows {
+			o := &rows[i]
+			o.Kind = kind
 			o.Documents |= documents
-			all = append(all, o)
+			o.spelled = o.spellings()
+			for _, name := range o.spelled {
+				s.byName[name] = o
+			}
+			s.rows[i] = o
 		}
+		return s
+	})
+}
+
+func shelfOf(kind Kind) shelf {
+	if kind < 0 || int(kind) >= len(shelves) {
+		return shelf{}
 	}
-	add(OfCluster, 0, clusterOptions)
-	add(OfPrimitive, 0, metaAttributes)
-	add(OfCollection, 0, collectionAttributes)
-	add(OfOperation, 0, operationAttributes)
-	add(OfDevice, Fenced, slices.Concat(deviceParameters, actionParameters()))
-	add(OfConfiguration, 0, sections)
-	byName := make(map[key]*Option, len(all))
-	for i := range all {
-		for _, n := range all[i].spellings() {
-			byName[key{all[i].Kind, n}] = &all[i]
-		}
-	}
-	return all, byName
+	return shelves[kind]()
 }
 
 // Of lists the options of one kind in the order of the table. The rows are shared;
 // they must not be changed.
 func Of(kind Kind) []*Option {
-	var out []*Option
-	for i := range table() {
-		if row := &table()[i]; row.Kind == kind {
-			out = append(out, row)
-		}
-	}
-	return out
+	return slices.Clone(shelfOf(kind).rows)
 }
