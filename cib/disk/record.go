@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"sync"
 
 	"github.com/beevik/etree"
@@ -33,19 +34,19 @@ var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc
 // appendRecord adds the record of a change, or nothing where there is none. Both
 // documents are bare.
 func (c *changes) appendRecord(b []byte, base string, old, next *etree.Element) []byte {
-	forward := c.patches.Make(old, next)
-	if forward == nil {
-		return b
-	}
 	e := document.New("change")
 	if base != "" {
 		document.Set(e, "base", base)
 	}
-	e.AddChild(forward)
-	e.AddChild(c.patches.Make(next, old))
-	body := append(document.Compact(e), '\n')
-	b = fmt.Appendf(b, recordHead, crc32.Checksum(body, castagnoli()), len(body))
-	return append(b, body...)
+	begin := len(b)
+	b = document.AppendStartTag(b, e, false)
+	empty := len(b)
+	if b = c.patches.AppendCompact(b, old, next); len(b) == empty {
+		return b[:begin]
+	}
+	b = append(c.patches.AppendCompact(b, next, old), "</change>\n"...)
+	body := b[begin:]
+	return slices.Insert(b, begin, fmt.Appendf(nil, recordHead, crc32.Checksum(body, castagnoli()), len(body))...)
 }
 
 // cutRecord returns the first record's body. ok is false where there is no whole one:

@@ -87,8 +87,8 @@ func (ws *watchers) publish(p *replica.Publish, seq uint64, limit int) {
 	ch := queued{cib.Change{Version: operation.VersionOf(p.New), Client: p.Client}, seq, acl.Enabled(p.New)}
 	if p.Whole {
 		ch.Snapshot = document.Format(p.New)
-	} else if diff := ws.patches.Make(p.Old, p.New); diff != nil {
-		ch.Patchset = document.Format(diff)
+	} else {
+		ch.Patchset = ws.patches.Format(p.Old, p.New)
 	}
 	ch.Line = ws.past.add(ch)
 	for w := range ws.list {

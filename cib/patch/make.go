@@ -20,9 +20,11 @@ import (
 func Make(a, b *etree.Element) *etree.Element { return new(Series).Make(a, b) }
 
 // Make does what the function [Make] does.
-func (s *Series) Make(a, b *etree.Element) *etree.Element {
-	const usualDepth = 8
-	m := maker{series: s, way: make([]place, 0, usualDepth)}
+func (s *Series) Make(a, b *etree.Element) *etree.Element { return s.makeFrom(nil, a, b) }
+
+func (s *Series) makeFrom(from *stock, a, b *etree.Element) *etree.Element {
+	m := maker{series: s, stock: from, way: s.way[:0]}
+	defer clear(s.way[:])
 	if a.Tag != b.Tag || a.Space != b.Space || whole(a, b) {
 		m.create(0, b)
 	} else {
@@ -35,10 +37,10 @@ func (s *Series) Make(a, b *etree.Element) *etree.Element {
 	if document.ID(a) == document.ID(b) { // else the paths differ before and after
 		m.deletesFirst()
 	}
-	diff := document.New("diff", "format", "2")
-	version := document.Add(diff, "version")
-	addVersion(version, "source", a)
-	addVersion(version, "target", b)
+	diff := m.stock.add(nil, "diff", "format", "2")
+	version := m.stock.add(diff, "version")
+	m.addVersion(version, "source", a)
+	m.addVersion(version, "target", b)
 	for _, change := range m.changes {
 		diff.AddChild(change)
 	}
@@ -53,9 +55,9 @@ func WithoutVersions(diff *etree.Element) {
 	}
 }
 
-func addVersion(parent *etree.Element, tag string, root *etree.Element) {
+func (m *maker) addVersion(parent *etree.Element, tag string, root *etree.Element) {
 	admin, epoch, updates := document.Versions(root)
-	document.Add(parent, tag,
+	m.stock.add(parent, tag,
 		"admin_epoch", strconv.FormatUint(admin, 10),
 		"epoch", strconv.FormatUint(epoch, 10),
 		"num_updates", strconv.FormatUint(updates, 10))
@@ -66,7 +68,9 @@ func addVersion(parent *etree.Element, tag string, root *etree.Element) {
 // will be applied.
 type maker struct {
 	series  *Series
+	stock   *stock
 	changes []*etree.Element
+	deletes bool    // are among them
 	way     []place // from the root to the element at hand
 }
 
@@ -98,8 +102,8 @@ func (m *maker) path() string {
 }
 
 func (m *maker) note(operation, path string) *etree.Element {
-	change := document.New("change", "operation", operation, "path", path)
-	m.changes = append(m.changes, change)
+	change := m.stock.add(nil, "change", "operation", operation, "path", path)
+	m.changes, m.deletes = append(m.changes, change), m.deletes || operation == "delete"
 	return change
 }
 
@@ -185,6 +189,9 @@ func (m *maker) behind(now []etree.Token, first int, partner []etree.Token, i in
 // others name, unless a place is a number among things that are alike: then all
 // changes stay in their order.
 func (m *maker) deletesFirst() {
+	if !m.deletes {
+		return
+	}
 	var deletes, others []*etree.Element
 	for _, change := range m.changes {
 		path := document.Get(change, "path")
@@ -340,19 +347,19 @@ func steady(now, partner []etree.Token) []bool {
 
 func (m *maker) modify(w, b *etree.Element) {
 	change := m.note("modify", m.path())
-	list := document.Add(change, "change-list")
+	list := m.stock.add(change, "change-list")
 	for i, a := range b.Attr {
 		if v, ok := lookup(w, a, i); !ok || v != a.Value {
-			document.Add(list, "change-attr", "name", a.FullKey(), "operation", "set", "value", a.Value)
+			m.stock.add(list, "change-attr", "name", a.FullKey(), "operation", "set", "value", a.Value)
 		}
 	}
 	for i, a := range w.Attr {
 		if _, ok := lookup(b, a, i); !ok {
-			document.Add(list, "change-attr", "name", a.FullKey(), "operation", "unset")
+			m.stock.add(list, "change-attr", "name", a.FullKey(), "operation", "unset")
 		}
 	}
-	result := &etree.Element{Space: b.Space, Tag: b.Tag, Attr: slices.Clone(b.Attr)}
-	document.Add(change, "change-result").AddChild(result)
+	result := m.stock.add(m.stock.add(change, "change-result"), b.Tag)
+	result.Space, result.Attr = b.Space, append(result.Attr, b.Attr...)
 	p := &m.way[len(m.way)-1]
 	p.as, p.path = b, ""
 }

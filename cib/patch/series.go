@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	few      = 32  // siblings are simply looked at
-	maxLists = 256 // that a series remembers
+	few        = 32  // siblings are simply looked at
+	maxLists   = 256 // that a series remembers
+	usualDepth = 8
 )
 
 // A Series makes patchsets between versions of a document that are never changed in place.
@@ -21,6 +22,26 @@ const (
 // are, so that a change in one costs no look at the others. The zero value is ready.
 type Series struct {
 	lists map[string][2]*etree.Element // by path, the latest two versions
+	stock stock
+	way   [usualDepth]place // memory for a maker
+}
+
+// Format returns the patchset from a to b as [document.Format] writes it, nil for none.
+func (s *Series) Format(a, b *etree.Element) []byte {
+	defer s.stock.takeBack()
+	if diff := s.makeFrom(&s.stock, a, b); diff != nil {
+		return document.Format(diff)
+	}
+	return nil
+}
+
+// AppendCompact appends the patchset from a to b on one line, if there is one.
+func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
+	defer s.stock.takeBack()
+	if diff := s.makeFrom(&s.stock, a, b); diff != nil {
+		return document.AppendCompact(text, diff)
+	}
+	return text
 }
 
 // distinct reports whether in neither version of an element two children have the same id.

@@ -42,3 +42,27 @@ func TestASeriesTellsAlikeSiblingsApartInLongLists(t *testing.T) {
 		}
 	})
 }
+
+func TestASeriesWritesThePatchsetsThatItMakes(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var s Series
+		a := document.New("list")
+		for range 6 {
+			b := document.New("list")
+			for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3*maxStock), 0, 2*maxStock).Draw(t, "children") {
+				document.Add(b, []string{"e", "x:e"}[n/3%2], "id", strconv.Itoa(n/3), "a"+strconv.Itoa(n%3), "<")
+			}
+			var indented, compact []byte
+			if diff := Make(a, b); diff != nil {
+				indented, compact = document.Format(diff), document.Compact(diff)
+			}
+			if got := s.Format(a, b); string(got) != string(indented) {
+				t.Fatalf("Format = %s, want %s", got, indented)
+			}
+			if got := s.AppendCompact([]byte("x"), a, b); string(got) != "x"+string(compact) {
+				t.Fatalf("AppendCompact = %s, want x%s", got, compact)
+			}
+			a = b
+		}
+	})
+}
