@@ -202,8 +202,8 @@ func (v *validator) attributes(e *etree.Element, def element) {
 		}
 		v.value(e, rule, a.Value)
 	}
-	for _, name := range def.order {
-		if _, ok := document.Lookup(e, name); !ok && def.attrs[name].required {
+	for _, name := range def.required {
+		if !has(e, name) {
 			v.fault(e, "attribute "+name+" is missing")
 		}
 	}

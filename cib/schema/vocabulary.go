@@ -4,6 +4,7 @@
 package schema
 
 import (
+	"slices"
 	"strings"
 	"sync"
 )
@@ -102,12 +103,13 @@ type kid struct {
 }
 
 type element struct {
-	attrs   map[string]attr
-	order   []string   // of attrs, for texts
-	oneOf   [][]string // exactly one of each
-	mostOne [][]string // at most one of each
-	kids    map[string]kid
-	kidList []string
+	attrs    map[string]attr
+	order    []string   // of attrs, for texts
+	required []string   // those of them that must be there
+	oneOf    [][]string // exactly one of each
+	mostOne  [][]string // at most one of each
+	kids     map[string]kid
+	kidList  []string
 }
 
 // elements are those of the vocabulary. They and enums are made when a CIB is checked: most
@@ -123,6 +125,7 @@ func readVocabulary(text string) map[string]element {
 		for _, w := range words[1:] {
 			e.addAttrs(w)
 		}
+		e.required = slices.DeleteFunc(slices.Clone(e.order), func(name string) bool { return !e.attrs[name].required })
 		for w := range strings.FieldsSeq(right) {
 			name, in := readSpan(strings.TrimRight(w, "!+?"))
 			k := kid{name: name, in: in}
