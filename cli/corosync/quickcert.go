@@ -13,9 +13,9 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/messaging/qnet/cert"
 )
@@ -89,7 +89,7 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 }
 
 // plainPath is what mktemp answers: a path that no shell changes.
-var plainPath = regexp.MustCompile(`^(/[A-Za-z0-9_.-]+)+$`)
+var plainPath = lazy.Regexp(`^(/[A-Za-z0-9_.-]+)+$`)
 
 // room makes a folder on a host.
 func (q *quickStart) room(ctx context.Context, host string) error {
@@ -101,7 +101,7 @@ func (q *quickStart) room(ctx context.Context, host string) error {
 		return err
 	}
 	room := strings.TrimSpace(out.String())
-	if !plainPath.MatchString(room) {
+	if !plainPath().MatchString(room) {
 		return fmt.Errorf("make a folder on %s: mktemp answered %q", host, room)
 	}
 	q.rooms[host] = room

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/forecast"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // findings are what is wrong with a configuration, and what may need a look.
@@ -64,7 +64,7 @@ func inspect(root *etree.Element) findings {
 	return f
 }
 
-var unknownID = regexp.MustCompile(`references an unknown ID "([^"]*)"`)
+var unknownID = lazy.Regexp(`references an unknown ID "([^"]*)"`)
 
 // faultText words what is wrong by the schema: in which object, in which part of it, and
 // what.
@@ -80,7 +80,7 @@ func faultText(root *etree.Element, f schema.Fault) string {
 	if id == "" {
 		return f.Path + ": " + f.Msg
 	}
-	if m := unknownID.FindStringSubmatch(f.Msg); m != nil {
+	if m := unknownID().FindStringSubmatch(f.Msg); m != nil {
 		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1], didYouMean(m[1], resourceIDs(document.Section(root, "resources"))))
 	}
 	if part := strings.Join(steps[at+1:], "/"); part != "" {

@@ -17,13 +17,14 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // suspicious are the lines of the logs that the analysis lists.
 var suspicious = []string{`CRIT:`, `ERROR:`, `level=ERROR`, `\b(crit|error):`}
 
 // remarkable are the lines that tell what the cluster went through.
-var remarkable = regexp.MustCompile(`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|Transition \d+ \(|Initiating |Result of |panic:`)
+var remarkable = lazy.Regexp(`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|Transition \d+ \(|Initiating |Result of |panic:`)
 
 // maxLines bounds each of the two lists.
 const maxLines = 100_000
@@ -49,7 +50,7 @@ func analyze(base string, patterns []string) error {
 				if bad.MatchString(line) && analysis.Len() < maxFile {
 					fmt.Fprintln(&analysis, line)
 				}
-				if remarkable.MatchString(line) && len(timeline) < maxLines {
+				if remarkable().MatchString(line) && len(timeline) < maxLines {
 					timeline = append(timeline, line)
 				}
 			})

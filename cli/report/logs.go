@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/history"
 	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // journals adds the logs of the span.
@@ -75,7 +75,7 @@ func (c *collector) logFiles() []string {
 	if err != nil {
 		return found
 	}
-	for _, m := range logfile.FindAllSubmatch(text, -1) {
+	for _, m := range logfile().FindAllSubmatch(text, -1) {
 		if f := c.io.Paths.Abs(string(m[1])); exists(f) {
 			found = append(found, f)
 		}
@@ -84,7 +84,7 @@ func (c *collector) logFiles() []string {
 }
 
 // logfile is the line of a log file in corosync.conf.
-var logfile = regexp.MustCompile(`(?m)^\s*logfile\s*:\s*(/\S+)`)
+var logfile = lazy.Regexp(`(?m)^\s*logfile\s*:\s*(/\S+)`)
 
 func exists(path string) bool {
 	_, err := os.Stat(path)
@@ -92,7 +92,7 @@ func exists(path string) bool {
 }
 
 // endpoint is where a daemon serves its metrics, in the units and in /etc/default/quorate.
-var endpoint = regexp.MustCompile(`METRICS_(CRMD|MESSAGINGD|CIBD|LRMD|PENGINED|TRANSITIOND)=(\S*)`)
+var endpoint = lazy.Regexp(`METRICS_(CRMD|MESSAGINGD|CIBD|LRMD|PENGINED|TRANSITIOND)=(\S*)`)
 
 // metrics adds what the daemons count.
 func (c *collector) metrics(ctx context.Context) {
@@ -100,7 +100,7 @@ func (c *collector) metrics(ctx context.Context) {
 	units, _ := filepath.Glob(c.io.Paths.Abs("/usr/lib/systemd/system/quorate-*.service"))
 	for _, f := range append(units, c.io.Paths.Abs("/etc/default/quorate")) {
 		text, _ := os.ReadFile(f) // without it nothing is served
-		for _, m := range endpoint.FindAllSubmatch(text, -1) {
+		for _, m := range endpoint().FindAllSubmatch(text, -1) {
 			at[strings.ToLower(string(m[1]))] = string(m[2])
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	packer "github.com/quorate/quorate/internal/bzip2"
+	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/paths"
 )
 
@@ -33,8 +34,8 @@ type mask struct {
 
 // A variable with its value in a configuration file or a log: passwd=x, "passwd": "x".
 var (
-	variable = regexp.MustCompile(`([\w.-]+)["']?\s*[=:]\s*`)
-	value    = regexp.MustCompile(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
+	variable = lazy.Regexp(`([\w.-]+)["']?\s*[=:]\s*`)
+	value    = lazy.Regexp(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
 )
 
 // newMask learns the secrets of a node: those of the configuration, live is the present
@@ -81,12 +82,12 @@ func (m *mask) text(text []byte) []byte {
 	text = m.values.Blank(text)
 	var out []byte
 	from := 0
-	for _, at := range variable.FindAllSubmatchIndex(text, -1) {
+	for _, at := range variable().FindAllSubmatchIndex(text, -1) {
 		end := at[1]
 		if end < from || !m.names.Match(text[at[2]:at[3]]) {
 			continue
 		}
-		if v := value.FindIndex(text[end:]); v != nil {
+		if v := value().FindIndex(text[end:]); v != nil {
 			out = append(append(out, text[from:end]...), "***"...)
 			from = end + v[1]
 		}

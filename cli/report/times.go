@@ -6,10 +6,11 @@ package report
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // span is the time that the report is about.
@@ -23,12 +24,12 @@ var (
 )
 
 // ago is a time before now, as in 12H or -30M; the units are those of crmsh.
-var ago = regexp.MustCompile(`^-?(\d{1,5})([YmdHhM])$`)
+var ago = lazy.Regexp(`^-?(\d{1,5})([YmdHhM])$`)
 
 // ParseTime reads a time as users give it; without a date it is today's.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
-	if m := ago.FindStringSubmatch(text); m != nil {
+	if m := ago().FindStringSubmatch(text); m != nil {
 		n, _ := strconv.Atoi(m[1]) // five digits at most
 		back := map[string]int{m[2]: -n}
 		minutes := 60*(back["H"]+back["h"]) + back["M"]

@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,6 +21,7 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 	"github.com/quorate/quorate/internal/bzip2"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // Series is the kind of an input.
@@ -103,14 +103,14 @@ func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 
 // volatile are the attributes of the first tag that change without a change of the
 // cluster.
-var volatile = regexp.MustCompile(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
+var volatile = lazy.Regexp(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
 
 // fingerprint is the same for the same state with the same outcome.
 func fingerprint(texts ...[]byte) [sha256.Size]byte {
 	h := sha256.New()
 	for _, text := range texts {
 		tag := bytes.IndexByte(text, '>') + 1
-		h.Write(volatile.ReplaceAll(text[:tag], nil))
+		h.Write(volatile().ReplaceAll(text[:tag], nil))
 		h.Write(text[tag:])
 	}
 	return [sha256.Size]byte(h.Sum(nil))

@@ -7,10 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // The files that all members have alike.
@@ -26,7 +27,7 @@ const (
 	minLease, longLease = 20, 120
 )
 
-var ticketName = regexp.MustCompile(`^[A-Za-z][\w-]{0,62}$`)
+var ticketName = lazy.Regexp(`^[A-Za-z][\w-]{0,62}$`)
 
 // A Site is a cluster, with the address at which it runs booth.
 type Site struct {
@@ -104,7 +105,7 @@ func (c Config) validate() error {
 		wrong = append(wrong, errors.New("there is nothing to arbitrate: name a ticket"))
 	}
 	for i, t := range c.Tickets {
-		if !ticketName.MatchString(t) || slices.Contains(c.Tickets[:i], t) {
+		if !ticketName().MatchString(t) || slices.Contains(c.Tickets[:i], t) {
 			wrong = append(wrong, fmt.Errorf("ticket %q needs a name of its own: a letter, then up to 62 letters, digits, - and _", t))
 		}
 	}

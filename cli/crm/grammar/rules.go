@@ -4,7 +4,6 @@
 package grammar
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // comparisons are the operations of expressions; a type may stand before them.
@@ -23,7 +23,7 @@ var (
 	// dateFields are the fields of durations and of date specifications.
 	dateFields = []string{"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months", "weeks", "years", "weekyears", "moon", "days"}
 	// sources are the places that a value may be looked up in.
-	sources = regexp.MustCompile(`^(literal|param|meta)\{(.*)\}$`)
+	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )
 
 // rules takes rules as long as there are any.
@@ -105,7 +105,7 @@ func (r *reader) expression(rule *etree.Element) error {
 		return r.fail("expected a value")
 	}
 	value := r.take()
-	if m := sources.FindStringSubmatch(value); m != nil {
+	if m := sources().FindStringSubmatch(value); m != nil {
 		document.Set(e, "value", m[2])
 		document.Set(e, "value-source", m[1])
 		return nil

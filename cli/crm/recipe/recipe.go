@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/quote"
 )
@@ -161,7 +161,7 @@ func (b *builder) primitive(p part) error {
 	return errors.Join(wrong...)
 }
 
-var validID = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+var validID = lazy.Regexp(`^[A-Za-z_][\w.-]*$`)
 
 func check(p part, param Param, value string) error {
 	_, noAddress := netip.ParseAddr(value)
@@ -169,7 +169,7 @@ func check(p part, param Param, value string) error {
 	case value == "" && param.Required:
 		return fmt.Errorf("%s is missing: %s", name, param.Short)
 	case value == "":
-	case param.Name == "id" && !validID.MatchString(value):
+	case param.Name == "id" && !validID().MatchString(value):
 		return fmt.Errorf("%s: %q is no id: expected a letter, then letters, digits and _.-", name, value)
 	case param.Name == "ip" && noAddress != nil:
 		return fmt.Errorf("%s: %q is no IP address; the length of the prefix goes into cidr_netmask", name, value)

@@ -5,11 +5,11 @@ package ringconf
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/messaging/conf"
 )
@@ -56,11 +56,11 @@ func (f *File) Get(path string) []string {
 	return values
 }
 
-var validPath = regexp.MustCompile(`^\w+(\.\w+)+$`)
+var validPath = lazy.Regexp(`^\w+(\.\w+)+$`)
 
 // Set gives a key a value, and makes the sections that are missing.
 func (f *File) Set(path, value string) {
-	if !validPath.MatchString(path) {
+	if !validPath().MatchString(path) {
 		f.fail("%q is no path such as totem.token", path)
 	}
 	if strings.TrimSpace(value) == "" || !quote.Plain(value) || strings.ContainsAny(value, "{}") {

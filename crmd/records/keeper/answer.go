@@ -10,15 +10,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
-var inputName = regexp.MustCompile(`^pe-(input|warn|error)-[0-9]+$`)
+var inputName = lazy.Regexp(`^pe-(input|warn|error)-[0-9]+$`)
 
 // answer does this node's part of a question.
 func (k *Keeper) answer(ctx context.Context, self string, q message) message {
@@ -49,7 +49,7 @@ func (k *Keeper) list() (map[string]int64, error) {
 	inputs := map[string]int64{}
 	for _, e := range entries {
 		name := strings.TrimSuffix(e.Name(), ".bz2")
-		if info, err := e.Info(); err == nil && inputName.MatchString(name) {
+		if info, err := e.Info(); err == nil && inputName().MatchString(name) {
 			inputs[name] = info.ModTime().UnixNano()
 		}
 	}
@@ -57,7 +57,7 @@ func (k *Keeper) list() (map[string]int64, error) {
 }
 
 func (k *Keeper) read(name string) ([]byte, error) {
-	if !inputName.MatchString(name) {
+	if !inputName().MatchString(name) {
 		return nil, fmt.Errorf("%q is not the name of an input, such as pe-input-7", name)
 	}
 	file := filepath.Join(k.cfg.Paths.PengineDir(), name+".bz2")

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/messaging/recorder"
@@ -20,13 +21,13 @@ import (
 // events are made of.
 const coresName = "messaging"
 
-var layout = func() uint32 {
+var layout = sync.OnceValue(func() uint32 {
 	types := []reflect.Type{reflect.TypeFor[Cores]()}
 	for _, m := range methods[1:] {
 		types = append(types, reflect.TypeOf(m.f))
 	}
 	return image.Layout(types...)
-}()
+})
 
 // The faults of a replay.
 var (
@@ -45,7 +46,7 @@ func Check(h recorder.Header) error {
 	switch {
 	case h.Cores != coresName:
 		return fmt.Errorf("%w: %q", ErrCores, h.Cores)
-	case h.Layout != layout:
+	case h.Layout != layout():
 		return fmt.Errorf("%w (%s)", ErrLayout, h.Program)
 	}
 	return nil

@@ -79,7 +79,7 @@ func (t *Tape) Recorder() *recorder.Recorder { return t.rec }
 // Dump gives the bytes of a file. final tells that the cores' state can be trusted
 // and belongs into it.
 func (t *Tape) Dump(h recorder.Header, final bool) []byte {
-	h.Cores, h.Layout = coresName, layout
+	h.Cores, h.Layout = coresName, layout()
 	if !final {
 		return t.rec.Dump(h, nil)
 	}

@@ -373,7 +373,7 @@ func FuzzReplay(f *testing.F) {
 
 func replays(t testing.TB, state, event []byte) {
 	t.Helper()
-	rec := &recorder.Recording{Header: recorder.Header{Cores: coresName, Layout: layout}}
+	rec := &recorder.Recording{Header: recorder.Header{Cores: coresName, Layout: layout()}}
 	s := recorder.Segment{State: state}
 	for i := range 4 {
 		s.Records = append(s.Records, recorder.Record{At: time.Duration(i) * time.Second, Event: event})
