@@ -48,6 +48,9 @@ func CarryOut(ctx context.Context, tool cli.Tool, stdio *cli.IO, args []string) 
 	if tool.Computes {
 		signal.Reset(syscall.SIGTERM, syscall.SIGINT)
 	}
+	if !tool.Brief {
+		collectLate()
+	}
 	stdio.Objects = func(kind string) []string { return objects(ctx, stdio, kind) }
 	return tool.Run(ctx, stdio, args)
 }

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package quick
+
+import (
+	"runtime"
+	"runtime/metrics"
+	"testing"
+)
+
+func gcPercent() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// A tool that goes on, as crm_mon's screen does, must not keep nine times its heap.
+func TestOnlyTheFirstCollectionIsLate(t *testing.T) {
+	t.Setenv("GOGC", "")
+	usual := gcPercent()
+	runtime.GC() // so that none is due
+	collectLate()
+	if got := gcPercent(); got != lateGC {
+		t.Fatalf("GC percent = %d, want %d", got, lateGC)
+	}
+	for range 1000 {
+		if runtime.GC(); gcPercent() == usual {
+			return
+		}
+	}
+	t.Errorf("GC percent = %d after collections, want %d again", gcPercent(), usual)
+}
