@@ -17,6 +17,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
+// writeTimeout bounds a write that nobody can interrupt.
+const writeTimeout = 30 * time.Second
+
 // restarted returns what a restart stops, and the node that it is limited to, if any.
 func (k *call) restarted() (*status.Resource, *status.Node, error) {
 	top := k.r
@@ -28,6 +31,8 @@ func (k *call) restarted() (*status.Resource, *status.Node, error) {
 		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart that, with --node for one host", top.ID, top.Parent.ID)
 	case !top.Active(false):
 		return nil, nil, exit.Errorf(exit.Error, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
+	case !top.Is(status.Managed):
+		return nil, nil, exit.Errorf(exit.Unsatisfied, "Unmanaged resources cannot be restarted.\nError performing operation: %s", exit.Unsatisfied)
 	case k.n == nil || top.Variant != status.Clone && top.Bundle == nil:
 		return top, nil, nil
 	case !activeOn(top, k.n.Name):
@@ -46,8 +51,7 @@ func activeOn(r *status.Resource, node string) bool {
 	})
 }
 
-// restart stops a resource by its target-role, waits, and gives it its former
-// role back.
+// restart stops a resource and starts it again.
 func (k *call) restart() error {
 	top, node, err := k.restarted()
 	if err != nil {
@@ -60,26 +64,27 @@ func (k *call) restart() error {
 	if limit == 0 {
 		limit = 5 * time.Minute
 	}
-	id := top.ID
-	former := top.Meta["target-role"]
 	return k.control(func(c crmd.Controller) error {
 		ctx, cancel := context.WithTimeout(k.ctx, limit)
 		defer cancel()
 		if node != nil {
-			return k.restartOn(ctx, c, id, node.Name)
+			return k.restartOn(ctx, c, top.ID, node.Name)
 		}
-		stopped := func() bool { r := k.find(id); return r != nil && !r.Active(false) }
-		started := func() bool { r := k.find(id); return r != nil && r.Active(false) }
-		stop := k.setRole(top, "Stopped")
-		if stop == nil {
-			stop = k.awaitIdle(ctx, c, stopped)
-		}
-		// Whatever became of the stop, the resource gets its role back.
-		if err := errors.Join(stop, k.giveRoleBack(id, former)); err != nil {
-			return err
-		}
-		return k.awaitIdle(ctx, c, started)
+		return k.restartAll(ctx, c, top)
 	})
+}
+
+// restartAll stops a resource by its target-role, waits, and gives it its former role back.
+func (k *call) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
+	id, former := top.ID, top.Meta["target-role"]
+	stop := k.uninterrupted(func() error { return k.setRole(top, "Stopped") })
+	if stop == nil {
+		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
+	}
+	if err := errors.Join(stop, k.uninterrupted(func() error { return k.giveRoleBack(id, former) })); err != nil {
+		return err
+	}
+	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
 }
 
 // restartOn bans a clone or bundle from a node until it has stopped there. The ban has an id
@@ -93,14 +98,28 @@ func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string
 		return 0
 	}
 	before := active()
-	if err := k.write(cib.Request{Op: cib.OpModify, Section: "constraints", CanCreate: true, Data: ban}); err != nil {
-		return err
+	stop := k.uninterrupted(func() error {
+		return k.write(cib.Request{Op: cib.OpModify, Section: "constraints", CanCreate: true, Data: ban})
+	})
+	if stop == nil {
+		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r == nil || !activeOn(r, node) })
 	}
-	stop := k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r == nil || !activeOn(r, node) })
-	if err := errors.Join(stop, k.write(cib.Request{Op: cib.OpDelete, Section: "constraints", Data: ban})); err != nil {
+	lift := func() error { return k.write(cib.Request{Op: cib.OpDelete, Section: "constraints", Data: ban}) }
+	if err := errors.Join(stop, k.uninterrupted(lift)); err != nil {
 		return err
 	}
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
+}
+
+// uninterrupted runs f to its end, also after Ctrl-C. What makes a resource stop must be
+// known to be written, and be taken back in any case, or the service stays down.
+func (k *call) uninterrupted(f func() error) error {
+	interruptible := k.ctx
+	lasting, cancel := context.WithTimeout(context.WithoutCancel(interruptible), writeTimeout)
+	defer cancel()
+	k.ctx = lasting
+	defer func() { k.ctx = interruptible }()
+	return f()
 }
 
 func (k *call) setRole(r *status.Resource, role string) error {
