@@ -22,7 +22,6 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/internal/atomicfile"
 	"github.com/quorate/quorate/internal/bzip2"
 	"github.com/quorate/quorate/internal/ipc"
 )
@@ -87,20 +86,6 @@ func read(r io.Reader) ([]byte, error) {
 		err = fmt.Errorf("larger than %d bytes", maxFile)
 	}
 	return data, err
-}
-
-// Overwrite gives a file new content. It stays the same file, so that its owner and
-// links stay and who has it open sees the change. The content is stored beside it
-// before, and left there if the file itself could not be written.
-func Overwrite(path string, text []byte) error {
-	spare := path + ".new"
-	if err := atomicfile.WriteFile(spare, text, 0o600); err != nil {
-		return err
-	}
-	if err := os.WriteFile(path, text, 0o600); err != nil { // the mode is for new files
-		return fmt.Errorf("%w; what should be in it is in %s", err, spare)
-	}
-	return os.Remove(spare)
 }
 
 func userNamed(name string) acl.User {
