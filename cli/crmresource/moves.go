@@ -4,6 +4,7 @@
 package crmresource
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,6 +49,9 @@ func (k *call) move() error {
 	}
 	if slices.Contains(k.places(), k.n) && !k.o.force {
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
+	}
+	if _, err := k.lifetime(); err != nil { // before the present preference is removed
+		return err
 	}
 	if err := k.removeOwn(k.n, false); err != nil {
 		return err
@@ -123,7 +127,7 @@ func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 		document.Add(rule, "date_expression", "id", ids.end, "operation", "lt", "end", end)
 	}
 	req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
-	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && id != k.removed {
+	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && !slices.Contains(k.removed, id) {
 		req.Op = cib.OpReplace // it may have a rule, or may not
 	}
 	return k.write(req)
@@ -131,12 +135,21 @@ func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 
 const endForm = "2006-01-02 15:04:05Z"
 
+// lifetime returns how long the constraint is to hold, zero without --lifetime.
+func (k *call) lifetime() (iso8601.Duration, error) {
+	d, err := iso8601.ParseDuration(cmp.Or(k.o.lifetime, "PT0S"))
+	if err != nil {
+		return d, exit.Errorf(exit.DataErr, "crm_resource: Invalid duration specified: %s\n"+
+			"Please refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", k.o.lifetime)
+	}
+	return d, nil
+}
+
 // lifetimeEnd is when the constraint ends, as rules have it.
 func (k *call) lifetimeEnd() (string, error) {
-	d, err := iso8601.ParseDuration(k.o.lifetime)
+	d, err := k.lifetime()
 	if err != nil {
-		return "", exit.Errorf(exit.DataErr, "crm_resource: Invalid duration specified: %s\n"+
-			"Please refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", k.o.lifetime)
+		return "", err
 	}
 	end := d.AddTo(time.Now().UTC()).Format(endForm)
 	k.inform("Migration will take effect until: %s", end)
@@ -158,7 +171,7 @@ func (k *call) removeOwn(n *status.Node, tell bool) error {
 		if err := k.write(req); err != nil {
 			return err
 		}
-		k.removed = document.ID(loc)
+		k.removed = append(k.removed, document.ID(loc))
 	}
 	return nil
 }

@@ -53,8 +53,8 @@ type call struct {
 	body  []*etree.Element // of the XML answer
 	// errors are complaints of an answer in XML that did not fail.
 	errors []string
-	// removed is the constraint that the call removed last.
-	removed string
+	// removed are the constraints that the call has removed, which root still shows.
+	removed []string
 }
 
 // options are the command line.
