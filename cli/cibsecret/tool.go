@@ -93,10 +93,11 @@ func (c *call) run(ctx context.Context, args []string) error {
 	case "unstash":
 		return c.unstash(ctx)
 	}
-	if err := c.forget(ctx); err != nil {
+	// The configuration must never refer to a secret that is gone.
+	if err := c.configure(ctx, "-d", c.key.Param); err != nil {
 		return err
 	}
-	return c.configure(ctx, "-d", c.key.Param)
+	return c.forget(ctx)
 }
 
 // crm calls crm_resource for the resource and returns what it prints.
