@@ -75,7 +75,10 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 	case update:
 		return run(io, "--update", f.update, "--lifetime", lifetime)
 	case f.remove:
-		return run(io, "--delete", "--lifetime", lifetime)
+		if err := run(io, "--delete", "--lifetime", lifetime); err != nil || f.lifetime != "" {
+			return err
+		}
+		return run(io, "--delete", "--lifetime", "reboot") // or the node may stay in standby
 	}
 	quiet := []string{"--query"}
 	if f.quiet {
