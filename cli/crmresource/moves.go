@@ -36,18 +36,22 @@ func (k *call) bans(r *status.Resource) []statusview.Ban {
 // without the number of an instance.
 func (k *call) subject() string { return k.r.XMLID() }
 
-// move makes a resource prefer a node, or ban its present one.
+// move makes a resource prefer a node, or bans it from its present one. With --force it
+// does both.
 func (k *call) move() error {
 	if k.n == nil {
 		return k.ban()
 	}
-	nodes := k.r.Top(false).Nodes(false)
-	if k.r.Top(false).Variant == status.Clone && !k.o.promoted && len(nodes) > 1 && !k.r.Top(false).Is(status.Promotable) {
-		return exit.Errorf(exit.Multiple, "crm_resource: Resource '%s' not moved: active in %d locations.\n"+
-			"To prevent '%s' from running on a specific location, specify a node.\nError performing operation: %s",
-			k.o.resource, len(nodes), k.o.resource, exit.Multiple)
+	if k.o.promoted && !k.promotable() { // a preference for that role would move nothing
+		k.inform("Ignoring --promoted option: %s is not promotable", k.o.resource)
+		k.o.promoted = false
 	}
-	if slices.Contains(k.places(), k.n) && !k.o.force {
+	places := k.places()
+	there := len(places) == 1 && places[0] == k.n
+	switch {
+	case len(places) > 1 && k.r.Top(false).Variant != status.Clone && k.r.Bundle == nil:
+		return exit.Errorf(exit.Multiple, "%w\nError performing operation: %s", k.notMoved(places), exit.Multiple)
+	case there && !k.o.force:
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
 	if _, err := k.lifetime(); err != nil { // before the present preference is removed
@@ -58,34 +62,51 @@ func (k *call) move() error {
 	}
 	s := k.subject()
 	ids := ruleIDs{"cli-prefer-rule-" + s, "cli-prefer-expr-" + s, "cli-prefer-lifetime-end-" + s}
-	return k.constrain("cli-prefer-"+s, "INFINITY", k.n, ids)
+	if err := k.constrain("cli-prefer-"+s, "INFINITY", k.n, ids); err != nil || !k.o.force || there || len(places) != 1 {
+		return err
+	}
+	return k.banFrom(places[0])
 }
 
-// places is where the resource is active, or promoted where only that counts.
+// promotable reports whether the resource is, or is in, something with promoted instances.
+func (k *call) promotable() bool {
+	return slices.ContainsFunc(parts(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
+}
+
+// places is what a move leaves: where the resource is promoted, else where it is active.
 func (k *call) places() []*status.Node {
-	if !k.o.promoted {
-		return k.r.Nodes(false)
-	}
-	var out []*status.Node
+	var active, promoted []*status.Node
 	for _, p := range k.allInstances() {
+		active = append(active, p.Nodes(false)...)
 		if p.State(true) == status.RolePromoted {
-			out = append(out, p.Nodes(false)...)
+			promoted = append(promoted, p.Nodes(false)...)
 		}
 	}
-	return out
+	if len(promoted) > 0 || k.o.promoted && k.promotable() {
+		return promoted
+	}
+	slices.SortFunc(active, func(a, b *status.Node) int { return strings.Compare(a.Name, b.Name) })
+	return slices.Compact(active)
 }
 
-// ban keeps a resource off a node: the one given, or the one it is active on.
+func (k *call) notMoved(places []*status.Node) error {
+	return exit.Errorf(exit.Usage, "crm_resource: Resource '%s' not moved: active in %d locations.\n"+
+		"To prevent '%s' from running on a specific location, specify a node.", k.o.resource, len(places), k.o.resource)
+}
+
+// ban keeps a resource off a node: the one given, or the one that it is on.
 func (k *call) ban() error {
-	n := k.n
-	if n == nil {
-		places := k.places()
-		if len(places) != 1 {
-			return exit.Errorf(exit.Usage, "crm_resource: Resource '%s' not moved: active in %d locations.\n"+
-				"To prevent '%s' from running on a specific location, specify a node.", k.o.resource, len(places), k.o.resource)
-		}
-		n = places[0]
+	if k.n != nil {
+		return k.banFrom(k.n)
 	}
+	places := k.places()
+	if len(places) != 1 {
+		return k.notMoved(places)
+	}
+	return k.banFrom(places[0])
+}
+
+func (k *call) banFrom(n *status.Node) error {
 	id := fmt.Sprintf("cli-ban-%s-on-%s", k.subject(), n.Name)
 	if err := k.constrain(id, "-INFINITY", n, ruleIDs{id + "-rule", id + "-expr", id + "-lifetime"}); err != nil {
 		return err

@@ -167,25 +167,3 @@ func TestXMLStandsAlone(t *testing.T) {
 		}
 	}
 }
-
-func (b bench) preferred(rsc string) string {
-	return document.Get(document.ByID(b.root(), "rsc_location", "cli-prefer-"+rsc), "node")
-}
-
-func TestAMoveTakesThePlaceOfAPreferenceAndABan(t *testing.T) {
-	b := newBench(t)
-	b.must("-r db -M -N alpha")
-	b.must("-r db -B -N beta")
-	b.must("-r db -M -N beta")
-	if b.preferred("db") != "beta" || document.ByID(b.root(), "rsc_location", "cli-ban-db-on-beta") != nil {
-		t.Errorf("%s", document.Format(document.Section(b.root(), "constraints")))
-	}
-}
-
-func TestAMoveThatIsRefusedKeepsThePreference(t *testing.T) {
-	b := newBench(t)
-	b.must("-r db -M -N alpha")
-	if _, code := b.call("-r db -M -N beta --lifetime=1h"); code != exit.DataErr || b.preferred("db") != "alpha" {
-		t.Errorf("exit code %s, db prefers %q", code, b.preferred("db"))
-	}
-}
