@@ -5,6 +5,8 @@ echo 1 >/run/power
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node2 -keyout /run/power.pem -out /run/power.pem
 systemd-run /usr/bin/python3 /root/power.py 198.51.100.12 /run/power.pem
 
+# fence_virsh logs in, and is killed while it does: the host's profile may leave a lock then.
+: >/root/.bashrc
 cat >/usr/local/bin/virsh <<'END'
 #!/bin/sh
 if [ "$(tail -n 1 /run/power)" = 1 ]; then state=running; else state='shut off'; fi
