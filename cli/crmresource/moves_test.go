@@ -78,3 +78,9 @@ func TestWhatAMoveLeavesInTheConstraints(t *testing.T) {
 		}
 	}
 }
+
+func TestARecordWithoutAKeyIsListedByItsID(t *testing.T) {
+	if got := running(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
+		t.Errorf("operations: %q", got)
+	}
+}

@@ -4,6 +4,7 @@
 package crmresource
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -108,7 +109,8 @@ func (k *call) listOperations() error {
 
 func (k *call) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
-	key, call, rc, state := document.Get(op, "operation_key"), document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
+	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old records have it as their id
+	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
 	changed, took := "", document.Get(op, "exec-time")
 	if sec, err := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64); err == nil && sec > 0 {
 		changed = time.Unix(sec, 0).Format(time.ANSIC)

@@ -38,6 +38,9 @@ type verb struct {
 	offline bool // works without a CIB
 	whole   bool // cannot be done with one instance of a clone
 	agent   bool // takes parameters, name=value, in place of the configured ones
+	// anyInstance: all instances of a clone give the same answer, so that the name in the
+	// configuration will do for a globally unique one too.
+	anyInstance bool
 }
 
 // A call is one run of the tool.
@@ -81,19 +84,19 @@ var verbs = map[string]verb{
 	"list":                  {run: (*call).list},
 	"list-raw":              {run: (*call).listRaw},
 	"list-cts":              {run: (*call).listRaw},
-	"list-operations":       {run: (*call).listOperations},
-	"list-all-operations":   {run: (*call).listOperations},
+	"list-operations":       {run: (*call).listOperations, anyInstance: true},
+	"list-all-operations":   {run: (*call).listOperations, anyInstance: true},
 	"list-standards":        {run: (*call).listStandards, offline: true},
 	"list-ocf-providers":    {run: (*call).listProviders, offline: true},
 	"list-ocf-alternatives": {run: (*call).listProviders, offline: true},
 	"list-agents":           {run: (*call).listAgents, offline: true},
 	"list-options":          {run: (*call).listOptions, offline: true},
 	"show-metadata":         {run: (*call).showMetadata, offline: true},
-	"query-xml":             {run: (*call).queryXML, needRsc: true},
-	"query-xml-raw":         {run: (*call).queryXML, needRsc: true},
-	"get-parameter":         {run: (*call).getParameter, needRsc: true},
-	"set-parameter":         {run: (*call).setParameter, needRsc: true},
-	"delete-parameter":      {run: (*call).deleteParameter, needRsc: true},
+	"query-xml":             {run: (*call).queryXML, needRsc: true, anyInstance: true},
+	"query-xml-raw":         {run: (*call).queryXML, needRsc: true, anyInstance: true},
+	"get-parameter":         {run: (*call).getParameter, needRsc: true, anyInstance: true},
+	"set-parameter":         {run: (*call).setParameter, needRsc: true, anyInstance: true},
+	"delete-parameter":      {run: (*call).deleteParameter, needRsc: true, anyInstance: true},
 	"get-property":          {run: (*call).getProperty, needRsc: true},
 	"set-property":          {run: (*call).setProperty, needRsc: true},
 	"locate":                {run: (*call).locate, needRsc: true},
@@ -282,7 +285,10 @@ func (k *call) do(v verb) error {
 	}
 	defer func() { _ = k.store.Close() }()
 	if k.o.resource != "" {
-		if k.r = k.find(k.o.resource); k.r == nil {
+		if k.r = k.find(k.o.resource); k.r == nil && v.anyInstance {
+			k.r = k.c.FindResource(k.o.resource, status.MatchBasename)
+		}
+		if k.r == nil {
 			return notFound("Resource '%s' not found", k.o.resource)
 		}
 		if v.whole && k.r.Parent != nil && k.r.Parent.Variant == status.Clone && strings.Contains(k.o.resource, ":") {

@@ -167,3 +167,12 @@ func TestXMLStandsAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestTheChildOfAUniqueCloneGoesByItsNameInTheConfiguration(t *testing.T) {
+	b := newBench(t)
+	b.must("-r web-clone --meta -p globally-unique -v true")
+	b.must("-r web -p port -v 80")
+	if got := b.must("-r web -g port"); got != "80\n" {
+		t.Errorf("port is %q", got)
+	}
+}
