@@ -122,20 +122,28 @@ func TestANodeThatIsCutOffForAFormerDCIsLetInAgain(t *testing.T) {
 	}
 }
 
+// In this seed a start ends with its executor, and the stack is restarted before anybody hears of it.
+func TestAProbeSettlesAStartThatWasCutShort(t *testing.T) {
+	newCluster(t, 1550, 5, fabric("fence,port")).breakFabricAtRandom()
+}
+
 // Where no DC ever hears that a member was cut off, only the check of the device shows it,
 // and an operator has to let the node in.
 func TestRandomFaultsWithFabricFencingNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
-		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
-		c.after(100*time.Second, func() {
-			for _, n := range c.nodes {
-				if c.idle() && c.allJoined() && !c.allRunning() {
-					n.do(step.Fence{Token: 7777, Node: n.name, Action: "on"})
-				}
-			}
-		})
-		c.breakAtRandom(c.fault)
+		newCluster(t, seed, 3+int(seed%3), fabric("fence,port")).breakFabricAtRandom()
 	})
+}
+
+func (c *cluster) breakFabricAtRandom() {
+	c.after(100*time.Second, func() {
+		for _, n := range c.nodes {
+			if c.idle() && c.allJoined() && !c.allRunning() {
+				n.do(step.Fence{Token: 7777, Node: n.name, Action: "on"})
+			}
+		}
+	})
+	c.breakAtRandom(c.fault)
 }
 
 // Both halves of two nodes fence; the delay decides which survives.

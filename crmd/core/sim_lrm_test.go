@@ -204,6 +204,9 @@ func (l *simLRM) end(rsc string) {
 func (l *simLRM) monitor(op lrmd.Op) int {
 	switch {
 	case !l.active[op.Resource]:
+		if op.Interval == 0 { // shows that a start which was cut short has left nothing
+			l.n.c.check.stop(op.Resource, l.n.name)
+		}
 		return 7
 	case l.n.c.sick[op.Resource], l.diskless[op.Resource] && op.Interval > 0:
 		return 1
