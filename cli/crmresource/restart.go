@@ -30,13 +30,13 @@ func (k *call) restarted() (*status.Resource, *status.Node, error) {
 	case top.Parent != nil && top.Parent.Bundle != nil:
 		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart that, with --node for one host", top.ID, top.Parent.ID)
 	case !top.Active(false):
-		return nil, nil, exit.Errorf(exit.Error, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
+		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
 	case !top.Is(status.Managed):
 		return nil, nil, exit.Errorf(exit.Unsatisfied, "Unmanaged resources cannot be restarted.\nError performing operation: %s", exit.Unsatisfied)
+	case k.n != nil && !activeOn(top, k.n.Name):
+		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running on %s and so cannot be restarted", k.o.resource, k.n.Name)
 	case k.n == nil || top.Variant != status.Clone && top.Bundle == nil:
 		return top, nil, nil
-	case !activeOn(top, k.n.Name):
-		return nil, nil, exit.Errorf(exit.Error, "crm_resource: %s is not running on %s and so cannot be restarted", k.o.resource, k.n.Name)
 	case top.Bundle != nil && top.Bundle.HasNode(k.n):
 		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a replica of %s: name its host with --node", k.n.Name, top.ID)
 	}

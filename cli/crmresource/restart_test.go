@@ -73,3 +73,9 @@ func TestWhatIsUnmanagedIsNotRestarted(t *testing.T) {
 		t.Errorf("exit code %s, want %s", code, exit.Unsatisfied)
 	}
 }
+
+func TestARestartOnOneNodeLeavesOthersAlone(t *testing.T) {
+	if _, code := running(t).call("--restart -r db -N beta"); code != exit.NoSuch {
+		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
+	}
+}
