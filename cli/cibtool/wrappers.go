@@ -7,7 +7,9 @@ import (
 	"bytes"
 	"context"
 	"regexp"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +21,7 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // nodeFlags are the options of the small tools about one node.
@@ -157,6 +160,9 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 		if f.resource == "" {
 			return exit.Errorf(exit.Usage, "error: resource name required")
 		}
+		if _, ok := value.Duration(f.interval); !ok && f.interval != "" {
+			return exit.Errorf(exit.Usage, "error: interval %q is no duration, such as 10s", f.interval)
+		}
 		if f.remove {
 			return f.forget(cmd.Context(), io)
 		}
@@ -175,22 +181,17 @@ func (f *nodeFlags) fits(name string) bool {
 		return true
 	}
 	op, interval, _ := strings.Cut(strings.TrimPrefix(rest, "#"), "_")
-	return op == f.operation && (f.interval == "" || milliseconds(f.interval) == interval)
+	return op == f.operation && (f.interval == "" || f.milliseconds() == interval)
 }
 
-// milliseconds gives an interval as it stands in the name of a fail count.
-func milliseconds(s string) string {
-	switch {
-	case strings.HasSuffix(s, "ms"):
-		return strings.TrimSuffix(s, "ms")
-	case strings.HasSuffix(s, "s"):
-		s = strings.TrimSuffix(s, "s")
-	}
-	if s == "0" {
-		return s
-	}
-	return s + "000"
+// every returns the interval, which was checked.
+func (f *nodeFlags) every() time.Duration {
+	d, _ := value.Duration(f.interval)
+	return d
 }
+
+// milliseconds returns the interval as it stands in the name of a fail count.
+func (f *nodeFlags) milliseconds() string { return strconv.FormatInt(f.every().Milliseconds(), 10) }
 
 func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 	store, err := cibsource.Open(io)
@@ -217,7 +218,11 @@ func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 		io.Printf("%s\n", operation.ScoreText(total))
 		return nil
 	}
-	io.Printf("scope=status  name=fail-count-%s value=%s\n", f.resource, operation.ScoreText(total))
+	name := f.resource
+	if f.operation != "" && f.interval != "" {
+		name += "#" + f.operation + "_" + f.milliseconds()
+	}
+	io.Printf("scope=status  name=fail-count-%s value=%s\n", name, operation.ScoreText(total))
 	return nil
 }
 
@@ -229,7 +234,13 @@ func (f *nodeFlags) forget(ctx context.Context, io *cli.IO) error {
 			return failed("crm_failcount", err)
 		}
 		defer func() { _ = store.Close() }()
-		pattern := "^(fail-count|last-failure)-" + regexp.QuoteMeta(f.resource) + "(#.*)?$"
+		of := "(#.*)?"
+		if f.operation != "" && f.interval != "" {
+			of = "#" + regexp.QuoteMeta(f.operation) + "_" + f.milliseconds()
+		} else if f.operation != "" {
+			of = "#" + regexp.QuoteMeta(f.operation) + "_[0-9]+"
+		}
+		pattern := "^(fail-count|last-failure)-" + regexp.QuoteMeta(f.resource) + of + "$"
 		if err := store.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: pattern, Pattern: true, Delete: true}); err != nil {
 			return failed("crm_failcount", err)
 		}
@@ -241,7 +252,7 @@ func (f *nodeFlags) forget(ctx context.Context, io *cli.IO) error {
 		return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")
 	}
 	defer func() { _ = ctl.Close() }()
-	req := crmd.CleanupRequest{Resource: f.resource, Node: node, Operation: f.operation, FailuresOnly: true}
+	req := crmd.CleanupRequest{Resource: f.resource, Node: node, Operation: f.operation, Interval: f.every(), FailuresOnly: true}
 	if err := ctl.Cleanup(ctx, req); err != nil {
 		if cibsource.Code(err) == exit.Disconnect {
 			return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")
