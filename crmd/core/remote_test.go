@@ -162,7 +162,9 @@ func TestRandomFaultsWithRemoteNodesNeverMakeAResourceActiveTwice(t *testing.T) 
 			case kind == 4:
 				c.hangs[all[i%2]+" "+[]string{"start", "monitor", "stop"}[c.rng.IntN(3)]+" "+r.name] = true
 			case kind == 5:
-				r.lrm.end(all[i%2])
+				if r.lrm.active[all[i%2]] { // a start that is under way would revive it behind the checker's back
+					r.lrm.end(all[i%2])
+				}
 			case c.dc() != nil:
 				c.dc().do(step.Fence{Token: step.Token(1<<41 + c.seq), Node: "far", Action: "reboot"})
 			}
