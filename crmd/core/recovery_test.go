@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
 )
 
 // dies ends a resource behind the cluster's back.
@@ -194,6 +196,19 @@ func TestARepeatedFailureWaitsLongerEachTime(t *testing.T) {
 	}
 	delete(c.sick, "r0")
 	c.waitFor("rest", time.Minute, func() bool { return c.idle() && c.allRunning() })
+}
+
+// A probe is sent in the expectation that nothing runs. That something does is no failure.
+func TestRepeatedRefreshesDelayNoMonitor(t *testing.T) {
+	c := formed(t, 871, plain())
+	for i := range 10 {
+		c.dc().do(step.Cleanup{Token: step.Token(7000 + i), Req: crmd.CleanupRequest{Resource: "r0"}})
+		c.runFor(time.Second)
+		if !c.idle() || c.logged("a failure repeats itself") > 0 {
+			c.fatalf("refresh %d is braked", i+1)
+		}
+		c.allIsWatched()
+	}
 }
 
 // A monitor whose first run is hours away holds up neither a failure nor the

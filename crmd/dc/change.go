@@ -157,6 +157,13 @@ type event struct {
 
 func (e *event) failed() bool { return e.rc != e.key.TargetRC || (e.status > 1) }
 
+// found reports whether the event is a probe that has found its resource running. The plan
+// is void then, and nothing has failed.
+func (e *event) found() bool {
+	const running, promoted = 0, 8
+	return e.op == "monitor" && e.interval == "0" && e.status == 0 && (e.rc == running || e.rc == promoted)
+}
+
 // effective maps degraded results to the good ones that they are.
 func effective(rc int) int {
 	switch rc {
@@ -203,7 +210,7 @@ func (d *Controller) news(what string, e event) {
 		what = "change in recurring result: "
 	}
 	// A monitor that has passed fails an interval later at the soonest, which is brake enough.
-	if e.failed() && history.Millis(e.interval) < time.Second {
+	if e.failed() && !e.found() && history.Millis(e.interval) < time.Second {
 		d.wantAfter(e.opKey+" "+e.uuid, what+e.opKey)
 		return
 	}
@@ -234,7 +241,9 @@ func (d *Controller) result(r *run, id int, e event) {
 	d.Log(level, "Transition "+strconv.Itoa(r.id)+" action "+strconv.Itoa(id)+" ("+e.opKey+" on "+a.OnNode+") "+verdict,
 		"rc", e.rc, "target_rc", e.key.TargetRC, "op_status", e.status, "call_id", e.call)
 	r.results[id] = e
-	if e.failed() {
+	if e.failed() && e.found() {
+		d.abort(e.opKey + " failed")
+	} else if e.failed() {
 		d.wantAfter(e.opKey+" "+e.uuid, e.opKey+" failed")
 	}
 	switch {
