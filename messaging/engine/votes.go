@@ -213,17 +213,17 @@ func (e *Engine) publish() {
 		}
 	}
 	slices.SortFunc(v.Nodes, func(a, b messaging.Node) int { return cmp.Compare(a.ID, b.ID) })
-	was := e.views.set(v)
-	if was.Quorate != v.Quorate {
-		e.announceQuorum(v)
-	}
+	// The keys come first: whoever is woken by the view may read them at once.
 	e.publishVotes(r)
 	e.publishDevice(r)
-	e.observe()
 	if len(e.countedSet) > 0 {
 		e.setCmapUint("runtime.votequorum.lowest_node_id", 32, uint64(slices.Min(e.countedSet)))
 		e.setCmapUint("runtime.votequorum.highest_node_id", 32, uint64(slices.Max(e.countedSet)))
 	}
+	if was := e.views.set(v); was.Quorate != v.Quorate {
+		e.announceQuorum(v)
+	}
+	e.observe()
 }
 
 // publishVotes keeps runtime.votequorum of cmap. The status of wait_for_all is
