@@ -12,7 +12,7 @@ import (
 // maxStock bounds the elements of a stock; a larger patchset gets new ones for the rest.
 const maxStock = 64
 
-// A stock lends elements to patchsets that are only written out. Allocating them anew
+// A stock lends elements to patchsets that are only written out. Allocating new ones
 // costs more than comparing the documents. A nil stock gives new ones to keep.
 type stock struct {
 	elements []*etree.Element
