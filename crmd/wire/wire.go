@@ -14,7 +14,6 @@ import (
 
 	"github.com/quorate/quorate/internal/msgpack"
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/transition/graph"
 )
 
 // Group is the process group of the controllers.
@@ -107,33 +106,6 @@ type JoinAck struct {
 	Write bool
 }
 
-// A JoinConfirm brings a member's whole operation history.
-type JoinConfirm struct {
-	JoinID int
-	LRM    []byte // the <lrm> element, XML text
-	// Shutdown tells that the member is to shut down.
-	Shutdown bool
-	// Written tells that the member has put its history into the CIB as the DC
-	// asked, and Version is that of the document then.
-	Written bool
-	Version string
-}
-
-// An Invoke has a node carry an action out.
-type Invoke struct {
-	To     messaging.NodeID
-	Key    string // transition key
-	Action graph.Action
-}
-
-// An Ack is the result of an action that leaves no record in the CIB.
-type Ack struct {
-	Key     string
-	OK      bool
-	Why     string
-	Version string // of the CIB that shows the action's effect
-}
-
 // A Shutdown tells a node's controller to leave.
 type Shutdown struct{ To messaging.NodeID }
 
@@ -190,37 +162,6 @@ type FenceHistory struct {
 // A FenceForget has all nodes forget finished fencing operations against a target;
 // "" is all. The first release passes over it.
 type FenceForget struct{ ID, Target string }
-
-// A Forget asks a node to forget operation history, so that it is probed again.
-type Forget struct {
-	ID                 string
-	To                 messaging.NodeID
-	Resource           string // "" is all
-	Operation          string
-	Interval           time.Duration
-	FailuresOnly       bool
-	ResourceIsInstance bool
-	// Remote names the remote node behind To that is meant, if any.
-	Remote string `since:"2"`
-}
-
-// A Forgotten answers a Forget.
-type Forgotten struct {
-	ID      string
-	Why     string // "" is success
-	Version string
-}
-
-// A Fail asks the node that knows a resource for a made-up failure of it.
-type Fail struct {
-	ID       string
-	To       messaging.NodeID
-	Resource string
-	Remote   string `since:"2"` // as in Forget
-}
-
-// An Expired says that the DC has removed the record of a resource's last failure on a node.
-type Expired struct{ Node, Resource string }
 
 // A DCState tells whether the DC has something to do.
 type DCState struct {
