@@ -60,18 +60,18 @@ type Output struct {
 
 // A Coordinator carries fencing operations out, on the DC.
 type Coordinator struct {
-	log    *Log
-	ops    map[string]*op
-	left   map[string]leftover // by id: what a former DC did not begin
-	ending []Event             // on their way to all nodes
-	begun  int
-	newID  func() string
+	log   *Log
+	ops   map[string]*op
+	left  map[string]leftover // by id: what a former DC did not begin
+	begun int
+	newID func() string
 }
 
 // Coordinator returns a coordinator for a DC that comes into office. It reads the
 // log, which the controller goes on to feed; newID makes ids of runs that nobody
 // else has.
 func (l *Log) Coordinator(newID func() string) *Coordinator {
+	l.inTransit = nil
 	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]leftover{}, newID: newID}
 }
 
@@ -94,7 +94,6 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 		m.event(e) // its sender missed the answer
 		return out
 	}
-	c.ending = slices.DeleteFunc(c.ending, func(e Event) bool { _, heard := c.log.ended(e.ID); return heard })
 	if c.carries(req.ID) {
 		return out
 	}
@@ -136,7 +135,7 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 
 // carries reports whether a request is being carried out, or was a moment ago.
 func (c *Coordinator) carries(id string) bool {
-	if slices.ContainsFunc(c.ending, func(e Event) bool { return e.ID == id }) {
+	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
 		return true
 	}
 	for _, o := range c.ops {
@@ -165,7 +164,7 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	if !req.own() || req.Action == "on" {
 		return Event{}, false
 	}
-	for _, e := range c.ending {
+	for _, e := range c.log.inTransit {
 		if strings.EqualFold(e.Target, req.Target) && e.State == StateSuccess && e.Action != "on" && !e.Back {
 			e.ID, e.Action, e.Client, e.Origin, e.Joined = req.ID, req.Action, req.Client, req.Origin, true
 			return e, true
@@ -333,7 +332,7 @@ func (c *Coordinator) finish(m moment, o *op, why string) {
 		} else {
 			e.Cause = string(o.cause)
 		}
-		c.ending = append(c.ending, e)
+		c.log.inTransit = append(c.log.inTransit, e)
 		m.event(e)
 	}
 }

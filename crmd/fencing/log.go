@@ -94,6 +94,13 @@ type Log struct {
 	failures map[goal]failures
 	fenced   map[string]bool // targets whose fencing was reported
 	assumed  map[string]bool // ids of operations that ended for want of news
+
+	// The following fields are separate from the history because users can clear the history.
+
+	// inTransit holds the results that this node's coordinator has sent and the group has not delivered yet.
+	inTransit []Event
+	// results holds the latest results, so that a repeated request is answered and not executed again.
+	results []Event
 }
 
 // NewLog returns an empty log.
@@ -147,6 +154,9 @@ func (l *Log) tries(op string) []attempt {
 // Record takes in what the DC says of an operation, and reports whether that was
 // news.
 func (l *Log) Record(now time.Duration, e Event) bool {
+	if e.State != StatePending {
+		l.inTransit = slices.DeleteFunc(l.inTransit, func(sent Event) bool { return sent.ID == e.ID })
+	}
 	if !l.put(e) {
 		l.Hear([]Event{e})
 		return false
@@ -171,6 +181,20 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 
 // put stores an event in place of an earlier state of the same operation.
 func (l *Log) put(e Event) bool {
+	if _, done := l.ended(e.ID); done {
+		return false
+	}
+	if !l.putInHistory(e) {
+		return false
+	}
+	if e.State != StatePending && !e.Abandoned {
+		l.results = append(l.results, e)
+		l.results = slices.Delete(l.results, 0, max(len(l.results)-MaxHistory, 0))
+	}
+	return true
+}
+
+func (l *Log) putInHistory(e Event) bool {
 	for i, h := range l.history {
 		if h.ID != e.ID {
 			continue
@@ -205,9 +229,9 @@ func (l *Log) failed(now time.Duration, key goal) {
 
 // ended returns the end of an operation that somebody carried out.
 func (l *Log) ended(id string) (Event, bool) {
-	for _, e := range l.history {
+	for _, e := range l.results {
 		if e.ID == id {
-			return e, e.State != StatePending && !e.Abandoned
+			return e, true
 		}
 	}
 	return Event{}, false
