@@ -4,7 +4,6 @@
 package local
 
 import (
-	"maps"
 	"math"
 	"strconv"
 	"time"
@@ -154,10 +153,8 @@ func (l *Node) watchStop() {
 func (l *Node) stopAlone(last *history.Resource) {
 	l.aloneTried[last.ID] = true
 	l.letGo(last.ID, "this node stops its resources")
-	params := maps.Clone(last.Started)
-	if params == nil {
-		params = map[string]string{}
-	}
+	// A resource that only a probe has found was never started here.
+	params := history.InstanceParams(last.Given)
 	timeout := l.stopTimeout(last.ID)
 	params["CRM_meta_timeout"] = strconv.FormatInt(timeout.Milliseconds(), 10)
 	params["crm_feature_set"] = history.FeatureSet

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// preferNode adds location constraints that make the resources prefer a node.
+func preferNode(config, node string, ids ...string) string {
+	config = strings.Replace(config, "<constraints/>", "<constraints></constraints>", 1)
+	for _, id := range ids {
+		location := `<rsc_location id="prefer-` + id + `" rsc="` + id + `" node="` + node + `" score="100"/>`
+		config = strings.Replace(config, "</constraints>", location+"</constraints>", 1)
+	}
+	return config
+}
+
+// withAddress gives r0 the parameter ip.
+func withAddress(config string) string {
+	const params = `<instance_attributes id="p"><nvpair id="p1" name="ip" value="192.0.2.7"/></instance_attributes>`
+	return strings.Replace(config, `<operations><op id="r0m"`, params+`<operations><op id="r0m"`, 1)
+}
+
+// startRefresh does what crm_resource --refresh does. An empty name means all resources.
+func (c *cluster) startRefresh(rsc string) {
+	c.tracef("refresh of %q", rsc)
+	c.dc().do(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{Resource: rsc}})
+}
+
+// awaitAgent runs the cluster until a node runs an action of a resource, and returns that operation.
+func (c *cluster) awaitAgent(n *simNode, rsc, action string, within time.Duration) lrmd.Op {
+	var found lrmd.Op
+	c.waitFor(action+" of "+rsc+" on "+n.name, within, func() bool {
+		for _, op := range n.lrm.runs {
+			if op.Resource == rsc && op.Action == action {
+				found = op
+			}
+		}
+		return found.Resource != ""
+	})
+	return found
+}
+
+func TestSelfStopAfterRefreshPassesParameters(t *testing.T) {
+	c := newCluster(t, 2, 3, withAddress(preferNode(cutsOff(fencing3()), "node3", "r0")))
+	c.bootAndRest().startRefresh("")
+	c.runFor(time.Minute)
+	c.slow["r0 stop"] = 5 * time.Second
+	c.operatorFences(2)
+	if op := c.awaitAgent(c.nodes[2], "r0", "stop", 3*time.Second); op.Params["ip"] != "192.0.2.7" {
+		c.fatalf("r0 is stopped with the parameters %v", op.Params)
+	}
+}
