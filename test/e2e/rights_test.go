@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/lab"
+	"github.com/quorate/quorate/test/release"
 )
 
 // The executors of all nodes are killed while they fence a lost one: the next ones
@@ -118,7 +119,7 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 // the nodes are restarted: the next ones fence without the old executors, which know
 // no fence agents, and without root's rights.
 func TestFencingBetweenInstallationAndRestart(t *testing.T) {
-	old, present := builds(t)
+	old, present := builds(t, release.First)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.install(n, old)

@@ -19,14 +19,23 @@ import (
 // moveLimit is what a planned move of the service may cost on a busy machine.
 const moveLimit = 10 * time.Second
 
-// A build is one release, installed in a folder.
+// A build is one release, installed in a directory.
 type build struct{ name, image string }
 
-// builds returns the release to upgrade from ($QUORATE_UPGRADE_FROM, or the first
-// one) and the present one.
-func builds(t *testing.T) (old, present build) {
+// upgradeSources returns the releases to upgrade from. $QUORATE_UPGRADE_FROM is a list
+// of commits, or "all" for every release. The default is the latest release.
+func upgradeSources() []string {
+	from := cmp.Or(os.Getenv("QUORATE_UPGRADE_FROM"), release.Latest)
+	if from == "all" {
+		return release.All()
+	}
+	return strings.Fields(from)
+}
+
+// builds returns an earlier release and the present build.
+func builds(t *testing.T, commit string) (old, present build) {
 	t.Helper()
-	old = build{cmp.Or(os.Getenv("QUORATE_UPGRADE_FROM"), release.First), t.TempDir()}
+	old = build{commit, t.TempDir()}
 	err := release.Install(t.Context(), "../..", old.name, old.image)
 	if errors.Is(err, release.ErrHistory) {
 		t.Skip(err)
@@ -60,11 +69,17 @@ func (c *cluster) change(n *lab.Node, to build) {
 	c.awaitOnline(c.members()...)
 }
 
-// Nodes of two releases work in one cluster: a service runs on while the nodes are
-// upgraded one by one, each configures for all, and nobody is ever alone with what
-// it knows. With QUORATE_UPGRADE_BACK=1 they go back in the same way.
+// Nodes of two releases work in one cluster. A service keeps running while the nodes
+// are upgraded one by one and then downgraded again. After each step, every node
+// writes to the CIB and all nodes must have the same copy.
 func TestUpgradeOneByOneUnderARunningService(t *testing.T) {
-	old, present := builds(t)
+	for _, commit := range upgradeSources() {
+		t.Run(commit, func(t *testing.T) { upgradeAndDowngrade(t, commit) })
+	}
+}
+
+func upgradeAndDowngrade(t *testing.T, commit string) {
+	old, present := builds(t, commit)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.install(n, old)
@@ -74,11 +89,7 @@ func TestUpgradeOneByOneUnderARunningService(t *testing.T) {
 	c.startWeb(noFencing)
 	client := c.Fetch(floating)
 	defer client.Stop()
-	ways := []build{present}
-	if os.Getenv("QUORATE_UPGRADE_BACK") != "" {
-		ways = append(ways, old)
-	}
-	for _, to := range ways {
+	for _, to := range []build{present, old} {
 		for _, n := range c.members() {
 			c.change(n, to)
 			active := c.holder(settleTimeout)

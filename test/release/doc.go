@@ -1,12 +1,13 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package release keeps this build and earlier releases on good terms.
+// Package release checks that this build is compatible with earlier releases.
 //
-// testdata has a folder for each release with the state that one of its nodes
-// wrote: the CIB, the ring's number, a quorum disk. Its tests have the present
-// readers open them, and compare with what the release's own tools said. To add
-// one, see docs/testing.md.
+// testdata has a directory for each release with the state that one of its nodes
+// wrote: the CIB, the ring number and a quorum disk, and from the second release on
+// also the CIB's change log and the executor's journal. The tests open these files
+// with the current code and compare the result with the output of the release's own
+// tools. To add a release, see docs/testing.md.
 //
 // [Install] builds a release from the project's own history, for tests that run it
 // beside the present build.

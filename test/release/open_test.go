@@ -4,9 +4,12 @@
 package release
 
 import (
+	"bytes"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -16,21 +19,37 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
+// changeLog is the first part of the CIB's change log.
+const changeLog = "changes-1.log"
+
 // eachRelease runs a test on a copy of each release's state.
 func eachRelease(t *testing.T, test func(t *testing.T, dir string)) {
 	t.Helper()
-	all, err := filepath.Glob("testdata/*")
-	if err != nil || len(all) == 0 {
-		t.Fatalf("no state of any release: %v", err)
-	}
-	for _, from := range all {
-		t.Run(filepath.Base(from), func(t *testing.T) {
+	for _, commit := range All() {
+		from := filepath.Join("testdata", commit)
+		t.Run(commit, func(t *testing.T) {
 			dir := t.TempDir()
 			if err := os.CopyFS(dir, os.DirFS(from)); err != nil {
 				t.Fatal(err)
 			}
 			test(t, dir)
 		})
+	}
+}
+
+// hasLogs reports whether the release under test wrote a change log and a journal
+// that later releases continue. Only the first release did not.
+func hasLogs(t *testing.T) bool { return path.Base(t.Name()) != First }
+
+func TestEveryStoredStateBelongsToARelease(t *testing.T) {
+	entries, err := os.ReadDir("testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if !slices.Contains(All(), e.Name()) {
+			t.Errorf("testdata/%s is not tested: add the release to All", e.Name())
+		}
 	}
 }
 
@@ -59,7 +78,9 @@ func TestTheCIBOfEachReleaseOpens(t *testing.T) {
 			if root == nil {
 				t.Fatalf("nothing is read: %v", notes)
 			}
-			if got := document.Child(root, "configuration"); len(notes) == 0 && !document.Equal(got, want) {
+			// With a change log, even the backup leads to the latest configuration.
+			complete := len(notes) == 0 || hasLogs(t)
+			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("read is\n%s\nthe release said\n%s", document.Format(got), document.Format(want))
 			}
 			return notes
@@ -73,6 +94,36 @@ func TestTheCIBOfEachReleaseOpens(t *testing.T) {
 		}
 		if notes := open(); len(notes) != 2 || notes[1].Text != "older cib file is used" {
 			t.Errorf("without cib.xml: %v", notes)
+		}
+	})
+}
+
+// The test above proves that the change log is read only if cib.xml is out of date.
+func TestTheChangeLogOfEachReleaseIsAheadOfItsCIB(t *testing.T) {
+	eachRelease(t, func(t *testing.T, dir string) {
+		if !hasLogs(t) {
+			return
+		}
+		said, err := document.Parse(read(t, dir, "said/configuration.xml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored, err := disk.Read(filepath.Join(dir, "cib.xml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if document.Equal(document.Child(stored, "configuration"), said) {
+			t.Error("cib.xml already has every change")
+		}
+		records := 0
+		for _, err := range disk.Changes(dir) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			records++
+		}
+		if want := bytes.Count(read(t, dir, changeLog), []byte("</change>\n")); records != want || want == 0 {
+			t.Errorf("read %d changes, want %d", records, want)
 		}
 	})
 }

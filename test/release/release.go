@@ -15,6 +15,12 @@ import (
 // First is the commit of the first release that clusters run.
 const First = "8dd9f1e"
 
+// Latest is the commit of the most recent release.
+const Latest = "70c3bf3"
+
+// All returns the commits of all releases, oldest first.
+func All() []string { return []string{First, Latest} }
+
 // ErrHistory is a history without the release, as in a shallow clone.
 var ErrHistory = errors.New("release: the commit is not in this history (a shallow clone?)")
 

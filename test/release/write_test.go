@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -44,7 +45,25 @@ quorum {
 }
 `
 
-// TestWriteState is how a release's folder in testdata is made: it builds the
+// These two resources put results, a recurring operation and a running operation
+// into the executor's journal.
+const (
+	monitoredResource = `<primitive id="monitored" class="ocf" provider="heartbeat" type="Dummy">
+  <instance_attributes id="monitored-params"><nvpair id="monitored-fake" name="fake" value="kept"/></instance_attributes>
+  <operations><op id="monitored-monitor" name="monitor" interval="60s" timeout="20s"/></operations>
+</primitive>`
+	slowResource = `<primitive id="slow" class="ocf" provider="pacemaker" type="Dummy">
+  <instance_attributes id="slow-params"><nvpair id="slow-sleep" name="op_sleep" value="6"/></instance_attributes>
+</primitive>`
+)
+
+// Paths below a node's root.
+const (
+	cibDir      = "var/lib/pacemaker/cib"
+	journalPath = "run/quorate/lrmd/journal"
+)
+
+// TestWriteState is how a release's directory in testdata is made: it builds the
 // commit that $QUORATE_WRITE_STATE names and has a node of it write its state.
 func TestWriteState(t *testing.T) {
 	commit := os.Getenv("QUORATE_WRITE_STATE")
@@ -69,27 +88,51 @@ func TestWriteState(t *testing.T) {
 	n.tool("cibadmin", "-C", "-o", "resources", "-X", `<primitive id="web" class="ocf" provider="heartbeat" type="IPaddr2">`+
 		`<meta_attributes id="web-meta"><nvpair id="web-role" name="target-role" value="Stopped"/></meta_attributes>`+
 		`<instance_attributes id="web-params"><nvpair id="web-ip" name="ip" value="198.51.100.100"/></instance_attributes></primitive>`)
-	n.tool("crm_standby", "-v", "on")
-	to := filepath.Join("testdata", commit)
-	keep := func(name string, data []byte) {
-		t.Helper()
-		if err := errors.Join(os.MkdirAll(filepath.Dir(filepath.Join(to, name)), 0o755), os.WriteFile(filepath.Join(to, name), data, 0o644)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	keep("said/configuration.xml", []byte(n.tool("cibadmin", "-Q", "-o", "configuration")))
-	keep("said/quorum", []byte(n.tool("corosync-quorumtool", "-s")))
+	n.tool("crm_attribute", "-N", "node1", "-n", "rack", "-v", "left")
+	n.tool("cibadmin", "-C", "-o", "resources", "-X", monitoredResource)
+	n.until(`operation_key="monitored_monitor_60000"`, "cibadmin", "-Q", "-o", "status")
+	n.tool("cibadmin", "-C", "-o", "resources", "-X", slowResource)
+	n.until(`operation_key="slow_start_0"`, "cibadmin", "-Q", "-o", "status")
+
+	files := n.cibWithUnsettledChanges()
+	files["journal"] = n.read(journalPath)
+	files["said/status.xml"] = []byte(n.tool("cibadmin", "-Q", "-o", "status"))
+	files["said/configuration.xml"] = []byte(n.tool("cibadmin", "-Q", "-o", "configuration"))
+	files["said/quorum"] = []byte(n.tool("corosync-quorumtool", "-s"))
 	stop()
-	for _, name := range []string{"var/lib/corosync/ringid_1", "var/lib/pacemaker/cib/cib.xml", "var/lib/pacemaker/cib/cib-1.raw", "qdisk"} {
-		data, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
+	files["ringid_1"] = n.read("var/lib/corosync/ringid_1")
+	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00") // The rest is for other nodes.
+	for name, data := range files {
+		path := filepath.Join("testdata", commit, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		if name == "qdisk" { // the rest is for more nodes
-			data = bytes.TrimRight(data, "\x00")
-		}
-		keep(filepath.Base(name), data)
 	}
+}
+
+// cibWithUnsettledChanges returns the CIB's files as a power loss would leave them
+// right after two writes: the change log has both, and cib.xml has neither.
+func (n *node) cibWithUnsettledChanges() map[string][]byte {
+	n.t.Helper()
+	const attempts = 10
+	for i := range attempts {
+		marker := fmt.Sprintf("logged-%d", i)
+		n.tool("crm_attribute", "-n", "first", "-v", marker)
+		n.tool("crm_attribute", "-N", "node1", "-n", "rack", "-v", marker)
+		files := map[string][]byte{"cib.xml": n.read(cibDir + "/cib.xml")}
+		backup := ""
+		for k := 0; n.has(fmt.Sprintf("%s/cib-%d.raw", cibDir, k)); k++ {
+			backup = fmt.Sprintf("cib-%d.raw", k)
+		}
+		files[backup] = n.read(cibDir + "/" + backup)
+		files[changeLog] = n.read(cibDir + "/" + changeLog)
+		// On a busy machine cib.xml may have caught up in the meantime.
+		if !bytes.Contains(n.read(cibDir+"/cib.xml"), []byte(marker)) {
+			return files
+		}
+	}
+	n.t.Fatalf("cib.xml was up to date after each of %d attempts", attempts)
+	return nil
 }
 
 // A node is one that runs an installed release.
@@ -106,9 +149,20 @@ func (n *node) write(name string, data []byte) {
 	}
 }
 
+func (n *node) read(name string) []byte {
+	n.t.Helper()
+	return read(n.t, n.root, name)
+}
+
+func (n *node) has(name string) bool {
+	_, err := os.Stat(filepath.Join(n.root, name))
+	return err == nil
+}
+
 func (n *node) command(ctx context.Context, argv ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, n.program, argv...)
-	cmd.Env = append(os.Environ(), "QUORATE_ROOT="+n.root)
+	cmd.Env = append(os.Environ(), "QUORATE_ROOT="+n.root, "QUORATE_PROGRAM="+n.program,
+		"OCF_RA_PATH="+filepath.Join(n.program, "../../lib/quorate/ocf"))
 	return cmd
 }
 
@@ -157,13 +211,16 @@ func (n *node) until(want string, argv ...string) {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
 	defer cancel()
+	var last []byte
 	for {
 		out, err := n.command(ctx, argv...).CombinedOutput()
 		if strings.Contains(string(out), want) {
 			return
 		}
 		if ctx.Err() != nil {
-			n.t.Fatalf("%v does not say %q: %v\n%s", argv, want, err, out)
+			n.t.Fatalf("%v does not say %q: %v\n%s", argv, want, err, last)
 		}
+		last = out
+		<-time.After(100 * time.Millisecond)
 	}
 }
