@@ -104,7 +104,7 @@ type Change struct {
 // concurrent use.
 type Store interface {
 	// Do carries out one request. A write of the configuration returns when it is
-	// applied, held by a majority of the replicas and durable on this node, one of
+	// applied and durable on this node and on a majority of the replicas, one of
 	// the status section when it is applied and held; its place in the order is the
 	// same on all nodes.
 	//
@@ -195,6 +195,11 @@ type AttrUpdate struct {
 // value says why: "disk full", "read-only" or "failed". It is gone when the node can
 // store again.
 const AttrStorage = "cib-not-stored"
+
+// AttrDiscarded is the transient attribute of a node that has saved a configuration whose changes
+// were lost in a merge. Its value is the number and the version of the latest one, such as "3 0.42".
+// The attribute is removed when all of them have been restored or dismissed.
+const AttrDiscarded = "cib-discarded"
 
 // An Attr is one transient node attribute.
 type Attr struct {

@@ -205,6 +205,25 @@ func (t *Table) Forget(nodeID string) {
 	delete(t.spots, nodeID)
 }
 
+// ForgetPrivate drops the private attributes of a node.
+func (t *Table) ForgetPrivate(nodeID string) {
+	for key, e := range t.entries {
+		if key.NodeID == nodeID && e.Private {
+			t.drop(key)
+		}
+	}
+}
+
+// Restore adds entries that another table had, as far as there is space.
+func (t *Table) Restore(entries []Entry) {
+	t.init()
+	for _, e := range entries {
+		if _, known := t.entries[e.Key]; known || t.space() {
+			t.put(e)
+		}
+	}
+}
+
 // Entries gives what is remembered, sorted by node and name.
 func (t *Table) Entries() []Entry {
 	all := make([]Entry, 0, len(t.entries))

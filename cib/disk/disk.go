@@ -51,6 +51,7 @@ type Store struct {
 	log changes
 	// stored is the document that the folder has, bare. Changes may rest on it if sure.
 	stored *etree.Element
+	mark   Mark // of stored
 	sure   bool
 	digest string // of cib.xml, until a change names it
 	size   int    // of cib.xml
@@ -88,7 +89,7 @@ func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
 // none.
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
-	s.stored, s.sure, s.digest, s.ahead = nil, false, "", 0
+	s.stored, s.mark, s.sure, s.digest, s.ahead = nil, Mark{}, false, "", 0
 	older := s.older()
 	s.next = 0
 	if len(older) > 0 {
@@ -138,7 +139,7 @@ func (s *Store) forward(f file, latest bool, notes []Note) (*etree.Element, []No
 		}
 		root = next
 	}
-	s.stored, s.digest = bare(root), f.digest
+	s.stored, s.mark, s.digest = bare(root), f.mark.after(list), f.digest
 	if s.sure = latest && len(list) == 0 && f.digest != ""; s.sure {
 		s.size = f.size
 	} else {
@@ -220,30 +221,43 @@ func (s *Store) setAside() string {
 // so by their changes where that is possible. When it returns nil, the last one survives
 // a power loss. cib.xml is as it was: [Store.Settle] brings it up to date.
 func (s *Store) Add(versions ...*etree.Element) error {
+	marked := make([]Marked, len(versions))
+	for i, root := range versions {
+		marked[i].Root = root
+	}
+	return s.AddMarked(marked...)
+}
+
+// AddMarked is like [Store.Add], and stores each version atomically with its mark.
+func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
 	if !s.sure || s.log.part != nil && !s.log.attached() || s.Lost() {
-		return s.Save(newest)
+		return s.save(newest)
 	}
 	base := s.digest
 	var records []byte
-	last := s.stored
-	for _, root := range versions {
-		next := bare(root)
+	last, mark := s.stored, s.mark
+	for _, v := range versions {
+		next := bare(v.Root)
 		n := len(records)
-		if records = s.log.appendRecord(records, base, last, next); len(records) > n {
-			base = ""
+		records = s.log.appendRecord(records, base, v.Mark.since(mark), last, next)
+		if len(records) > n {
+			base, mark = "", v.Mark
 		}
 		last = next
 	}
-	if len(records) == 0 {
-		return nil
+	if len(records) > 0 {
+		if err := s.log.write(records); err != nil {
+			s.sure = false // the records may be there or not: nothing may rest on them
+			return s.save(newest)
+		}
+		s.stored, s.mark, s.digest = last, mark, ""
 	}
-	if err := s.log.write(records); err != nil {
-		s.sure = false // the records may be there or not: nothing may rest on them
-		return s.Save(newest)
-	}
-	s.stored, s.digest = last, ""
 	s.ahead += len(records)
+	if mark != newest.Mark {
+		// Older releases cannot read a record without a change, so a new mark alone goes to cib.xml.
+		return s.save(newest)
+	}
 	if s.log.size >= s.log.full && s.Settle() == nil { // else later: the changes are stored
 		s.log.end()
 	}
@@ -255,19 +269,25 @@ func (s *Store) Settle() error {
 	if s.ahead == 0 {
 		return nil
 	}
-	return s.Save(s.stored)
+	return s.save(Marked{Root: s.stored, Mark: s.mark})
 }
 
 // Save replaces the stored document. When it returns nil, the document
 // survives a power loss.
-func (s *Store) Save(root *etree.Element) error {
-	data := Encode(root)
+func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: root}) }
+
+func (s *Store) save(v Marked) error {
+	root := v.Root
+	data := encode(v)
+	// A new mark alone must not push an older configuration out of the backups.
+	sameConfig := s.sure && s.ahead == 0 && v.Mark != s.mark &&
+		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {
 		return err
 	}
 	// Pacemaker refuses a file whose signature does not match, and takes one without.
 	unsign(s.path())
-	if _, err := os.Lstat(s.path()); err == nil {
+	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
 		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
 		_ = os.Remove(old)
 		unsign(old)
@@ -284,6 +304,7 @@ func (s *Store) Save(root *etree.Element) error {
 		return fmt.Errorf("disk: save CIB: %w", err)
 	}
 	s.stored, s.sure, s.digest, s.size, s.ahead = bare(root), true, seal(data), len(data), 0
+	s.mark = v.Mark
 	return nil
 }
 
@@ -296,8 +317,10 @@ const (
 )
 
 // Encode gives the content of a file: document without status, and digest.
-func Encode(root *etree.Element) []byte {
-	data := document.Format(bare(root))
+func Encode(root *etree.Element) []byte { return encode(Marked{Root: root}) }
+
+func encode(v Marked) []byte {
+	data := v.Mark.appendComment(document.Format(bare(v.Root)))
 	sum := sha256.Sum256(data)
 	return append(data, sealBegin+hex.EncodeToString(sum[:])+sealEnd...)
 }
@@ -355,6 +378,7 @@ func Read(path string) (*etree.Element, error) {
 type file struct {
 	root   *etree.Element
 	digest string // "" where it has none
+	mark   Mark
 	size   int
 	again  func() *etree.Element // reads it once more
 }
@@ -381,5 +405,5 @@ func read(path string) (file, error) {
 		root, _ := Decode(data) // it was decoded before
 		return root
 	}
-	return file{root, seal(data), len(data), again}, err
+	return file{root: root, digest: seal(data), mark: markIn(data), size: len(data), again: again}, err
 }

@@ -23,6 +23,7 @@ import (
 // with a checksum and the number of bytes of all that follows the line. The first
 // patchset makes the change, the second one takes it back. base is the digest of the
 // cib.xml that the change rests on; without it the change rests on the one before.
+// The attributes head and mark hold the document's [Mark] after the change.
 const recordHead = "change %08x %d\n"
 
 // maxHead bounds the first line of a record.
@@ -33,10 +34,16 @@ var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc
 
 // appendRecord adds the record of a change, or nothing where there is none. Both
 // documents are bare.
-func (c *changes) appendRecord(b []byte, base string, old, next *etree.Element) []byte {
+func (c *changes) appendRecord(b []byte, base string, mark Mark, old, next *etree.Element) []byte {
 	e := document.New("change")
 	if base != "" {
 		document.Set(e, "base", base)
+	}
+	if mark.Base != "" {
+		document.Set(e, "mark", mark.Base)
+	}
+	if mark.Head != "" {
+		document.Set(e, "head", mark.Head)
 	}
 	begin := len(b)
 	b = document.AppendStartTag(b, e, false)
@@ -70,6 +77,7 @@ type Change struct {
 	// Forward makes the change, Back takes it back: patchsets with their versions.
 	Forward, Back *etree.Element
 	base          string
+	mark          Mark // Base is empty if it did not change
 }
 
 // recordLimits let a record have two documents in it, as a change can replace one.
@@ -93,5 +101,6 @@ func decodeRecord(body []byte) (Change, error) {
 	if len(diffs) != 2 {
 		return Change{}, fmt.Errorf("%w: a change in the log has %d patchsets, not 2", ErrDamaged, len(diffs))
 	}
-	return Change{Forward: diffs[0], Back: diffs[1], base: document.Get(e, "base")}, nil
+	mark := Mark{Base: document.Get(e, "mark"), Head: document.Get(e, "head")}
+	return Change{Forward: diffs[0], Back: diffs[1], base: document.Get(e, "base"), mark: mark}, nil
 }

@@ -5,6 +5,7 @@ package engine
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -103,10 +104,14 @@ type Engine struct {
 	failing atomic.Pointer[string]
 	out     queue[[]byte]
 	saves   queue[*replica.Persist]
-	watch   watchers
-	ctx     context.Context //nolint:containedctx // the life of the engine's goroutines
-	cancel  context.CancelFunc
-	done    sync.WaitGroup
+	// discards are the documents that lost changes in a merge and are not saved yet.
+	discards queue[*etree.Element]
+	snapshot snapshotFile
+	watch    watchers
+	ctx      context.Context //nolint:containedctx // the life of the engine's goroutines
+	cancel   context.CancelFunc
+	done     sync.WaitGroup
+	closed   sync.Once
 
 	// Owned by the run goroutine.
 	core    *replica.Core
@@ -161,58 +166,56 @@ func Open(cfg Config) (*Engine, error) {
 	e.watch.clk = cfg.Clock
 	e.out.init()
 	e.saves.init()
-	root, err := e.load()
+	e.discards.init()
+	stored, err := e.load()
 	if err != nil {
 		return nil, err
 	}
-	e.core = replica.New(root)
-	e.present.Store(newPresent(root, 1))
+	e.core = replica.Start(stored)
+	e.present.Store(newPresent(e.core.Root(), 1))
 	if e.met, err = newMetrics(cfg.Metrics, e); err != nil {
 		return nil, err
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
-	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.tellStorage} {
+	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.tellStorage, e.keepSnapshot} {
 		e.done.Go(f)
 	}
 	return e, nil
 }
 
-func (e *Engine) load() (*etree.Element, error) {
+// load reads what earlier processes have stored.
+func (e *Engine) load() (replica.Config, error) {
 	e.disk = storage{wait: firstSave, restart: make(chan struct{}), awaited: make(chan struct{}, 1), bornStale: stale(e.cfg.Dir)}
-	var root *etree.Element
+	stored := replica.Config{Seed: rand.Text(), Now: e.clk.Wall()}
 	if e.cfg.Dir != "" {
 		var err error
-		if e.disk.store, err = disk.Open(e.cfg.Dir, e.cfg.Backups); err != nil {
-			return nil, err
+		e.disk.store, err = disk.Open(e.cfg.Dir, e.cfg.Backups)
+		if err != nil {
+			return stored, err
 		}
-		var notes []disk.Note
-		root, notes = e.disk.store.Load()
+		root, notes := e.disk.store.Load()
 		for _, n := range notes {
 			e.cfg.Log.Warn("cib file", "what", n.Text, "file", n.File, "err", n.Err)
 		}
-		root = e.rescued(root)
+		e.disk.mark = replica.Mark(e.disk.store.Mark())
+		if len(notes) > 0 {
+			e.disk.mark = e.disk.mark.Doubted()
+		}
+		stored.Root = e.rescued(root)
+		stored.Mark = e.disk.mark
 	}
-	if root == nil {
-		root = document.Empty("")
-		document.SetVersions(root, 0, 0, 0)
-		document.Set(root, "cib-last-written", e.clk.Wall().Format(operation.WrittenLayout))
+	if stored.Root == nil {
 		e.cfg.Log.Info("beginning with an empty configuration", "folder", e.cfg.Dir)
 	}
-	// What was true when it was written is not known to be true now.
-	if st := document.Child(root, "status"); st == nil {
-		document.Add(root, "status")
-	} else {
-		st.Child = nil
-	}
-	document.Unset(root, "dc-uuid")
-	document.Set(root, "have-quorum", "0")
-	return root, nil
+	stored.Snapshot, stored.SnapshotAge = e.snapshot.open(e.cfg.RunDir)
+	return stored, nil
 }
 
 // Close stops the engine. Clients get ErrClosed.
 func (e *Engine) Close() error {
 	e.cancel()
 	e.done.Wait()
+	e.closed.Do(e.leaveSnapshot)
 	e.watch.close(cib.ErrClosed)
 	return nil
 }
@@ -318,6 +321,12 @@ func (e *Engine) act(actions []replica.Action) {
 				continue
 			}
 			e.saves.putOver(a, maxVersions)
+		case *replica.Discard:
+			if e.disk.store != nil {
+				e.discards.putOver(a.Root, disk.MaxDiscarded)
+			}
+		case *replica.Checkpoint:
+			e.saveSnapshot(e.snapshot.number(), a.Snapshot)
 		case *replica.Answer:
 			if c := e.calls[a.ID]; c != nil {
 				delete(e.calls, a.ID)

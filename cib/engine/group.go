@@ -6,6 +6,7 @@ package engine
 import (
 	"context"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib/replica"
@@ -58,12 +59,11 @@ func (e *Engine) inGroup() error {
 	defer func() {
 		_ = e.post(e.ctx, &replica.Lost{}) // only the end of the engine prevents it
 	}()
-	sender := make(chan struct{})
-	go func() {
-		defer close(sender)
-		e.sendAll(ctx, cancel, g)
-	}()
-	defer func() { cancel(); <-sender }()
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	defer cancel()
+	helpers.Go(func() { e.sendAll(ctx, cancel, g) })
+	helpers.Go(func() { e.watchQuorum(ctx) })
 	for {
 		ev, err := g.Next(ctx)
 		if err != nil {
@@ -85,6 +85,35 @@ func (e *Engine) inGroup() error {
 			continue
 		}
 		if err := e.post(ctx, in); err != nil {
+			return err
+		}
+	}
+}
+
+// watchQuorum passes the quorum views to the replica until ctx ends.
+func (e *Engine) watchQuorum(ctx context.Context) {
+	for told := false; ctx.Err() == nil; {
+		err := e.passQuorum(ctx)
+		rest(ctx, e.clk, lastRetry, nil)
+		if ctx.Err() == nil && !told {
+			e.cfg.Log.Warn("quorum cannot be watched, so configuration changes may wait", "retry_every", lastRetry, "err", err)
+			told = true
+		}
+	}
+}
+
+func (e *Engine) passQuorum(ctx context.Context) error {
+	watch, err := e.cfg.Bus.WatchQuorum(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = watch.Close() }()
+	for {
+		view, err := watch.Next(ctx)
+		if err != nil {
+			return err
+		}
+		if err := e.post(ctx, &replica.Quorum{View: view}); err != nil {
 			return err
 		}
 	}

@@ -4,19 +4,15 @@
 package engine
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/disk"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/replica"
 )
@@ -42,6 +38,8 @@ type storage struct {
 	// bornStale: the process began like that, and another one would not help.
 	bornStale bool
 	unsaved   []*replica.Persist // versions of the document that are not stored yet
+	mark      replica.Mark       // of the latest version
+	discards  []*etree.Element   // to be saved before any version
 	rescued   bool               // what is unsaved is still with what the last process left
 	wait      time.Duration      // before what could not be stored is tried again
 	behind    bool               // cib.xml lacks changes
@@ -67,7 +65,7 @@ func (e *Engine) saveAll() {
 		select {
 		case <-e.saves.more:
 			rest(e.ctx, e.clk, e.disk.pace.turn(e.clk.Now()), e.disk.awaited)
-			e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
+			e.takeQueued()
 		case <-t.C():
 		case <-e.ctx.Done():
 			t.Stop()
@@ -95,8 +93,9 @@ func (e *Engine) pause() time.Duration {
 // saveLast leaves cib.xml as the document is.
 func (e *Engine) saveLast() {
 	var err error
-	if left := append(e.disk.unsaved, e.saves.all()...); len(left) > 0 {
-		err = e.disk.store.Add(left[len(left)-1].Root)
+	e.takeQueued()
+	if len(e.disk.unsaved) > 0 {
+		err = e.add()
 	}
 	if err = errors.Join(err, e.disk.store.Settle()); err != nil {
 		e.cfg.Log.Error("cib not stored at the end", "folder", e.cfg.Dir, "err", err)
@@ -107,7 +106,7 @@ func (e *Engine) saveLast() {
 // reports whether the engine goes on.
 func (e *Engine) saveOnce() bool {
 	if now := e.present.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
-		e.disk.unsaved = []*replica.Persist{{Root: now.root}} // the folder was emptied or is another one
+		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the folder was emptied or is another one
 	}
 	err := e.makeRoom(int(e.size.Load()))
 	switch {
@@ -146,12 +145,35 @@ func (e *Engine) saveOnce() bool {
 	return !e.outdated()
 }
 
-func (e *Engine) add() error {
-	versions := make([]*etree.Element, len(e.disk.unsaved))
-	for i, p := range e.disk.unsaved {
-		versions[i] = p.Root
+// takeQueued takes over what the replica wants stored. A discarded document is queued before the
+// version that replaces it, so it has to be taken afterwards.
+func (e *Engine) takeQueued() {
+	e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
+	if n := len(e.disk.unsaved); n > 0 {
+		e.disk.mark = e.disk.unsaved[n-1].Mark
 	}
-	return e.disk.store.Add(versions...)
+	all := append(e.disk.discards, e.discards.all()...)
+	e.disk.discards = all[max(0, len(all)-disk.MaxDiscarded):]
+}
+
+// add stores the unsaved versions. It overwrites no discarded document that it could not save first.
+func (e *Engine) add() error {
+	for len(e.disk.discards) > 0 {
+		saved, err := e.disk.store.Discard(e.disk.discards[0])
+		if err != nil {
+			return err
+		}
+		e.cfg.Log.Warn("discarded configuration saved",
+			"version", operation.VersionOf(e.disk.discards[0]).String(),
+			"file", saved.Path,
+			"restore_with", fmt.Sprint("quorate cib restore ", saved.Number))
+		e.disk.discards = e.disk.discards[1:]
+	}
+	versions := make([]disk.Marked, len(e.disk.unsaved))
+	for i, p := range e.disk.unsaved {
+		versions[i] = disk.Marked{Root: p.Root, Mark: disk.Mark(p.Mark)}
+	}
+	return e.disk.store.AddMarked(versions...)
 }
 
 // plan decides when cib.xml gets the changes that it lacks.
@@ -229,7 +251,9 @@ func (e *Engine) handOver() error {
 	if err != nil {
 		return err
 	}
-	if err := keep.Save(e.present.Load().root); err != nil {
+	e.takeQueued()
+	latest := disk.Marked{Root: e.present.Load().root, Mark: disk.Mark(e.disk.mark)}
+	if err := keep.AddMarked(latest); err != nil {
 		return err
 	}
 	close(e.disk.restart)
@@ -261,35 +285,9 @@ func (e *Engine) rescued(root *etree.Element) *etree.Element {
 		return root
 	}
 	e.cfg.Log.Warn("taking over the cib that the process before could not store", "version", operation.VersionOf(left).String())
-	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left}}, true
+	e.disk.mark = replica.Mark(s.Mark())
+	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
 	return left
-}
-
-// tellStorage keeps the attribute cib.AttrStorage of this node as the folder is.
-func (e *Engine) tellStorage() {
-	for e.sleep(time.Second) {
-		word := e.failing.Load()
-		e.mu.Lock()
-		id, name := e.id, e.name
-		e.mu.Unlock()
-		if word == nil || id == 0 || name == "" || e.met.mode() != replica.ModeReady {
-			continue
-		}
-		place := attrs.Place{Scope: attrs.ScopeStatus, NodeID: strconv.FormatUint(uint64(id), 10), Name: cib.AttrStorage}
-		said := ""
-		if found := attrs.Find(e.present.Load().root, place); len(found) > 0 {
-			said = document.Get(found[0], "value")
-		}
-		if said == *word {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(e.ctx, tellTimeout)
-		up := cib.AttrUpdate{Node: name, Name: cib.AttrStorage, Value: *word, Delete: *word == ""}
-		if err := e.SetAttr(ctx, up); err != nil && e.ctx.Err() == nil {
-			e.cfg.Log.Warn("attribute not set", "name", cib.AttrStorage, "err", err)
-		}
-		cancel()
-	}
 }
 
 // room refuses a change of the configuration that could not be stored. The status

@@ -29,6 +29,8 @@ const (
 	TickEvery = 500 * time.Millisecond
 	goOnAfter = 4
 	anewAfter = 8
+	// compareAfter is the number of ticks without a configuration write after which digests are compared.
+	compareAfter = 2
 )
 
 // An Event is one input of the core.
@@ -49,6 +51,9 @@ type Deliver struct {
 
 // Lost tells that the membership of the group ended.
 type Lost struct{}
+
+// Quorum delivers the messaging layer's quorum view: after each Joined, and whenever it changes.
+type Quorum struct{ View messaging.QuorumView }
 
 // Write submits a client's write. ID is the caller's, to be answered.
 type Write struct {
@@ -89,6 +94,7 @@ func (*Stored) event()     {}
 func (*TimerFired) event() {}
 func (*GiveUp) event()     {}
 func (*Tick) event()       {}
+func (*Quorum) event()     {}
 
 // An Action is one output of the core; actions are to be carried out in order.
 type Action interface{ action() }
@@ -110,7 +116,17 @@ type Publish struct {
 type Persist struct {
 	Index uint64
 	Root  *etree.Element
+	// Mark is stored atomically with Root, and returned in [Config.Mark] at the next start.
+	Mark Mark
 }
+
+// Discard saves a document whose changes were lost in a merge. The document must be on disk before
+// any later Persist is.
+type Discard struct{ Root *etree.Element }
+
+// Checkpoint saves a snapshot where it survives this process but not this boot. It must be saved, or
+// the previous snapshot removed, before any later action is run.
+type Checkpoint struct{ Snapshot *Snapshot }
 
 // Answer answers a Write or SetAttr.
 type Answer struct {
@@ -138,6 +154,8 @@ func (*Persist) action()    {}
 func (*Answer) action()     {}
 func (*StartTimer) action() {}
 func (*Notice) action()     {}
+func (*Discard) action()    {}
+func (*Checkpoint) action() {}
 
 // Mode is what a replica is at.
 type Mode string

@@ -28,12 +28,9 @@ func (c *Core) deliver(from messaging.MemberID, body []byte) {
 			return
 		}
 		c.apply(from, m)
-	case kindAck:
-		c.ack(from, m)
-	case kindAsk:
-		if c.mode == ModeReady && m.Tag == c.tag && from != c.self {
-			c.needAck = c.applied
-			c.sendAck()
+	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
+		if c.mode == ModeReady && m.Tag == c.tag {
+			c.deliverInGroup(from, m)
 		}
 	case kindResync:
 		if m.Tag != c.tag {
@@ -42,13 +39,34 @@ func (c *Core) deliver(from messaging.MemberID, body []byte) {
 		if c.mode == ModeReady {
 			c.along = slices.Clone(c.members)
 		}
-		c.beginMeeting(c.tag + "+")
+		c.beginMeeting(c.tag+"+", c.mode == ModeReady)
 	case kindGoOn:
 		c.goOn(m)
 	case kindState:
 		c.stated(from, m)
 	case kindPart:
 		c.received(from, m)
+	}
+}
+
+// deliverInGroup handles a message that is only valid in the group in which it was sent.
+func (c *Core) deliverInGroup(from messaging.MemberID, m message) {
+	switch m.Kind {
+	case kindAck:
+		c.echoed(from, m)
+	case kindAsk:
+		if from != c.self {
+			c.wantEcho(c.hasTerms())
+			c.wantEcho(false)
+		}
+	case kindRing:
+		c.ringReported(m.Ring)
+	case kindPromise:
+		c.promised(from, m)
+	case kindConfirm:
+		c.confirm(from, m)
+	case kindCompare:
+		c.compare()
 	}
 }
 
@@ -69,26 +87,29 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 		return
 	}
 	c.applied++
+	c.changes++
 	res, light, err := c.once(from, &m, o)
-	if c.applied%checkEvery == 0 {
-		c.checks = append(c.checks, check{c.applied, c.digest()})
-		c.checks = c.checks[max(0, len(c.checks)-maxChecks):]
+	if c.checkpointDue {
+		c.checkpoint()
 	}
-	if from == c.self {
-		if o != nil {
-			o.applied, o.pos, o.result, o.err = true, c.applied, res, err
-			if !light && !o.relaxed {
-				o.persist = c.persisted
-			}
-			c.waits = append(c.waits, o)
+	c.noteOutcome(from, &m, err)
+	durable := m.Kind == kindWrite && !m.Req.HeldOnly && !light && err == nil
+	if from != c.self {
+		onDisk := durable && c.hasTerms()
+		if m.All || c.echoes(from, onDisk) {
+			c.wantEcho(onDisk)
 		}
-		c.settle()
 		return
 	}
-	if m.All || c.tells(from) {
-		c.needAck = c.applied
-		c.sendAck()
+	if o != nil {
+		o.applied, o.pos, o.result, o.err = true, c.applied, res, err
+		if durable {
+			o.durable, o.persist, o.quorate = true, c.persisted, c.hadQuorum && c.hasTerms()
+			o.unconfirmed = c.hasTerms() && !c.auth.decided()
+		}
+		c.waits = append(c.waits, o)
 	}
+	c.settle()
 }
 
 // once carries a message out, or answers the repetition of a numbered request with
@@ -155,9 +176,6 @@ func (c *Core) flush(name string) {
 	}
 }
 
-// maxChecks bounds the digests kept for comparison.
-const maxChecks = 8
-
 func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, light bool, err error) {
 	out, err := c.writes.Next(c.root, req, meta)
 	if err != nil {
@@ -169,15 +187,16 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, ligh
 	old := c.root
 	c.root = out.Root
 	c.act(&Publish{Old: old, New: c.root, Client: meta.Client, Op: req.Op})
-	if out.Config {
+	revoked := c.trackTickets(old)
+	// The controllers' own changes give a document no rank: every DC makes them again.
+	if out.Config && !req.HeldOnly && c.hasTerms() {
+		c.record.count(c.group)
+		c.stampWrite()
+	}
+	if out.Config || revoked {
 		c.persist()
 	}
 	return out.Result, !out.Config, nil
-}
-
-func (c *Core) persist() {
-	c.persisted++
-	c.act(&Persist{Index: c.persisted, Root: c.root})
 }
 
 // updateOld carries an update out as the first release does.
@@ -205,49 +224,4 @@ func (c *Core) requests(reqs []cib.Request, user string) error {
 		}
 	}
 	return first
-}
-
-// tells says whether this member is one that must tell the origin what it has:
-// the next ones in the order of members, as many as make a majority with it.
-func (c *Core) tells(origin messaging.MemberID) bool {
-	o := slices.Index(c.members, origin)
-	me := slices.Index(c.members, c.self)
-	if o < 0 || me < 0 {
-		return false
-	}
-	n := len(c.members)
-	return (me-o+n)%n <= n/2
-}
-
-func (c *Core) sendAck() {
-	if c.ackOut || c.needAck <= c.sentAck {
-		return
-	}
-	c.ackOut, c.sentAck = true, c.applied
-	m := message{Kind: kindAck, Tag: c.tag, Pos: c.applied}
-	if n := len(c.checks); n > 0 {
-		m.ChkN, m.Chk = c.checks[n-1].n, c.checks[n-1].digest
-	}
-	c.send(m)
-}
-
-func (c *Core) ack(from messaging.MemberID, m message) {
-	if m.Tag != c.tag || c.mode != ModeReady {
-		return
-	}
-	if from == c.self {
-		c.ackOut = false
-		c.sendAck()
-		return
-	}
-	c.acked[from] = max(c.acked[from], m.Pos)
-	for _, ch := range c.checks {
-		if ch.n == m.ChkN && ch.digest != m.Chk {
-			c.notice(2, "replicas differ", "node", from.Node, "position", ch.n, "version", operation.VersionOf(c.root).String())
-			c.send(message{Kind: kindResync, Tag: c.tag})
-			c.checks = nil
-			break
-		}
-	}
-	c.settle()
 }

@@ -78,7 +78,7 @@ func (m *message) updates() []attrs.Update {
 func (c *Core) update(id uint64, up attrs.Update) {
 	switch {
 	case up.Flush:
-		c.submit(id, true, message{Kind: kindFlush, Name: up.Name})
+		c.submit(id, message{Kind: kindFlush, Name: up.Name})
 	case c.mode == ModeRefused || c.terms.version < sinceAttributes:
 		c.updateAlone(id, up)
 	default:
@@ -108,7 +108,7 @@ func (c *Core) updateAlone(id uint64, up attrs.Update) {
 		}
 		up.Value = have[0].Value
 	}
-	c.submit(id, true, message{Kind: kindAttr, Attr: &up, All: up.Everywhere})
+	c.submit(id, message{Kind: kindAttr, Attr: &up, All: up.Everywhere})
 }
 
 // gather sends the updates that wait, when those before them have come.
@@ -134,7 +134,7 @@ func (c *Core) gather() {
 			m.Attrs = append(m.Attrs, sentUpdate{sentFields(a.up.AttrUpdate), a.up.NodeID})
 			c.byID[a.id] = c.seq
 		}
-		o := &op{seq: c.seq, asks: list, body: encode(&m), relaxed: true, all: list[0].up.Everywhere}
+		o := &op{seq: c.seq, asks: list, body: encode(&m), all: list[0].up.Everywhere}
 		c.ops[o.seq], c.gathered = o, o.seq
 		c.sendOp(o)
 	}

@@ -20,53 +20,91 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// A Core is one replica. It is for one goroutine.
+// A Core is one replica. It is not safe for concurrent use.
 type Core struct {
-	self   messaging.MemberID
+	self   messaging.MemberID // zero while the replica is in no group
+	node   messaging.NodeID
 	root   *etree.Element
 	writes operation.Series // on root
 	table  attrs.Table
 	done   answers // of numbered requests
+	grants grants
+	record record
 
 	speaks protocol.Range // what this replica speaks
 	terms  terms          // of the latest meeting
 
-	mode    Mode
-	members []messaging.MemberID // but those that were refused
-	tag     string               // names the group and meeting
-	lineage string               // tag of the latest group in which this replica was ready
-	// along are those of that group's members that came along to this one.
-	along   []messaging.MemberID
-	splitAt cib.Version
-	// cut: this is the smaller part of a group that fell apart, whatever its
-	// document still says of quorum, until the next meeting.
-	cut bool
+	membership
+	ringState
+	position
+	storage
 
-	applied uint64 // writes applied since the group became ready
-	acked   map[messaging.MemberID]uint64
-	sentAck uint64 // position of the latest own ack
-	ackOut  bool   // an own ack is under way
-	needAck uint64 // position up to which others wait for us
-	checks  []check
+	ops      map[uint64]*op    // own writes, by sequence number
+	waits    []*op             // those of them that are applied and not answered, by position
+	byID     map[uint64]uint64 // the sequence number by the caller's; 0: it waits in asks
+	asks     []*ask            // updates of attributes that are not sent yet
+	gathered uint64            // sequence number of the updates under way, 0 for none
+	seq      uint64
+	stale    uint64 // the write that waited longest at the latest tick
 
-	ops       map[uint64]*op    // own writes, by sequence number
-	waits     []*op             // those of them that are applied and not answered, by position
-	byID      map[uint64]uint64 // the sequence number by the caller's; 0: it waits in asks
-	asks      []*ask            // updates of attributes that are not sent yet
-	gathered  uint64            // sequence number of the updates under way, 0 for none
-	seq       uint64
-	persisted uint64 // index of the latest Persist
-	stored    uint64
-
-	meet  meeting
-	stale uint64 // the write that waited longest at the latest tick
-	doubt bool   // a neighbour hangs: every member is to echo
-	out   []Action
+	meet meeting
+	out  []Action
 }
 
-type check struct {
-	n      uint64
-	digest string
+// membership is what a replica knows about its group and the groups before it.
+type membership struct {
+	mode    Mode
+	members []messaging.MemberID // without those that were refused
+	tag     string               // names the group and meeting
+	lineage string               // tag of the latest group in which this replica was ready
+	group   string               // a short name for lineage that no other group has
+	// along lists the members of that group that are still members.
+	along   []messaging.MemberID
+	metSize int             // number of members at the latest meeting
+	splitAt cib.Version     // the version at the latest meeting, or when members last left
+	had     map[string]bool // see [ownAttrs.Had]
+	// cut is set if this is the smaller part of a group that fell apart, until the next meeting.
+	cut bool
+	// witnesses are the members' nodes whose records say that they are voters.
+	witnesses []messaging.NodeID
+	auth      authority
+	hadQuorum bool // the latest known standing was above standingNone
+}
+
+// ringState is what a replica knows about the ring.
+type ringState struct {
+	watchesRing bool // Quorum events are delivered
+	seed        string
+	ringID      messaging.RingID // the latest ring that any event has named
+	ring        *ringReport      // the latest quorum view
+	reportSeq   uint64           // the sequence number of that view's ring
+}
+
+// position is the progress of the present group. It starts from zero in each group.
+type position struct {
+	applied    uint64 // number of writes applied
+	acked      map[messaging.MemberID]echo
+	own        echoing
+	doubt      bool // a neighbor hangs or cannot store, so every member has to echo
+	confirming bool // a confirmation from this member is in flight
+	checks     []check
+	outcomes   outcomes
+	compareIn  int  // ticks until digests are compared; 0 if no comparison is due
+	resyncing  bool // this member has asked for a meeting
+}
+
+// storage is what a replica knows about its disk and its snapshot.
+type storage struct {
+	persisted  uint64 // index of the latest Persist
+	mark       Mark   // of the latest Persist
+	stored     uint64 // index of the latest Persist that succeeded
+	unstored   []unstored
+	diskFailed bool   // the latest Stored reported an error
+	promiseAt  uint64 // index of the Persist with the proposed term; 0 once that is reported
+
+	resume        *savedStatus // left by the previous process; nil after the first meeting
+	changes       uint64
+	checkpointDue bool // the write being applied has changed a ticket
 }
 
 // op is an own write under way.
@@ -76,19 +114,30 @@ type op struct {
 	body    []byte
 	sent    bool
 	applied bool
-	relaxed bool   // no disk is waited for
 	all     bool   // every member must have it
 	asks    []*ask // the updates of attributes that it carries
 	pos     uint64 // in the group, once applied
 	persist uint64 // index that must be stored
 	enough  bool   // enough members have it
-	result  cib.Result
-	err     error
+	durable bool   // it has to be on enough disks, not only in enough memories
+	// unconfirmed is set while the write lacks the stamp of the present group.
+	unconfirmed bool
+	quorate     bool // the group had quorum when the write was applied
+	result      cib.Result
+	err         error
 }
 
-// New makes a replica with the document from disk.
+// New creates a replica for a document that has no record. The replica expects no [Quorum] events
+// and proposes no terms. A daemon uses [Start].
 func New(root *etree.Element) *Core {
-	return &Core{root: root, mode: ModeAlone, speaks: protocol.Range{Oldest: Oldest, Newest: Newest}, ops: map[uint64]*op{}, byID: map[uint64]uint64{}}
+	return &Core{
+		root:       root,
+		grants:     grants{}.follow(root, ""),
+		speaks:     protocol.Range{Oldest: Oldest, Newest: Newest},
+		membership: membership{mode: ModeAlone, had: map[string]bool{}},
+		ops:        map[uint64]*op{},
+		byID:       map[uint64]uint64{},
+	}
 }
 
 // Root gives the document. It is not to be changed.
@@ -97,23 +146,29 @@ func (c *Core) Root() *etree.Element { return c.root }
 // Mode tells what the replica is at.
 func (c *Core) Mode() Mode { return c.mode }
 
-// Waiting tells whether the core wants to be told how time passes.
-func (c *Core) Waiting() bool { return c.mode == ModeMeeting || len(c.waits) > 0 }
-
-// AwaitsDisk reports whether an answer waits for [Stored].
-func (c *Core) AwaitsDisk() bool {
-	return slices.ContainsFunc(c.waits, func(o *op) bool { return o.persist > c.stored })
+// Waiting reports whether the core needs [Tick] events.
+func (c *Core) Waiting() bool {
+	return c.mode == ModeMeeting || len(c.waits) > 0 || c.mode == ModeReady && c.compareIn > 0
 }
 
-// tick helps along what waits for a member that hangs.
+// AwaitsDisk reports whether an answer, on this node or another, waits for [Stored].
+func (c *Core) AwaitsDisk() bool {
+	return c.promiseAt > 0 || c.own.wanted.durable > c.progress().durable ||
+		slices.ContainsFunc(c.waits, func(o *op) bool { return o.persist > c.stored })
+}
+
+// tick handles members that hang, and the comparison of digests.
 func (c *Core) tick() {
-	switch {
-	case c.mode == ModeMeeting:
+	if c.mode == ModeMeeting {
 		c.hurry()
-	case len(c.waits) > 0 && !c.waits[0].enough:
+	}
+	if c.mode != ModeReady {
+		return
+	}
+	c.compareWhenQuiet()
+	if len(c.waits) > 0 && !c.waits[0].enough {
 		if c.stale == c.waits[0].seq {
-			c.doubt = true
-			c.send(message{Kind: kindAsk, Tag: c.tag})
+			c.askAll()
 		}
 		c.stale = c.waits[0].seq
 	}
@@ -133,8 +188,10 @@ func (c *Core) Step(ev Event) []Action {
 	c.out = c.out[:0]
 	switch ev := ev.(type) {
 	case *Joined:
-		c.self = ev.Self
+		c.self, c.node = ev.Self, ev.Self.Node
 		c.sendWaiting()
+	case *Quorum:
+		c.ringChanged(ev.View)
 	case *View:
 		c.view(ev.Change)
 	case *Deliver:
@@ -142,7 +199,7 @@ func (c *Core) Step(ev Event) []Action {
 	case *Lost:
 		c.lost()
 	case *Write:
-		c.submit(ev.ID, ev.Req.HeldOnly, message{Kind: kindWrite, Req: (*sentRequest)(&ev.Req), Meta: &ev.Meta})
+		c.submit(ev.ID, message{Kind: kindWrite, Req: (*sentRequest)(&ev.Req), Meta: &ev.Meta})
 	case *SetAttr:
 		c.update(ev.ID, ev.Up)
 	case *Stored:
@@ -203,7 +260,7 @@ func (c *Core) send(m message) {
 	c.act(&Multicast{Body: encode(&m)})
 }
 
-func (c *Core) submit(id uint64, relaxed bool, m message) {
+func (c *Core) submit(id uint64, m message) {
 	if c.mode == ModeRefused {
 		c.act(&Answer{ID: id, Err: c.refused()})
 		return
@@ -215,7 +272,7 @@ func (c *Core) submit(id uint64, relaxed bool, m message) {
 	c.seq++
 	all := m.All
 	m.Proto, m.Seq, m.All = uint8(c.terms.version), c.seq, all || c.doubt
-	o := &op{id: id, seq: c.seq, body: encode(&m), relaxed: relaxed, all: all}
+	o := &op{id: id, seq: c.seq, body: encode(&m), all: all}
 	c.ops[c.seq] = o
 	c.byID[id] = c.seq
 	c.sendOp(o)
@@ -263,52 +320,6 @@ func (c *Core) finish(o *op) {
 	c.act(&Answer{ID: o.id, Result: o.result, Err: o.err})
 }
 
-// settle answers what may be answered.
-func (c *Core) settle() {
-	left := c.waits[:0]
-	for _, o := range c.waits {
-		if !o.enough {
-			need := len(c.members) / 2
-			if o.all {
-				need = len(c.members) - 1
-			}
-			o.enough = c.holders(o.pos) >= need
-		}
-		if o.err != nil || (o.enough && o.persist <= c.stored) {
-			c.finish(o)
-			continue
-		}
-		left = append(left, o)
-	}
-	clear(c.waits[len(left):])
-	c.waits = left
-}
-
-// holders counts the other members that told that they have a position.
-func (c *Core) holders(pos uint64) int {
-	n := 0
-	for _, m := range c.members {
-		if m != c.self && c.acked[m] >= pos {
-			n++
-		}
-	}
-	return n
-}
-
-func (c *Core) storedTo(ev *Stored) {
-	if ev.Err == nil {
-		c.stored = max(c.stored, ev.Index)
-		c.settle()
-		return
-	}
-	for _, o := range c.waits {
-		if o.persist > c.stored && o.persist <= ev.Index {
-			o.err = &cib.Error{Code: cib.CodeError, Msg: "Change is in effect, but could not be stored on this node: " + ev.Err.Error(), What: cib.OutcomeMade}
-		}
-	}
-	c.settle()
-}
-
 // lost forgets the group. What was sent may or may not happen elsewhere.
 func (c *Core) lost() {
 	for _, o := range c.ordered() {
@@ -318,6 +329,9 @@ func (c *Core) lost() {
 		}
 	}
 	c.waits = nil
+	c.parted()
+	c.auth, c.promiseAt, c.position = authority{}, 0, position{}
+	c.ring, c.ringID = nil, messaging.RingID{}
 	c.self, c.members, c.mode = messaging.MemberID{}, nil, ModeAlone
 	c.lineage, c.tag, c.along = "", "", nil
 	c.meet, c.terms = meeting{}, terms{}
@@ -326,6 +340,12 @@ func (c *Core) lost() {
 // view handles a change of the group.
 func (c *Core) view(ch *messaging.ConfigChange) {
 	before := c.members
+	if ch.Ring.Seq >= c.ringID.Seq {
+		c.ringID = ch.Ring
+	}
+	if c.resume != nil && c.resume.Ring != ch.Ring {
+		c.resume = nil // nodes have come or gone since, or this one's stack was restarted
+	}
 	if len(ch.Joined) > 0 || len(c.without(ch.Members)) == 0 {
 		c.terms.refused = nil // somebody may have been upgraded, or only they are left
 	}
@@ -334,19 +354,15 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 		c.along = before
 		c.shrunk(before)
 	}
+	wereAlong := len(c.along)
 	c.along = slices.DeleteFunc(slices.Clone(c.along), func(m messaging.MemberID) bool {
 		is := func(ch messaging.MemberChange) bool { return ch.Member == m }
 		return slices.ContainsFunc(ch.Joined, is) || slices.ContainsFunc(ch.Left, is)
 	})
-	gone := map[messaging.NodeID]bool{}
-	for _, l := range ch.Left {
-		if l.Reason == messaging.ReasonNodeDown {
-			gone[l.Member.Node] = true
-		}
+	if len(c.along) < wereAlong {
+		c.auth = authority{} // those who left may have continued without this member
 	}
-	for node := range gone {
-		c.table.Forget(fmt.Sprint(node))
-	}
+	c.forgetDeparted(ch.Left)
 	if c.mode == ModeRefused && c.terms.refused != nil {
 		return
 	}
@@ -354,51 +370,32 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 		c.notice(0, "member left", "members", len(c.members))
 		// The same members may have been a group before: the tag tells the two apart.
 		c.newGroup(chain(c.tag, ch))
+		c.settle()
 		if c.table.Pending() && c.members[0] == c.self {
 			c.send(message{Kind: kindFlush})
 		}
 		return
 	}
-	c.beginMeeting(tagOf(ch))
-}
-
-// shrunk answers the applied writes that wait for other members: all that came
-// along have them.
-func (c *Core) shrunk(before []messaging.MemberID) {
-	along := 0
-	for _, m := range before {
-		if slices.Contains(c.members, m) {
-			along++
-		}
-	}
-	if along < len(before) {
-		c.splitAt = operation.VersionOf(c.root)
-	}
-	c.cut = c.cut || 2*along < len(before)
-	for _, o := range c.waits {
-		if o.enough {
-			continue
-		}
-		if 2*along >= len(before) {
-			o.enough = true
-			continue
-		}
-		o.err = &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeMade, Msg: fmt.Sprintf(
-			"Change is in effect on a part of the cluster (%d of %d nodes) that may have to give way to the other", along, len(before))}
-	}
+	c.beginMeeting(tagOf(ch), false)
 	c.settle()
 }
 
-// newGroup begins the counting of positions anew.
+// newGroup starts counting positions from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	c.applied, c.sentAck, c.needAck, c.ackOut = 0, 0, 0, false
-	c.acked = map[messaging.MemberID]uint64{}
-	c.checks, c.doubt = nil, false
-	for _, o := range c.waits {
-		o.pos = 0 // all that are here have it
+	// Tags repeat if the messaging layer has lost its ring number.
+	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
+	c.position = position{acked: map[messaging.MemberID]echo{}}
+	c.changes++
+	for i := range c.unstored {
+		c.unstored[i].pos = 0
 	}
-	c.settle()
+	for _, o := range c.waits {
+		o.pos = 0 // all members have applied it
+	}
+	c.unconfirm()
+	c.resetAuthority()
+	c.checkpoint()
 }
 
 // tagOf names a group by its ring and members. A meeting has a member or a ring

@@ -218,6 +218,7 @@ func TestWhenTheGroupShrinksWritesAreAnsweredByTheMajorityOnly(t *testing.T) {
 		}
 		r.sent = nil // the echo is lost with the group
 		r.group(tc.nodes, nil, tc.left)
+		r.flow(tc.nodes...)
 		if !r.answered(7) || (r.answers[7] == nil) != tc.acked {
 			t.Errorf("with %v: answered %t, %v", tc.nodes, r.answered(7), r.answers[7])
 		}

@@ -5,27 +5,26 @@ package replica
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
-	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // meeting is the state of a meeting.
 type meeting struct {
-	states map[messaging.MemberID]state
+	states statements
 	out    map[messaging.MemberID]protocol.Range // members that hang, with what they speak
 	ticks  int                                   // since something happened
+	// unsent is this member's statement while it waits for the other members of its snapshot.
+	unsent *state
+	voters []messaging.MemberID // the members whose statements count
 	chosen *choice
 	config collector
 	status collector
@@ -45,13 +44,8 @@ type collector struct {
 	done        bool
 }
 
-// choice is what all members compute from the same statements.
-type choice struct {
-	config, status messaging.MemberID
-	merged         bool // configuration and status come from different documents
-}
-
-func (c *Core) beginMeeting(tag string) {
+// beginMeeting states what this member has. sameGroup is set if the members only compare their documents.
+func (c *Core) beginMeeting(tag string, sameGroup bool) {
 	// Held writes of an unfinished meeting are unknown to newcomers: all drop
 	// them, and their origins send them again.
 	again := []*op{}
@@ -62,17 +56,42 @@ func (c *Core) beginMeeting(tag string) {
 			}
 		}
 	}
-	st := state{
-		Version: operation.VersionOf(c.root), Digest: c.digest(), Min: int(c.speaks.Oldest), Max: int(c.speaks.Newest),
-		Lineage: c.lineage, Running: c.lineage != "",
-	}
-	st.Quorate = st.Running && !c.cut && c.root.SelectAttrValue("have-quorum", "0") == "1"
+	st := c.statement(sameGroup)
 	c.mode, c.tag = ModeMeeting, tag
-	c.meet = meeting{states: map[messaging.MemberID]state{}, out: map[messaging.MemberID]protocol.Range{}}
-	c.send(message{Kind: kindState, Tag: tag, St: &st})
+	c.meet = meeting{states: statements{}, out: map[messaging.MemberID]protocol.Range{}, unsent: &st}
+	if c.resume == nil || st.Resumed {
+		c.sendStatement()
+	}
 	for _, o := range again {
 		c.sendOp(o)
 	}
+}
+
+func (c *Core) statement(sameGroup bool) state {
+	st := state{
+		Version: operation.VersionOf(c.root),
+		Digest:  c.digest(),
+		Lineage: c.lineage,
+		Running: c.lineage != "",
+		Quorate: c.claimsQuorum(sameGroup),
+		Min:     int(c.speaks.Oldest),
+		Max:     int(c.speaks.Newest),
+	}
+	if c.speaks.Newest < sinceTerms {
+		return st
+	}
+	st.Record, st.Configured, st.Own = c.record, configured(c.root), c.ownAttrs()
+	st.InTerm = c.auth.established
+	st.Survivor = st.InTerm && c.auth.standing == standingQuorum && c.record.Written.Term == c.auth.term
+	if c.mayResume() {
+		st.Resumed, st.ResumedAt = true, c.resume.Version
+	}
+	return st
+}
+
+func (c *Core) sendStatement() {
+	c.send(message{Kind: kindState, Tag: c.tag, St: c.meet.unsent})
+	c.meet.unsent = nil
 }
 
 // hold keeps a write for the end of the meeting. All members drop the same ones, by
@@ -119,9 +138,15 @@ func (c *Core) tryChoose() {
 		return
 	}
 	voters = c.without(voters)
-	ch := choose(voters, c.meet.states)
-	c.meet.chosen, c.meet.ticks = &ch, 0
+	var ch choice
+	if c.hasTerms() {
+		ch = c.meet.states.only(voters).rank(voters)
+	} else {
+		ch = c.meet.states.only(voters).rankLegacy(voters)
+	}
+	c.meet.voters, c.meet.chosen, c.meet.ticks = voters, &ch, 0
 	if len(voters) == len(c.members) && c.agreed() {
+		c.adoptRecord(ch)
 		c.ready()
 		return
 	}
@@ -148,6 +173,10 @@ func (c *Core) hurry() {
 		return
 	}
 	if c.meet.ticks < goOnAfter {
+		return
+	}
+	if c.meet.unsent != nil {
+		c.sendStatement()
 		return
 	}
 	var out []messaging.MemberID
@@ -182,60 +211,21 @@ func (c *Core) goOn(m message) {
 	c.tryChoose()
 }
 
-// agreed tells whether all members have the same already.
+// agreed reports whether all members have the same state already.
 func (c *Core) agreed() bool {
 	first := c.meet.states[c.members[0]]
 	for _, m := range c.members {
-		if c.meet.states[m].Digest != first.Digest {
+		st := c.meet.states[m]
+		if st.Digest != first.Digest || c.hasTerms() && st.offersSnapshot() {
 			return false
 		}
 	}
 	return true
 }
 
-// choose decides whose configuration and whose status the group goes on with.
-// After the administrator's word (admin_epoch) the side that had quorum wins,
-// whatever its version: what it acknowledged must survive, and a node that was
-// cut off may have counted further on its own (it became its own DC).
-func choose(members []messaging.MemberID, states map[messaging.MemberID]state) choice {
-	// size counts the members that stood together and have the same.
-	size := func(st state) int {
-		n := 0
-		for _, m := range members {
-			if o := states[m]; o.Digest == st.Digest && o.Lineage == st.Lineage && o.Running == st.Running {
-				n++
-			}
-		}
-		return n
-	}
-	ints := func(b bool) int {
-		if b {
-			return 1
-		}
-		return 0
-	}
-	byConfig := func(a, b messaging.MemberID) int {
-		x, y := states[a], states[b]
-		return cmp.Or(cmp.Compare(x.Version.AdminEpoch, y.Version.AdminEpoch),
-			cmp.Compare(ints(x.Quorate), ints(y.Quorate)),
-			x.Version.Compare(y.Version), cmp.Compare(ints(x.Running), ints(y.Running)),
-			cmp.Compare(size(x), size(y)), cmp.Compare(x.Digest, y.Digest),
-			-cmp.Compare(a.Node, b.Node), -cmp.Compare(a.Client, b.Client))
-	}
-	byStatus := func(a, b messaging.MemberID) int {
-		x, y := states[a], states[b]
-		return cmp.Or(cmp.Compare(ints(x.Running), ints(y.Running)), cmp.Compare(ints(x.Quorate), ints(y.Quorate)),
-			cmp.Compare(size(x), size(y)), byConfig(a, b))
-	}
-	ch := choice{config: slices.MaxFunc(members, byConfig), status: slices.MaxFunc(members, byStatus)}
-	if !states[ch.status].Running {
-		ch.status = ch.config
-	}
-	if states[ch.config].Digest == states[ch.status].Digest {
-		ch.status = ch.config
-	}
-	ch.merged = ch.config != ch.status
-	return ch
+// offersSnapshot reports whether a member has state that its digest does not cover.
+func (s *state) offersSnapshot() bool {
+	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
 }
 
 // sendParts sends what this member was chosen for.
@@ -245,9 +235,12 @@ func (c *Core) sendParts(ch choice) {
 		c.sendPart(false, document.Compact(bare))
 	}
 	if ch.status == c.self {
-		sp := statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Done: c.done.part()}
+		sp := statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Done: c.done.part(), Grants: c.grants}
 		if st := document.Child(c.root, "status"); st != nil {
 			sp.XML = document.Compact(st)
+		}
+		if c.hasTerms() && c.meet.states[c.self].Resumed {
+			sp = c.resume.Status
 		}
 		c.sendPart(true, encode(&sp))
 	}
@@ -290,100 +283,17 @@ func (c *Core) received(from messaging.MemberID, m message) {
 	}
 }
 
-// install takes the document over that the chosen members sent.
-func (c *Core) install(ch choice) {
-	root, sp, err := assemble(c.meet.config.data.Bytes(), c.meet.status.data.Bytes(), ch.merged)
-	if err != nil {
-		// All members have the same pieces and come to the same end: each stays with
-		// its own document, and the next check or meeting will tell.
-		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
-		c.ready()
-		return
-	}
-	// A version stands for one document: where a higher one is given up, the
-	// chosen document gets one above it.
-	highest := operation.VersionOf(root)
-	for _, st := range c.meet.states {
-		if st.Version.Compare(highest) > 0 {
-			highest = st.Version
-		}
-	}
-	if highest != operation.VersionOf(root) {
-		document.SetVersions(root, highest.AdminEpoch, highest.Epoch+1, 0)
-	}
-	old := c.root
-	c.table, c.done = attrs.Load(sp.Entries, sp.Dampen), sp.Done.load()
-	if !document.Equal(old, root) {
-		c.report(old, root, ch)
-		c.root = root
-		c.act(&Publish{Old: old, New: root, Client: "cib_sync", Whole: true, Op: "cib_sync"})
-		if !document.Equal(document.Child(old, "configuration"), document.Child(root, "configuration")) ||
-			operation.VersionOf(old) != operation.VersionOf(root) {
-			c.persist()
-		}
-	} else {
-		c.root = root
-	}
-	c.ready()
-}
-
-func assemble(config, status []byte, merged bool) (*etree.Element, statusPart, error) {
-	var sp statusPart
-	root, err := document.Parse(config)
-	if err != nil {
-		return nil, sp, fmt.Errorf("configuration: %w", err)
-	}
-	if err := decode(status, &sp); err != nil {
-		return nil, sp, fmt.Errorf("status: %w", err)
-	}
-	if len(sp.XML) > 0 {
-		st, err := document.Parse(sp.XML)
-		if err != nil {
-			return nil, sp, fmt.Errorf("status: %w", err)
-		}
-		root.AddChild(st)
-	}
-	if merged {
-		a, e, n := document.Versions(root)
-		document.SetVersions(root, a, e, n+1)
-	}
-	return root, sp, nil
-}
-
-// report tells what becomes of this member's document.
-func (c *Core) report(old, root *etree.Element, ch choice) {
-	from, to := operation.VersionOf(old), operation.VersionOf(root)
-	same := document.Equal(document.Child(old, "configuration"), document.Child(root, "configuration"))
-	if same {
-		c.notice(0, "document replaced by a newer one", "from", from.String(), "to", to.String(), "node", ch.config.Node)
-		return
-	}
-	level, name := 0, "configuration replaced by that of another node"
-	since := c.splitAt
-	since.NumUpdates = from.NumUpdates
-	switch {
-	case c.lineage != "" && from.Compare(since) > 0:
-		level, name = 1, "configuration changes of this partition are lost"
-	case c.lineage != "" && !c.meet.states[ch.config].Running:
-		level, name = 1, "running configuration replaced by the newer one of a node that just started"
-	}
-	diff := patch.Make(document.Child(root, "configuration"), document.Child(old, "configuration"))
-	text := ""
-	if diff != nil {
-		text = patch.Names(diff)
-	}
-	if len(text) > maxPatch {
-		text = strings.ToValidUTF8(text[:maxPatch], "") + "…"
-	}
-	c.notice(level, name, "from", from.String(), "to", to.String(), "node", ch.config.Node, "lost", text)
-}
-
 // ready ends a meeting: the held writes are applied in their order.
 func (c *Core) ready() {
 	held := c.meet.held
 	states := c.meet.states
 	c.meet = meeting{}
-	c.mode = ModeReady
+	c.mode, c.metSize = ModeReady, len(c.members)
+	resumed := c.resume != nil
+	c.resume = nil
+	if c.record.mark() != c.mark {
+		c.persist()
+	}
 	c.newGroup(c.tag)
 	if c.terms.version < sinceNumbers {
 		c.done = answers{} // an older member does not remember them
@@ -395,6 +305,9 @@ func (c *Core) ready() {
 		if !slices.Contains(c.terms.refused, h.from) {
 			c.apply(h.from, h.m)
 		}
+	}
+	if resumed && c.table.Pending() {
+		c.send(message{Kind: kindFlush}) // the timers ended with the previous process
 	}
 	c.settle()
 }

@@ -22,16 +22,20 @@ import (
 type kind uint8
 
 const (
-	kindWrite  kind = 1  // one write request
-	kindAttr   kind = 2  // one attribute update
-	kindFlush  kind = 3  // the dampening of attributes is over
-	kindAck    kind = 4  // the sender delivered up to Position
-	kindState  kind = 5  // what the sender has, at a meeting
-	kindPart   kind = 6  // a piece of the chosen document
-	kindResync kind = 7  // digests differ, or a meeting is stuck: meet anew
-	kindAsk    kind = 8  // every member is to tell what it delivered
-	kindGoOn   kind = 9  // the meeting goes on without the members in Out
-	kindAttrs  kind = 10 // attribute updates
+	kindWrite   kind = 1  // one write request
+	kindAttr    kind = 2  // one attribute update
+	kindFlush   kind = 3  // the dampening of attributes is over
+	kindAck     kind = 4  // the sender delivered up to Position
+	kindState   kind = 5  // what the sender has, at a meeting
+	kindPart    kind = 6  // a piece of the chosen document
+	kindResync  kind = 7  // digests differ, or a meeting is stuck: meet anew
+	kindAsk     kind = 8  // every member is to tell what it delivered
+	kindGoOn    kind = 9  // the meeting goes on without the members in Out
+	kindAttrs   kind = 10 // attribute updates
+	kindRing    kind = 11 // the sender's view of the ring
+	kindPromise kind = 12 // the sender has stored the proposed term, or failed to
+	kindConfirm kind = 13 // stamp and store the writes that were applied before the term began
+	kindCompare kind = 14 // every member is to echo its digest
 )
 
 // message is what the replicas send each other. Fields may be added; numbers
@@ -58,6 +62,13 @@ type message struct {
 	Out []messaging.MemberID `codec:"x,omitempty"`
 	// Speak is what those in Out speak.
 	Speak []protocol.Range `codec:"xs,omitempty"`
+
+	Ring    *ringReport `codec:"rg,omitempty"`
+	Term    *term       `codec:"tm,omitempty"` // promise
+	Durable uint64      `codec:"du,omitempty"` // ack: stored up to here
+	Failed  bool        `codec:"f,omitempty"`  // ack, promise: the sender's disk fails
+	Sum     uint64      `codec:"u,omitempty"`  // ack: checksum of the outcomes up to Pos
+	Stamp   bool        `codec:"sp,omitempty"` // confirm: one of the writes changed the configuration
 }
 
 // sentRequest is a [cib.Request] without the fields that are not set, which are most.
@@ -81,10 +92,24 @@ type state struct {
 	// Running: the member stood in the group Lineage, and its status is of the
 	// present.
 	Running bool `codec:"r,omitempty"`
-	// Quorate: the DC of that group has set have-quorum in the document.
+	// Quorate ranks documents that have no terms; see [Core.claimsQuorum].
 	Quorate bool `codec:"q,omitempty"`
 	Min     int  `codec:"i"` // protocols that the member speaks
 	Max     int  `codec:"a"`
+
+	// Releases without terms neither send nor read the fields below.
+
+	Record     record `codec:"rc"`
+	Configured bool   `codec:"cf,omitempty"`
+	// InTerm is set if the member comes straight from an established term.
+	InTerm bool `codec:"it,omitempty"`
+	// Survivor is set if that term is a minor one and made the latest write. Both sides of a split
+	// two-node cluster number their terms alike, and the side that was not fenced has to win.
+	Survivor bool `codec:"sv,omitempty"`
+	// Resumed is set if the member offers the status section of a snapshot, whose version is ResumedAt.
+	Resumed   bool        `codec:"rs,omitempty"`
+	ResumedAt cib.Version `codec:"rv"`
+	Own       *ownAttrs   `codec:"ow,omitempty"`
 }
 
 // part is one piece of one of the two parts of a document.
@@ -101,6 +126,7 @@ type statusPart struct {
 	Entries []attrs.Entry            `codec:"e,omitempty"`
 	Dampen  map[string]time.Duration `codec:"d,omitempty"`
 	Done    *answersPart             `codec:"a,omitempty"`
+	Grants  grants                   `codec:"g,omitempty"`
 }
 
 // errMessage: a body is no message.
@@ -137,8 +163,12 @@ func decodeMessage(body []byte) (message, error) {
 		ok = m.Attr != nil
 	case kindAttrs:
 		ok = len(m.Attrs) > 0
-	case kindFlush, kindAck, kindResync, kindAsk, kindGoOn:
+	case kindFlush, kindAck, kindResync, kindAsk, kindGoOn, kindConfirm, kindCompare:
 		ok = true
+	case kindRing:
+		ok = m.Ring != nil
+	case kindPromise:
+		ok = m.Term != nil
 	case kindState:
 		ok = m.St != nil
 	case kindPart:

@@ -11,7 +11,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -30,14 +29,21 @@ type node struct {
 	id     messaging.NodeID
 	core   *Core // nil while down
 	member messaging.MemberID
-	disk   *etree.Element
-	inbox  []Event // ordered by the group
-	saves  []*Persist
-	timers []string
-	next   uint64
-	asked  map[uint64]string // own writes: what they create
-	paused bool
-	log    []string
+	disk   *etree.Element // nil if it is empty
+	mark   Mark
+	// inRing is set while the node's messaging daemon runs, which it may do without the replica.
+	inRing bool
+	// absent is set for a node that is not in the node list yet.
+	absent    bool
+	quorate   bool // in the latest quorum view that the replica has handled
+	discarded []*etree.Element
+	inbox     []Event // ordered by the group
+	saves     []*Persist
+	timers    []string
+	next      uint64
+	asked     map[uint64]string // own writes: what they create
+	paused    bool
+	log       []string
 }
 
 // world is a group with partitions. Messages are ordered per partition at
@@ -52,22 +58,26 @@ type world struct {
 	ring  uint64
 	conns uint64
 	acked map[string]bool // ids whose creation was acknowledged
-	risky map[string]bool // acknowledged on a side without a majority
+	safe  map[string]bool // those of them that were requested and acknowledged with quorum
 	quiet bool
 	sent  map[messaging.NodeID][][]byte // multicast, not yet ordered
 	// counted are the numbers of requests that count by one; whether one was answered.
 	counted map[string]bool
 	// releases, if any, are what a node that starts may speak.
 	releases []protocol.Range
+	// tieBreaker, if set, reports whether a partition without a majority has quorum.
+	tieBreaker func(part int) bool
+	// mutate, if set, injects a bug into a message before it is ordered.
+	mutate func(*message)
 }
 
 func newWorld(t testing.TB, seed uint64, n int) *world {
 	w := &world{
 		t: t, rng: rand.New(rand.NewPCG(seed, 7)), part: map[messaging.NodeID]int{},
-		counted: map[string]bool{}, acked: map[string]bool{}, risky: map[string]bool{}, sent: map[messaging.NodeID][][]byte{},
+		counted: map[string]bool{}, acked: map[string]bool{}, safe: map[string]bool{}, sent: map[messaging.NodeID][][]byte{},
 	}
 	for i := range n {
-		nd := &node{id: messaging.NodeID(i + 1), disk: document.Empty(""), asked: map[uint64]string{}}
+		nd := &node{id: messaging.NodeID(i + 1), asked: map[uint64]string{}}
 		w.nodes = append(w.nodes, nd)
 		w.part[nd.id] = 0
 	}
@@ -108,8 +118,42 @@ func (w *world) change(part int, before map[messaging.NodeID][]messaging.MemberI
 				ch.Left = append(ch.Left, messaging.MemberChange{Member: m, Reason: messaging.ReasonNodeDown})
 			}
 		}
-		n.inbox = append(n.inbox, &View{Change: ch})
+		events := []Event{&View{Change: ch}, &Quorum{View: w.quorum(part)}}
+		if len(ch.Joined)+len(ch.Left) == 0 {
+			events = events[1:] // only the ring has changed
+		}
+		// The two events come from different streams, in any order.
+		w.rng.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+		n.inbox = append(n.inbox, events...)
 	}
+}
+
+// quorum returns the quorum view of a partition.
+func (w *world) quorum(part int) messaging.QuorumView {
+	view := messaging.QuorumView{Ring: messaging.RingID{Rep: 1, Seq: w.ring}}
+	present := 0
+	for _, n := range w.nodes {
+		member := n.inRing && w.part[n.id] == part
+		if member {
+			present++
+		}
+		if !n.absent {
+			view.Nodes = append(view.Nodes, messaging.Node{ID: n.id, Votes: 1, Member: member})
+		}
+	}
+	view.Quorate = 2*present > len(view.Nodes) || w.tieBreaker != nil && w.tieBreaker(part)
+	return view
+}
+
+// boot starts a node's messaging daemon.
+func (w *world) boot(n *node) {
+	if n.inRing {
+		return
+	}
+	before := w.snapshot()
+	n.inRing, n.absent = true, false
+	w.ring++
+	w.change(w.part[n.id], before)
 }
 
 // snapshot notes who was with whom.
@@ -124,9 +168,14 @@ func (w *world) snapshot() map[messaging.NodeID][]messaging.MemberID {
 }
 
 func (w *world) start(n *node) {
+	w.boot(n)
 	before := w.snapshot()
 	w.conns++
-	n.core = New(document.Clone(n.disk))
+	cfg := Config{Mark: n.mark, Seed: fmt.Sprint(w.conns)}
+	if n.disk != nil {
+		cfg.Root = document.Clone(n.disk)
+	}
+	n.core, n.quorate = Start(cfg), false
 	if w.releases != nil {
 		n.core.speaks = w.releases[w.rng.IntN(len(w.releases))]
 	}
@@ -162,7 +211,7 @@ func (n *node) fresh() bool {
 // what it delivered to itself.
 func (w *world) crash(n *node) {
 	before := w.snapshot()
-	n.core = nil
+	n.core, n.inRing = nil, false
 	w.sent[n.id] = nil
 	w.ring++
 	w.change(w.part[n.id], before)
@@ -191,6 +240,11 @@ func (w *world) order(n *node) {
 	}
 	body := w.sent[n.id][0]
 	w.sent[n.id] = w.sent[n.id][1:]
+	if w.mutate != nil {
+		m, _ := decodeMessage(body)
+		w.mutate(&m)
+		body = encode(&m)
+	}
 	if w.rng.IntN(200) == 0 && !w.quiet && w.mayCrash(n) {
 		// The sender delivers to itself and dies before anybody else has it.
 		n.paused = false
@@ -213,12 +267,17 @@ func (w *world) run(n *node, max int) {
 }
 
 func (w *world) handle(n *node, ev Event) {
+	if q, ok := ev.(*Quorum); ok {
+		n.quorate = q.View.Quorate
+	}
 	for _, a := range slices.Clone(n.core.Step(ev)) {
 		switch a := a.(type) {
 		case *Multicast:
 			w.sent[n.id] = append(w.sent[n.id], a.Body)
 		case *Persist:
 			n.saves = append(n.saves, a)
+		case *Discard:
+			n.discarded = append(n.discarded, a.Root)
 		case *StartTimer:
 			n.timers = append(n.timers, a.Name)
 		case *Answer:
@@ -240,10 +299,22 @@ func (w *world) answered(n *node, a *Answer) {
 	}
 	if a.Err == nil && id != "" {
 		w.acked[id] = true
-		if 2*len(w.members(w.part[n.id])) <= len(w.nodes) {
-			w.risky[id] = true
+		if w.hasQuorum(n) {
+			w.safe[id] = true
 		}
 	}
+}
+
+// hasQuorum reports whether a node is in a partition that has quorum by the votes of its replicas,
+// and has handled every change of its group.
+func (w *world) hasQuorum(n *node) bool {
+	behind := slices.ContainsFunc(n.inbox, func(ev Event) bool {
+		_, isMessage := ev.(*Deliver)
+		return !isMessage
+	})
+	part := w.part[n.id]
+	replicas := 2*len(w.members(part)) > len(w.quorum(part).Nodes) || w.tieBreaker != nil && w.tieBreaker(part)
+	return replicas && !behind && n.quorate
 }
 
 // save finishes the writes to disk that are under way.
@@ -257,7 +328,7 @@ func (w *world) save(n *node) {
 	if st := document.Child(disk, "status"); st != nil {
 		st.Child = nil
 	}
-	n.disk = disk
+	n.disk, n.mark = disk, last.Mark
 	w.handle(n, &Stored{Index: last.Index})
 }
 
@@ -404,12 +475,15 @@ func (w *world) check(seed uint64, partitions bool) {
 			w.t.Fatalf("seed %d: node %d has %s, node 1 has %s", seed, n.id,
 				document.Compact(n.core.Root()), document.Compact(first.Root()))
 		}
-		if got := operation.VersionOf(n.disk); got.Epoch != operation.VersionOf(first.Root()).Epoch {
+		if got := operation.VersionOf(cmp.Or(n.disk, document.New("cib"))); got.Epoch != operation.VersionOf(first.Root()).Epoch {
 			w.t.Fatalf("seed %d: disk of node %d has %s, the group %s", seed, n.id, got, operation.VersionOf(first.Root()))
 		}
 		if len(n.core.ops) != 0 || len(n.core.byID) != 0 {
 			w.t.Fatalf("seed %d: node %d has %d writes without answer", seed, n.id, len(n.core.ops))
 		}
+	}
+	if lost := w.lost(); len(lost) > 0 && w.releases == nil {
+		w.t.Fatalf("seed %d: writes that were acknowledged with quorum are lost: %v", seed, lost)
 	}
 	if partitions {
 		return
@@ -421,6 +495,12 @@ func (w *world) check(seed uint64, partitions bool) {
 			w.t.Fatalf("seed %d: acknowledged write %s is lost", seed, id)
 		}
 	}
+}
+
+// lost returns the writes that were acknowledged with quorum and are not in the document.
+func (w *world) lost() []string {
+	have := document.NewIndex(w.nodes[0].core.Root())
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
 }
 
 // checkCount finds requests that counted twice, or were answered and did not.
@@ -477,27 +557,26 @@ func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
 	}
 }
 
-func TestReplicasAgreeAfterPartitions(t *testing.T) {
-	all := 0
-	for seed := range worlds() {
-		lost := 0
-		w := simulate(t, seed, 2+int(seed%4), true)
-		have := document.NewIndex(w.nodes[0].core.Root())
-		for id := range w.acked {
-			if have[id] == nil {
-				lost++
-			}
-		}
-		if lost > 0 {
-			told := false
-			for _, n := range w.nodes {
-				told = told || slices.ContainsFunc(n.log, func(s string) bool { return strings.Contains(s, "configuration") })
-			}
-			if !told {
-				t.Fatalf("seed %d: changes were lost in silence", seed)
-			}
-		}
-		all += lost
+// unsaved returns the acknowledged writes that are neither in the document nor in a discarded one.
+func (w *world) unsaved() []string {
+	missing := maps.Clone(w.acked)
+	documents := []*etree.Element{w.nodes[0].core.Root()}
+	for _, n := range w.nodes {
+		documents = append(documents, n.discarded...)
 	}
-	t.Logf("%d writes of partitions gave way in %d runs", all, worlds())
+	for _, root := range documents {
+		for id := range document.NewIndex(root) {
+			delete(missing, id)
+		}
+	}
+	return slices.Sorted(maps.Keys(missing))
+}
+
+func TestReplicasAgreeAfterPartitions(t *testing.T) {
+	for seed := range worlds() {
+		w := simulate(t, seed, 2+int(seed%4), true)
+		if missing := w.unsaved(); len(missing) > 0 {
+			t.Fatalf("seed %d: changes were discarded without being saved: %v", seed, missing)
+		}
+	}
 }

@@ -18,10 +18,11 @@ import (
 //  1. all there is, but
 //  2. numbered requests: a repetition is answered with the first result,
 //  3. access control lists: each replica holds writes to them,
-//  4. messages with many updates of attributes, whose nature is the same on all nodes.
+//  4. messages with many updates of attributes, whose nature is the same on all nodes,
+//  5. document identities, terms, and echoes that report what is on disk.
 const (
 	Oldest protocol.Version = 1
-	Newest protocol.Version = 4
+	Newest protocol.Version = 5
 )
 
 // speaks returns what a member speaks by its own word.

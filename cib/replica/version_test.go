@@ -17,7 +17,7 @@ import (
 
 // Nodes are upgraded and downgraded at each of their starts.
 func TestReplicasOfDifferentReleasesAgreeOnTheHighestVersionOfAll(t *testing.T) {
-	releases := []protocol.Range{{Oldest: 1, Newest: 1}, {Oldest: 1, Newest: 2}, {Oldest: 1, Newest: 3}, {Oldest: 1, Newest: 4}}
+	releases := []protocol.Range{{Oldest: 1, Newest: 1}, {Oldest: 1, Newest: 2}, {Oldest: 1, Newest: 3}, {Oldest: 1, Newest: 4}, {Oldest: 1, Newest: 5}}
 	used := map[protocol.Version]int{}
 	for seed := range worlds() {
 		w := simulate(t, 1000+seed, 2+int(seed%4), seed%2 == 0, releases...)

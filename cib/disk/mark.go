@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disk
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/beevik/etree"
+)
+
+// A Mark is text that the caller stores atomically with a document. It is kept in a comment of
+// cib.xml and in attributes of the log records, which older releases and Pacemaker ignore. A document
+// that one of them has changed, or that was edited by hand, is therefore loaded without a mark.
+//
+// Both parts are single lines without "--", and either both are empty or neither is.
+type Mark struct {
+	Base string // is written to the log only when it changes
+	Head string // is written with every change; contains no spaces
+}
+
+// Marked is a version of the document with its mark.
+type Marked struct {
+	Root *etree.Element
+	Mark Mark
+}
+
+// Mark returns the mark of the document that was loaded or stored last.
+func (s *Store) Mark() Mark { return s.mark }
+
+const markBegin = "<!-- quorate mark "
+
+func (m Mark) appendComment(data []byte) []byte {
+	if m.Head == "" || strings.Contains(m.Head+" "+m.Base, "--") {
+		return data
+	}
+	return fmt.Appendf(data, "%s%s %s%s", markBegin, m.Head, m.Base, sealEnd)
+}
+
+// markIn returns the mark of a file, which stands in the line before the digest.
+func markIn(data []byte) Mark {
+	end := bytes.LastIndex(data, []byte(sealBegin))
+	if end < 1 {
+		return Mark{}
+	}
+	line := data[bytes.LastIndexByte(data[:end-1], '\n')+1 : end]
+	text, found := strings.CutPrefix(string(line), markBegin)
+	if !found {
+		return Mark{}
+	}
+	head, base, _ := strings.Cut(strings.TrimSuffix(text, sealEnd), " ")
+	return Mark{Base: base, Head: head}
+}
+
+// since returns what a log record has to say about the mark.
+func (m Mark) since(before Mark) Mark {
+	if m.Base == before.Base {
+		m.Base = ""
+	}
+	return m
+}
+
+// after returns the mark that a list of changes leads to.
+func (m Mark) after(changes []Change) Mark {
+	for _, ch := range changes {
+		if ch.mark.Head == "" || ch.mark.Base != "" {
+			m.Base = ch.mark.Base
+		}
+		m.Head = ch.mark.Head
+	}
+	return m
+}

@@ -1,0 +1,151 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/cib/replica"
+)
+
+const (
+	snapshotName = "cib-status"
+	// snapshotHead is the first line of the file: boot ID, nanoseconds since the boot, and checksum.
+	snapshotHead = "%s %d %08x\n"
+	// A changed state is saved after snapshotEvery, and an unchanged one after snapshotRefresh.
+	snapshotEvery   = 250 * time.Millisecond
+	snapshotRefresh = replica.MaxSnapshotAge / 4
+	// snapshotShare limits the saving of large snapshots to one part in so many of the time.
+	snapshotShare = 50
+)
+
+// snapshotFile keeps a replica's snapshot for the next process of this boot. It is not synced.
+type snapshotFile struct {
+	path  string // "" keeps nothing
+	boot  string
+	taken atomic.Uint64
+
+	mu      sync.Mutex
+	written uint64 // number of the latest snapshot that was written; guarded by mu
+	failing bool   // guarded by mu
+}
+
+// open returns the snapshot that an earlier process of this boot left, and its age.
+func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if runDir == "" || err != nil {
+		return nil, 0
+	}
+	f.path, f.boot = filepath.Join(runDir, snapshotName), strings.TrimSpace(string(boot))
+	data, err := os.ReadFile(f.path)
+	if err != nil {
+		return nil, 0
+	}
+	head, body, _ := bytes.Cut(data, []byte("\n"))
+	var (
+		savedBoot string
+		savedAt   time.Duration
+		sum       uint32
+	)
+	_, err = fmt.Sscanf(string(head)+"\n", snapshotHead, &savedBoot, &savedAt, &sum)
+	if err != nil || savedBoot != f.boot || sum != crc32.ChecksumIEEE(body) {
+		return nil, 0
+	}
+	return body, sinceBoot() - savedAt
+}
+
+// number orders the snapshots. The owner of the replica calls it when it takes one.
+func (f *snapshotFile) number() uint64 { return f.taken.Add(1) }
+
+// write replaces the file. After a failure there is no file, so that an outdated one is never resumed.
+func (f *snapshotFile) write(body []byte) error {
+	head := fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body))
+	temp := f.path + ".new"
+	// The file system must not start writing the file to disk, which ext4 does if a rename replaces a file.
+	_ = os.Remove(temp)
+	file, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		_, err = file.Write(append(head, body...))
+		err = errors.Join(err, file.Close())
+	}
+	if err == nil && unix.Renameat2(unix.AT_FDCWD, temp, unix.AT_FDCWD, f.path, unix.RENAME_EXCHANGE) != nil {
+		err = os.Rename(temp, f.path)
+	}
+	_ = os.Remove(temp)
+	if err != nil {
+		_ = os.Remove(f.path)
+	}
+	return err
+}
+
+func sinceBoot() time.Duration {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // every supported kernel has this clock
+	return time.Duration(now.Nano())
+}
+
+// saveSnapshot writes a snapshot unless a later one has been written.
+func (e *Engine) saveSnapshot(number uint64, s *replica.Snapshot) {
+	f := &e.snapshot
+	if f.path == "" || s == nil {
+		return
+	}
+	body := s.Encode()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if number < f.written {
+		return
+	}
+	err := f.write(body)
+	if err != nil && !f.failing {
+		e.cfg.Log.Warn("status section cannot be kept for a restart of this daemon", "file", f.path, "err", err)
+	}
+	f.written, f.failing = number, err != nil
+}
+
+// keepSnapshot saves the replica's state shortly after it changes.
+func (e *Engine) keepSnapshot() {
+	var (
+		savedChanges uint64
+		savedAt      time.Duration
+	)
+	for pause := snapshotEvery; e.snapshot.path != "" && e.sleep(pause); {
+		var (
+			snapshot *replica.Snapshot
+			number   uint64
+		)
+		begin := e.clk.Now()
+		err := e.ask(e.ctx, func() {
+			if e.core.Changes() != savedChanges || begin-savedAt >= snapshotRefresh {
+				snapshot, number = e.core.Snapshot(), e.snapshot.number()
+				savedChanges, savedAt = e.core.Changes(), begin
+			}
+		})
+		if err != nil {
+			return
+		}
+		e.saveSnapshot(number, snapshot)
+		pause = min(max(snapshotEvery, snapshotShare*(e.clk.Now()-begin)), 8*snapshotEvery)
+	}
+}
+
+// leaveSnapshot saves or removes the snapshot after the engine's goroutines have ended.
+func (e *Engine) leaveSnapshot() {
+	if e.snapshot.path != "" && e.core.StackStopping() {
+		_ = os.Remove(e.snapshot.path) // there may be none
+		return
+	}
+	e.saveSnapshot(e.snapshot.number(), e.core.Snapshot())
+}

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/replica"
+)
+
+// joinWait is how many seconds the report of a discarded configuration waits for this node to join a DC.
+// The DC sends the alert, so a report that is made while there is none reaches only crm_mon.
+const joinWait = 10
+
+// tellStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded in line with the CIB directory.
+func (e *Engine) tellStorage() {
+	waited := 0
+	for e.sleep(time.Second) {
+		e.mu.Lock()
+		id, name := strconv.FormatUint(uint64(e.id), 10), e.name
+		e.mu.Unlock()
+		if e.disk.store == nil || id == "0" || name == "" || e.met.mode() != replica.ModeReady {
+			continue
+		}
+		if why := e.failing.Load(); why != nil {
+			e.keepAttr(id, name, cib.AttrStorage, *why)
+		}
+		discarded, err := e.openDiscarded()
+		state := document.ChildWith(document.Section(e.present.Load().root, "status"), "node_state", "id", id)
+		switch {
+		case err != nil: // the directory fails, which cib.AttrStorage reports
+		case discarded != "" && document.Get(state, "join") != "member" && waited < joinWait:
+			waited++
+		default:
+			waited = 0
+			e.keepAttr(id, name, cib.AttrDiscarded, discarded)
+		}
+	}
+}
+
+// openDiscarded returns the value for cib.AttrDiscarded.
+func (e *Engine) openDiscarded() (string, error) {
+	list, err := disk.ListDiscarded(e.cfg.Dir)
+	for _, d := range slices.Backward(list) {
+		if !d.Closed {
+			return fmt.Sprintf("%d %d.%d", d.Number, d.AdminEpoch, d.Epoch), nil
+		}
+	}
+	return "", err
+}
+
+// keepAttr sets a transient attribute of this node if the document has another value. An empty value deletes it.
+func (e *Engine) keepAttr(nodeID, node, name, value string) {
+	present := ""
+	place := attrs.Place{Scope: attrs.ScopeStatus, NodeID: nodeID, Name: name}
+	if found := attrs.Find(e.present.Load().root, place); len(found) > 0 {
+		present = document.Get(found[0], "value")
+	}
+	if present == value {
+		return
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, tellTimeout)
+	defer cancel()
+	err := e.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: name, Value: value, Delete: value == ""})
+	if err != nil && e.ctx.Err() == nil {
+		e.cfg.Log.Warn("attribute not set", "name", name, "err", err)
+	}
+}

@@ -1,0 +1,123 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"errors"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/messaging"
+)
+
+// Replicas can differ because of a fault, or because two releases apply a write differently.
+// Each echo carries a checksum of the outcomes so far, and the members compare digests of the whole
+// document when configuration writes pause, and every checkEvery writes.
+
+// Bounds of what is kept for comparison.
+const (
+	maxChecks   = 8
+	maxOutcomes = 1024
+)
+
+// check is the digest at a position.
+type check struct {
+	n      uint64
+	digest string
+}
+
+// outcomes holds running checksums over the error codes and versions that the latest writes produced.
+type outcomes struct {
+	sums [maxOutcomes]uint64 // by position
+	last uint64
+}
+
+func (o *outcomes) latest() uint64 { return o.sums[o.last%maxOutcomes] }
+
+func (o *outcomes) add(pos uint64, root *etree.Element, err error) {
+	const fnvPrime = 1099511628211
+	v, code := operation.VersionOf(root), uint64(0)
+	if e, ok := errors.AsType[*cib.Error](err); ok {
+		code = 1 + uint64(e.Code) //nolint:gosec // exit codes are not negative
+	}
+	sum := o.latest()
+	for _, n := range [...]uint64{code, v.AdminEpoch, v.Epoch, v.NumUpdates} {
+		sum = (sum ^ n) * fnvPrime
+	}
+	o.sums[pos%maxOutcomes], o.last = sum, pos
+}
+
+// contradict reports whether this replica had a different checksum at a position.
+func (o *outcomes) contradict(pos, sum uint64) bool {
+	return pos <= o.last && o.last-pos < maxOutcomes && o.sums[pos%maxOutcomes] != sum
+}
+
+// matches reports whether an echo agrees with what this replica computed.
+func (c *Core) matches(m message) bool {
+	for _, ch := range c.checks {
+		if ch.n == m.ChkN && ch.digest != m.Chk {
+			return false
+		}
+	}
+	return !c.hasTerms() || !c.outcomes.contradict(m.Pos, m.Sum)
+}
+
+// diverged starts a meeting because a member has a different document.
+func (c *Core) diverged(from messaging.MemberID, pos uint64) {
+	if !c.resyncing {
+		c.notice(2, "replicas differ", "node", from.Node, "position", pos, "version", operation.VersionOf(c.root).String())
+	}
+	c.resync()
+}
+
+// resync asks for a meeting of the present group, in which the members compare their digests.
+func (c *Core) resync() {
+	if !c.resyncing {
+		c.resyncing = true
+		c.send(message{Kind: kindResync, Tag: c.tag})
+	}
+}
+
+// noteOutcome prepares the comparisons after a message has been applied.
+func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
+	c.outcomes.add(c.applied, c.root, err)
+	if c.applied%checkEvery == 0 {
+		c.checks = appendBounded(c.checks, check{c.applied, c.digest()}, maxChecks)
+	}
+	if m.Kind != kindWrite || m.Meta.Client == controllerClient || len(c.members) == 1 {
+		return
+	}
+	switch {
+	case !c.hasTerms() && (err != nil || m.Req.XPath != ""):
+		// Older releases report no outcomes, and these are the writes that they may apply differently.
+		c.resync()
+	case m.Req.Section != "status" && (from == c.self || !c.hasTerms()):
+		c.compareIn = compareAfter
+	}
+}
+
+// compareWhenQuiet compares whole documents once the configuration writes have paused.
+func (c *Core) compareWhenQuiet() {
+	if c.compareIn == 0 {
+		return
+	}
+	c.compareIn--
+	switch {
+	case c.compareIn > 0:
+	case c.hasTerms():
+		c.send(message{Kind: kindCompare, Tag: c.tag})
+	default:
+		c.resync()
+	}
+}
+
+// compare has every member compute its digest at the same position and echo it.
+func (c *Core) compare() {
+	c.applied++
+	c.outcomes.add(c.applied, c.root, nil)
+	c.checks = appendBounded(c.checks, check{c.applied, c.digest()}, maxChecks)
+	c.wantEcho(false)
+}

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/cib/patch"
+)
+
+// losesChanges reports whether this replica's document has configuration changes that the chosen
+// document lacks. It returns false for a document that is merely behind.
+func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
+	own, version := c.record, operation.VersionOf(c.root)
+	notBehind := compareEpochs(version, chosen.Version) >= 0
+	switch {
+	case !configured(c.root):
+		return false
+	case chosen.Running && chosen.Lineage == c.lineage:
+		return notBehind // the two applied the same writes differently
+	case own.ID != "" && own.ID == chosen.Record.ID:
+		return !chosen.Record.contains(own.Last)
+	case strings.HasPrefix(chosen.Record.ID, createdPrefix) || !configured(root):
+		return true
+	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
+		return true
+	}
+	// An older release wrote one of the documents, so there is no common history to consult.
+	return notBehind || c.lineage != "" && compareEpochs(version, c.splitAt) > 0
+}
+
+func compareEpochs(a, b cib.Version) int {
+	a.NumUpdates, b.NumUpdates = 0, 0
+	return a.Compare(b)
+}
+
+// report logs what becomes of this replica's document, and has it saved if changes are lost.
+func (c *Core) report(root *etree.Element, ch choice, lost bool) {
+	own, chosen := document.Child(c.root, "configuration"), document.Child(root, "configuration")
+	fields := []any{
+		"from", operation.VersionOf(c.root).String(),
+		"to", operation.VersionOf(root).String(),
+		"node", ch.config.Node,
+	}
+	if document.Equal(own, chosen) {
+		c.notice(0, "document replaced by a newer one", fields...)
+		return
+	}
+	level, name := 0, "configuration replaced by that of another node"
+	switch {
+	case lost:
+		level, name = 1, "configuration changes of this partition are lost"
+		c.act(&Discard{Root: c.root})
+	case c.lineage != "" && !c.meet.states[ch.config].Running:
+		level, name = 1, "running configuration replaced by the newer one of a node that just started"
+	}
+	text := ""
+	if diff := patch.Make(chosen, own); diff != nil {
+		text = patch.Names(diff)
+	}
+	if len(text) > maxPatch {
+		text = strings.ToValidUTF8(text[:maxPatch], "") + "…"
+	}
+	c.notice(level, name, append(fields, "lost", text)...)
+}
+
+// failWaiting answers the writes that wait for their acknowledgement when their document has lost.
+func (c *Core) failWaiting() {
+	for _, o := range c.waits {
+		if o.durable && o.err == nil {
+			o.err = &cib.Error{
+				Code: cib.CodeTimeout,
+				What: cib.OutcomeOpen,
+				Msg:  "The configuration was replaced by that of another node: whether the change is in effect is not known",
+			}
+		}
+	}
+}

@@ -1,0 +1,294 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/messaging"
+)
+
+// echo is how far a member has come in the writes of the group.
+type echo struct {
+	applied uint64 // position of the last write that it applied
+	durable uint64 // position up to which it has stored the writes
+	failed  bool   // its disk failed at a later position
+}
+
+// echoing is the state of this member's own echoes.
+type echoing struct {
+	sent     echo
+	wanted   echo // what other members wait for
+	inFlight bool
+}
+
+// unstored is a Persist that has not been answered yet.
+type unstored struct {
+	index uint64
+	pos   uint64 // of the write that caused it
+}
+
+// maxUnstored bounds the list of unanswered Persist actions while the disk fails or hangs.
+const maxUnstored = 4096
+
+func (c *Core) persist() {
+	c.persisted++
+	if n := len(c.unstored); n >= maxUnstored {
+		c.unstored[n-1].index = c.persisted
+	} else {
+		c.unstored = append(c.unstored, unstored{index: c.persisted, pos: c.applied})
+	}
+	c.mark = c.record.mark()
+	c.act(&Persist{Index: c.persisted, Root: c.root, Mark: c.mark})
+}
+
+func (c *Core) storedTo(ev *Stored) {
+	c.diskFailed = ev.Err != nil
+	if ev.Err == nil {
+		c.stored = max(c.stored, ev.Index)
+		c.unstored = slices.DeleteFunc(c.unstored, func(u unstored) bool { return u.index <= c.stored })
+	}
+	for _, o := range c.waits {
+		if ev.Err != nil && o.persist > c.stored && o.persist <= ev.Index {
+			o.err = madeButUnsafe(cib.CodeError, "but could not be stored on this node: "+ev.Err.Error())
+		}
+	}
+	c.answerProposal(ev)
+	c.sendEcho()
+	c.settle()
+}
+
+// progress returns what this member would echo now.
+func (c *Core) progress() echo {
+	if len(c.unstored) == 0 {
+		return echo{applied: c.applied, durable: c.applied}
+	}
+	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
+}
+
+// echoes reports whether this member has to echo the writes of an origin. The members that follow
+// the origin in the member list do, as many as the origin needs.
+func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {
+	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
+	if at < 0 || own < 0 {
+		return false
+	}
+	n := len(c.members)
+	needed := n / 2
+	if durable {
+		disks, _ := c.disksNeeded()
+		needed = disks - 1
+	}
+	return (own-at+n)%n <= needed
+}
+
+// wantEcho notes that another member waits for this one to apply or store the latest write.
+func (c *Core) wantEcho(durable bool) {
+	if durable {
+		c.own.wanted.durable = c.applied
+	} else {
+		c.own.wanted.applied = c.applied
+	}
+	c.sendEcho()
+}
+
+// sendEcho reports progress that another member waits for. At most one echo is in flight.
+func (c *Core) sendEcho() {
+	if c.own.inFlight || c.mode != ModeReady {
+		return
+	}
+	now, sent, wanted := c.progress(), c.own.sent, c.own.wanted
+	newFailure := now.failed && (!sent.failed || sent.applied < wanted.durable)
+	diskNews := sent.durable < wanted.durable && (now.durable > sent.durable || newFailure)
+	if sent.applied >= wanted.applied && !diskNews {
+		return
+	}
+	c.own.inFlight, c.own.sent = true, now
+	m := message{Kind: kindAck, Tag: c.tag, Pos: now.applied}
+	if c.hasTerms() {
+		m.Durable, m.Failed, m.Sum = now.durable, now.failed, c.outcomes.latest()
+	}
+	if n := len(c.checks); n > 0 {
+		m.ChkN, m.Chk = c.checks[n-1].n, c.checks[n-1].digest
+	}
+	c.send(m)
+}
+
+// echoed handles an echo.
+func (c *Core) echoed(from messaging.MemberID, m message) {
+	if from == c.self {
+		c.own.inFlight = false
+		c.sendEcho()
+		return
+	}
+	if !c.matches(m) {
+		c.diverged(from, m.Pos)
+		return // the sender does not hold the same writes, so its echo does not count
+	}
+	c.acked[from] = echo{applied: m.Pos, durable: m.Durable, failed: m.Failed}
+	if m.Failed && !c.doubt && len(c.waits) > 0 {
+		c.askAll()
+	}
+	c.settle()
+}
+
+// askAll asks every member for its echo, because a neighbor hangs or cannot store.
+func (c *Core) askAll() {
+	c.doubt = true
+	c.send(message{Kind: kindAsk, Tag: c.tag})
+}
+
+// settle answers the writes that can be answered.
+func (c *Core) settle() {
+	left := c.waits[:0]
+	for _, o := range c.waits {
+		switch {
+		case o.enough || o.err != nil:
+		case o.durable && c.hasTerms():
+			o.enough, o.err = c.onEnoughDisks(o)
+		default:
+			o.enough = c.inEnoughMemories(o)
+		}
+		if o.err != nil || (o.enough && o.persist <= c.stored) {
+			c.finish(o)
+			continue
+		}
+		left = append(left, o)
+	}
+	clear(c.waits[len(left):])
+	c.waits = left
+	c.requestConfirmation()
+}
+
+// inEnoughMemories reports whether a majority of the group has applied a write.
+func (c *Core) inEnoughMemories(o *op) bool {
+	needed := len(c.members) / 2
+	if o.all {
+		needed = len(c.members) - 1
+	}
+	for _, m := range c.members {
+		if m != c.self && c.acked[m].applied >= o.pos {
+			needed--
+		}
+	}
+	return needed <= 0
+}
+
+// onEnoughDisks reports whether a write, with its stamp, is on enough disks besides the origin's.
+// It returns an error if the write cannot be acknowledged.
+func (c *Core) onEnoughDisks(o *op) (bool, error) {
+	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
+	switch {
+	case c.mode != ModeReady:
+		return false, nil
+	case o.quorate && c.auth.standing == standingNone:
+		return false, madeButUnsafe(cib.CodeTimeout, "but this part of the cluster lost quorum and may have to give way")
+	case !c.auth.established && len(c.auth.promises) == len(c.members):
+		return false, madeButUnsafe(cib.CodeError, tooFewDisks)
+	case o.unconfirmed:
+		return false, nil
+	}
+	stored, failed := 1, 0
+	for _, m := range c.members {
+		switch e := c.acked[m]; {
+		case m == c.self:
+		case e.durable >= o.pos:
+			stored++
+		case e.failed && e.applied >= o.pos:
+			failed++
+		}
+	}
+	wanted, least := c.disksNeeded()
+	if stored+failed < len(c.members) {
+		return stored >= wanted, nil
+	}
+	if stored < least {
+		return false, madeButUnsafe(cib.CodeError, tooFewDisks)
+	}
+	return true, nil
+}
+
+func madeButUnsafe(code cib.Code, why string) error {
+	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
+}
+
+// unconfirm notes that the waiting configuration writes were applied under an authority that has ended.
+func (c *Core) unconfirm() {
+	for _, o := range c.waits {
+		o.unconfirmed = o.durable && c.hasTerms()
+		o.enough = o.enough && !o.unconfirmed
+	}
+}
+
+// requestConfirmation has the group stamp and store the writes that were applied before its standing was decided.
+func (c *Core) requestConfirmation() {
+	if c.confirming || c.mode != ModeReady || !c.auth.decided() {
+		return
+	}
+	m := message{Kind: kindConfirm, Tag: c.tag}
+	for _, o := range c.waits {
+		if o.unconfirmed {
+			c.confirming = true
+			m.Stamp = m.Stamp || o.result.Applied
+		}
+	}
+	if c.confirming {
+		c.send(m)
+	}
+}
+
+// confirm applies a confirmation, which takes a position like a write. All members echo it.
+func (c *Core) confirm(from messaging.MemberID, m message) {
+	if from == c.self {
+		c.confirming = false
+	}
+	if !c.auth.decided() {
+		return // the origin asks again when it is
+	}
+	c.applied++
+	c.outcomes.add(c.applied, c.root, nil)
+	if m.Stamp {
+		c.stampWrite()
+	}
+	c.persist()
+	if from != c.self {
+		c.wantEcho(true)
+		return
+	}
+	for _, o := range c.waits {
+		if o.unconfirmed && (m.Stamp || !o.result.Applied) {
+			o.unconfirmed, o.pos, o.persist = false, c.applied, c.persisted
+		}
+	}
+	c.settle()
+}
+
+// shrunk handles the waiting writes when members have left. The members that remain have applied
+// the same writes (virtual synchrony), but may not have stored them yet.
+func (c *Core) shrunk(before []messaging.MemberID) {
+	along := 0
+	for _, m := range before {
+		if slices.Contains(c.members, m) {
+			along++
+		}
+	}
+	if along < len(before) {
+		c.parted()
+	}
+	c.cut = c.cut || 2*along < len(before)
+	c.unconfirm()
+	for _, o := range c.waits {
+		switch {
+		case o.enough:
+		case 2*along >= len(before):
+			o.enough = !o.unconfirmed
+		default:
+			o.err = &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeMade, Msg: fmt.Sprintf(
+				"Change is in effect on a part of the cluster (%d of %d nodes) that may have to give way to the other",
+				along, len(before))}
+		}
+	}
+}

@@ -1,0 +1,125 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+)
+
+// install replaces this replica's state with the parts that the chosen members sent.
+func (c *Core) install(ch choice) {
+	root, status, err := assemble(c.meet.config.data.Bytes(), c.meet.status.data.Bytes())
+	if err != nil {
+		// All members have the same pieces and come to the same end: each stays with
+		// its own document, and the next check or meeting will tell.
+		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
+		c.ready()
+		return
+	}
+	lost := c.losesChanges(c.meet.states[ch.config], root)
+	if lost {
+		c.failWaiting()
+	}
+	c.adoptRecord(ch)
+	c.table, c.done = attrs.Load(status.Entries, status.Dampen), status.Done.load()
+	c.grants = status.Grants.follow(root, "")
+	c.setMergedVersion(root, c.reconcileStatus(root, ch))
+
+	old := c.root
+	if document.Equal(old, root) {
+		c.root = root
+		c.ready()
+		return
+	}
+	c.report(root, ch, lost)
+	c.root = root
+	c.act(&Publish{Old: old, New: root, Client: "cib_sync", Whole: true, Op: "cib_sync"})
+	sameConfig := document.Equal(document.Child(old, "configuration"), document.Child(root, "configuration"))
+	if !sameConfig || operation.VersionOf(old) != operation.VersionOf(root) {
+		c.persist()
+	}
+	c.ready()
+}
+
+// adoptRecord takes over the record of the chosen document.
+func (c *Core) adoptRecord(ch choice) {
+	c.witnesses = nil
+	if !c.hasTerms() {
+		// The writes of this group get no stamps, so a term would misrepresent the document.
+		c.record = record{Revoked: c.record.Revoked}
+		return
+	}
+	merged := c.meet.states.mergedRecord(c.meet.voters, ch)
+	for _, m := range c.meet.voters {
+		if rec := c.meet.states[m].Record; rec.Voter && rec.ID == merged.ID {
+			c.witnesses = append(c.witnesses, m.Node)
+		}
+	}
+	merged.Voter = c.record.Voter && c.record.ID == merged.ID
+	c.record = merged
+}
+
+// reconcileStatus corrects the chosen status section with what the other members know better.
+// It reports whether root differs from the document that the source of the configuration stated.
+func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
+	if !c.hasTerms() {
+		return ch.merged
+	}
+	source := c.meet.states[ch.status]
+	// Members that had quorum after the source lost it may have revoked tickets and then lost power.
+	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
+		source.Record.Term.Major < c.record.Term.Major
+	revoked := c.revokeEnded(root, outdated)
+	restored := c.restoreAttrs(root, source)
+	return revoked || restored || source.Resumed || source.Digest != c.meet.states[ch.config].Digest
+}
+
+// setMergedVersion makes sure that a version never stands for two documents. If a higher version is
+// given up, the merged document gets one above it.
+func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
+	version := operation.VersionOf(root)
+	if changed {
+		version.NumUpdates++
+	}
+	highest := version
+	for _, st := range c.meet.states {
+		if st.Version.Compare(highest) > 0 {
+			highest = st.Version
+		}
+		if c.hasTerms() && st.Resumed && compareEpochs(st.ResumedAt, version) == 0 {
+			version.NumUpdates = max(version.NumUpdates, st.ResumedAt.NumUpdates+1)
+		}
+	}
+	if highest.Compare(version) > 0 {
+		version.AdminEpoch, version.Epoch, version.NumUpdates = highest.AdminEpoch, highest.Epoch+1, 0
+	}
+	if changed || version != operation.VersionOf(root) {
+		document.SetVersions(root, version.AdminEpoch, version.Epoch, version.NumUpdates)
+	}
+}
+
+func assemble(config, status []byte) (*etree.Element, statusPart, error) {
+	var part statusPart
+	root, err := document.Parse(config)
+	if err != nil {
+		return nil, part, fmt.Errorf("configuration: %w", err)
+	}
+	if err := decode(status, &part); err != nil {
+		return nil, part, fmt.Errorf("status: %w", err)
+	}
+	if len(part.XML) > 0 {
+		section, err := document.Parse(part.XML)
+		if err != nil {
+			return nil, part, fmt.Errorf("status: %w", err)
+		}
+		root.AddChild(section)
+	}
+	return root, part, nil
+}

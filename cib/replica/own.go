@@ -1,0 +1,170 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/messaging"
+)
+
+// Bounds of what a member states about its own node.
+const (
+	maxOwnBytes = 4 << 20
+	maxOwnNames = 10_000
+)
+
+// ownAttrs are the transient attributes of a member's own node, on which the member is the authority.
+type ownAttrs struct {
+	// State is the node's node_state with nothing but its transient attributes.
+	State []byte `codec:"x,omitempty"`
+	// Had names the attributes that the node had when it was separated from other members.
+	// Those that State lacks were deleted since.
+	Had     []string      `codec:"h,omitempty"`
+	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
+}
+
+// aboutNode reports whether an attribute is a statement of the cluster about a node, such as when
+// it was unfenced. A node must not bring those back after the cluster has erased them.
+func aboutNode(name string) bool {
+	return name == "terminate" || strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
+}
+
+func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
+	return document.ChildWith(document.Child(root, "status"), "node_state", "id", fmt.Sprint(node))
+}
+
+// parted notes what this replica has when it is separated from other members.
+func (c *Core) parted() {
+	c.splitAt = operation.VersionOf(c.root)
+	for nv := range document.All(document.Child(nodeState(c.root, c.node), "transient_attributes"), "nvpair") {
+		if len(c.had) < maxOwnNames {
+			c.had[document.Get(nv, "name")] = true
+		}
+	}
+}
+
+// ownAttrs returns what this member states about its own node, or nil.
+func (c *Core) ownAttrs() *ownAttrs {
+	own := &ownAttrs{Had: slices.Sorted(maps.Keys(c.had))}
+	entries := c.table.Entries()
+	if c.resume != nil {
+		// The public attributes in a snapshot may be older than those of the running members.
+		entries = slices.DeleteFunc(slices.Clone(c.resume.Status.Entries), func(e attrs.Entry) bool { return !e.Private })
+	}
+	for _, e := range entries {
+		if e.NodeID == fmt.Sprint(c.node) && (e.Private || e.Pending) {
+			own.Entries = append(own.Entries, e)
+		}
+	}
+	if state := nodeState(c.root, c.node); state != nil {
+		bare := document.New("node_state", "id", document.ID(state), "uname", document.Get(state, "uname"))
+		if sets := document.Child(state, "transient_attributes"); sets != nil {
+			bare.AddChild(document.Clone(sets))
+		}
+		own.State = document.Compact(bare)
+	}
+	if size := len(encode(own)); size > maxOwnBytes {
+		c.notice(1, "attributes of this node are too large to be restored after a merge", "bytes", size, "limit", maxOwnBytes)
+		return nil
+	}
+	return own
+}
+
+// restoreAttrs gives each member that was separated from the source of the status section its own
+// attributes back. It reports whether it changed root.
+func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
+	changed := false
+	for _, m := range c.members {
+		st := c.meet.states[m]
+		if st.Own == nil || st.Running && st.Lineage == source.Lineage {
+			continue
+		}
+		c.table.Restore(st.Own.Entries)
+		own, err := document.Parse(st.Own.State)
+		if err != nil {
+			continue // the member has no node state
+		}
+		state := nodeState(root, m.Node)
+		if state == nil {
+			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
+			changed = true
+		}
+		changed = overlay(state, document.Child(own, "transient_attributes"), st.Own.Had) || changed
+	}
+	return changed
+}
+
+// overlay puts a node's own attributes into its node_state, and removes those that the node has
+// deleted. Attributes that others added meanwhile stay. It reports whether it changed state.
+func overlay(state, own *etree.Element, had []string) bool {
+	values := map[string]string{}
+	for nv := range document.All(own, "nvpair") {
+		values[document.Get(nv, "name")] = document.Get(nv, "value")
+	}
+	changed, present := false, map[string]bool{}
+	for set := range document.Children(document.Child(state, "transient_attributes"), "") {
+		for _, nv := range slices.Collect(document.Children(set, "nvpair")) {
+			name := document.Get(nv, "name")
+			value, has := values[name]
+			_, hadIt := slices.BinarySearch(had, name)
+			present[name] = true
+			switch {
+			case aboutNode(name):
+			case has && value != document.Get(nv, "value"):
+				document.Set(nv, "value", value)
+				changed = true
+			case !has && hadIt:
+				set.RemoveChild(nv)
+				changed = true
+			}
+		}
+	}
+	for set := range document.Children(own, "") {
+		for nv := range document.Children(set, "nvpair") {
+			if name := document.Get(nv, "name"); !present[name] && !aboutNode(name) {
+				childLike(childLike(state, own), set).AddChild(document.Clone(nv))
+				changed = true
+			}
+		}
+	}
+	return changed
+}
+
+// childLike returns the child of parent with the tag and id of model, and adds it if it is missing.
+func childLike(parent, model *etree.Element) *etree.Element {
+	if child := document.ChildWith(parent, model.Tag, "id", document.ID(model)); child != nil {
+		return child
+	}
+	return document.Add(parent, model.Tag, "id", document.ID(model))
+}
+
+// forgetDeparted drops the values in the table that belong to members that left. A member that is
+// still alive, or is restarted alone, brings its own values back.
+func (c *Core) forgetDeparted(left []messaging.MemberChange) {
+	for _, l := range left {
+		switch {
+		case l.Reason == messaging.ReasonNodeDown:
+			c.table.Forget(fmt.Sprint(l.Member.Node))
+		case c.hasTerms() && l.Member.Node != c.node:
+			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
+		}
+	}
+}
+
+// statusOf returns the status section of a document, and adds it if it is missing.
+func statusOf(root *etree.Element) *etree.Element {
+	if status := document.Child(root, "status"); status != nil {
+		return status
+	}
+	return document.Add(root, "status")
+}

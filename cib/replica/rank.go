@@ -1,0 +1,232 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/messaging"
+)
+
+// controllerClient is the client name under which the controllers write.
+const controllerClient = "crmd"
+
+// choice is what all members compute from the same statements.
+type choice struct {
+	config, status messaging.MemberID
+	merged         bool // configuration and status come from different documents
+}
+
+// statements are what the members of a meeting have stated.
+type statements map[messaging.MemberID]state
+
+// rank decides whose configuration and whose status the group continues with.
+// docs/design/cib.md explains why the chosen configuration has every acknowledged write.
+func (s statements) rank(members []messaging.MemberID) choice {
+	adminEpoch := func(st state) uint64 { return st.Version.AdminEpoch }
+	byIdentity := map[string][]messaging.MemberID{}
+	for _, m := range s.highest(members, adminEpoch) {
+		id := s[m].Record.ID
+		byIdentity[id] = append(byIdentity[id], m)
+	}
+	var best []messaging.MemberID
+	for _, id := range slices.Sorted(maps.Keys(byIdentity)) {
+		best = append(best, s.bestOfIdentity(byIdentity[id]))
+	}
+	// Terms of different identities cannot be compared.
+	config := slices.MaxFunc(best, func(a, b messaging.MemberID) int {
+		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.byVersion(a, b))
+	})
+	status := s.bestStatus(members, config)
+	return choice{config: config, status: status, merged: config != status}
+}
+
+// bestOfIdentity chooses among documents that have the same identity, or that all have none.
+func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.MemberID {
+	members = s.highest(members, func(st state) uint64 {
+		if st.Configured || st.Record.Written != (stamp{}) {
+			return 1
+		}
+		return 0
+	})
+	if s[members[0]].Record.ID == "" {
+		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
+			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.byVersion(a, b))
+		})
+	}
+	// The latest majority had every write that an earlier majority acknowledged. A document that
+	// missed that term stays a candidate only if it was written with quorum but without a majority.
+	latest := s.highest(members, func(st state) uint64 { return st.Record.Term.Major })
+	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
+		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority()
+	})
+	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
+		x, y := s[a], s[b]
+		return cmp.Or(
+			x.Record.Written.Term.compare(y.Record.Written.Term),
+			compareBool(x.Survivor, y.Survivor),
+			cmp.Compare(x.Record.Written.Index, y.Record.Written.Index),
+			cmp.Compare(x.Record.Written.Weak, y.Record.Written.Weak),
+			x.Record.Term.compare(y.Record.Term),
+			s.byVersion(a, b),
+		)
+	})
+}
+
+// bestStatus chooses the member that knows most about the present.
+func (s statements) bestStatus(members []messaging.MemberID, config messaging.MemberID) messaging.MemberID {
+	termOf := func(st state) term {
+		if st.Record.ID != s[config].Record.ID {
+			return term{}
+		}
+		return st.Record.Term
+	}
+	status := slices.MaxFunc(members, func(a, b messaging.MemberID) int {
+		x, y := s[a], s[b]
+		return cmp.Or(
+			compareBool(x.Running, y.Running),
+			compareBool(x.Resumed, y.Resumed),
+			x.ResumedAt.Compare(y.ResumedAt),
+			compareBool(x.InTerm || x.Quorate, y.InTerm || y.Quorate),
+			termOf(x).compare(termOf(y)),
+			cmp.Compare(s.size(a), s.size(b)),
+			compareBool(a == config, b == config),
+			s.byVersion(a, b),
+		)
+	})
+	if !s[status].Running && !s[status].Resumed {
+		return config
+	}
+	return status
+}
+
+// highest returns the members whose statements have the highest key.
+func (s statements) highest(members []messaging.MemberID, key func(state) uint64) []messaging.MemberID {
+	var top uint64
+	for _, m := range members {
+		top = max(top, key(s[m]))
+	}
+	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return key(s[m]) < top })
+}
+
+// byVersion orders two members by the version of their documents, and breaks ties.
+func (s statements) byVersion(a, b messaging.MemberID) int {
+	x, y := s[a], s[b]
+	return cmp.Or(
+		x.Version.Compare(y.Version),
+		compareBool(x.Running, y.Running),
+		cmp.Compare(s.size(a), s.size(b)),
+		cmp.Compare(x.Digest, y.Digest),
+		cmp.Compare(b.Node, a.Node),
+		cmp.Compare(b.Client, a.Client),
+	)
+}
+
+// size counts the members that come from the same group as m and have the same document.
+func (s statements) size(m messaging.MemberID) int {
+	own, n := s[m], 0
+	for _, other := range s {
+		if other.Digest == own.Digest && other.Lineage == own.Lineage && other.Running == own.Running {
+			n++
+		}
+	}
+	return n
+}
+
+// rankLegacy makes the choice that releases without terms make. It is used while one of them is a
+// member, and must never change: all members have to compute the same choice.
+func (s statements) rankLegacy(members []messaging.MemberID) choice {
+	byConfig := func(a, b messaging.MemberID) int {
+		x, y := s[a], s[b]
+		return cmp.Or(
+			cmp.Compare(x.Version.AdminEpoch, y.Version.AdminEpoch),
+			compareBool(x.Quorate, y.Quorate),
+			s.byVersion(a, b),
+		)
+	}
+	byStatus := func(a, b messaging.MemberID) int {
+		x, y := s[a], s[b]
+		return cmp.Or(
+			compareBool(x.Running, y.Running),
+			compareBool(x.Quorate, y.Quorate),
+			cmp.Compare(s.size(a), s.size(b)),
+			byConfig(a, b),
+		)
+	}
+	ch := choice{config: slices.MaxFunc(members, byConfig), status: slices.MaxFunc(members, byStatus)}
+	if !s[ch.status].Running || s[ch.config].Digest == s[ch.status].Digest {
+		ch.status = ch.config
+	}
+	ch.merged = ch.config != ch.status
+	return ch
+}
+
+// only returns the statements of the given members.
+func (s statements) only(members []messaging.MemberID) statements {
+	kept := statements{}
+	for _, m := range members {
+		kept[m] = s[m]
+	}
+	return kept
+}
+
+// mergedRecord returns the record with which the group continues. Its Voter field is not set.
+func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record {
+	merged := s[ch.config].Record
+	merged.Voter = false
+	for _, m := range members {
+		other := s[m].Record
+		for _, grant := range other.Revoked {
+			merged.revoke(grant)
+		}
+		if other.ID != merged.ID {
+			continue
+		}
+		if other.Promised.compare(merged.Promised) > 0 {
+			merged.Promised = other.Promised
+		}
+		if other.Term.compare(merged.Term) > 0 {
+			merged.Term, merged.Voters = other.Term, other.Voters
+		}
+	}
+	return merged
+}
+
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// automaticProperties are the cluster properties that the DC writes into every document.
+var automaticProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name"}
+
+// configured reports whether anyone but the controllers has contributed to a document. It judges by
+// the content, so that it also works for documents that other releases stored.
+func configured(root *etree.Element) bool {
+	if client := document.Get(root, "update-client"); client != "" && client != controllerClient {
+		return true
+	}
+	for e := range document.All(document.Child(root, "configuration"), "") {
+		switch e.Tag {
+		case "configuration", "crm_config", "cluster_property_set", "nodes", "node", "resources", "constraints":
+		case "nvpair":
+			if !slices.Contains(automaticProperties, document.Get(e, "name")) {
+				return true
+			}
+		default:
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,202 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// The simulations in this file have no limit on how many nodes fail, and start nodes in any order.
+
+// A scenario says which faults a world has besides partitions, crashes and power failures.
+type scenario struct {
+	nodes int
+	// replace empties the disks of all nodes but one, once.
+	replace bool
+	// arbiter gives quorum to the part that holds node 1, as a quorum device with a tie-breaker does.
+	arbiter bool
+	// grow adds two empty nodes to the node list, one after the other.
+	grow bool
+}
+
+// create submits the creation of a resource.
+func (w *world) create(n *node) {
+	n.next++
+	id := fmt.Sprintf("r%d-%d", n.id, n.next)
+	n.asked[n.next] = id
+	data := fmt.Appendf(nil, `<primitive id=%q class="lsb" type="x"/>`, id)
+	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data}})
+}
+
+// work lets the nodes handle events, messages and disks for a while, each at its own pace.
+func (w *world) work(steps int, mayWrite func(*node) bool) {
+	for range steps {
+		n := w.nodes[w.rng.IntN(len(w.nodes))]
+		if n.core == nil {
+			continue
+		}
+		switch r := w.rng.IntN(100); {
+		case r < 50:
+			w.run(n, 1+w.rng.IntN(4))
+		case r < 85:
+			w.order(n)
+		case r < 93:
+			w.save(n)
+		case r < 95 && n.core.Waiting():
+			w.handle(n, &Tick{})
+		case r >= 97 && mayWrite(n):
+			w.create(n)
+		}
+	}
+}
+
+// fault injects one random fault or repair.
+func (w *world) fault() {
+	n := w.nodes[w.rng.IntN(len(w.nodes))]
+	switch r := w.rng.IntN(20); {
+	case n.absent:
+	case r < 8 && n.core == nil:
+		w.start(n)
+	case r < 10:
+		w.boot(n) // the ring counts the node before its replica runs
+	case r < 13 && n.inRing:
+		w.crash(n)
+	case r < 15:
+		w.powerOff()
+	case r < 17:
+		w.split(2)
+	default:
+		w.split(1)
+	}
+}
+
+func (w *world) powerOff() {
+	for _, n := range w.nodes {
+		n.core, n.inRing = nil, false
+	}
+	w.ring++
+}
+
+// replaceMachines empties all disks but one, and lets the new machines form a cluster of their own.
+func (w *world) replaceMachines() {
+	w.settle()
+	w.powerOff()
+	for _, n := range w.nodes[1:] {
+		n.disk, n.mark = nil, Mark{}
+		w.start(n)
+	}
+	for range 3 { // the new cluster goes through more terms than the old one may have had
+		w.work(300, func(*node) bool { return false })
+		w.crash(w.nodes[1])
+		w.start(w.nodes[1])
+	}
+	w.work(300, func(*node) bool { return false })
+	w.settle()
+}
+
+func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *world {
+	w := newWorld(t, seed, s.nodes)
+	w.quiet, w.mutate = true, mutate
+	if s.arbiter {
+		w.tieBreaker = func(part int) bool { return w.nodes[0].core != nil && w.part[1] == part }
+	}
+	for i, n := range w.nodes {
+		n.absent = s.grow && i >= s.nodes-2
+	}
+	for _, n := range w.nodes {
+		if !n.absent {
+			w.start(n)
+		}
+	}
+	w.work(600, func(*node) bool { return false })
+	for round := range 60 {
+		w.fault()
+		w.work(w.rng.IntN(100*s.nodes), func(*node) bool { return true })
+		if s.replace && round == 30 {
+			w.replaceMachines()
+		}
+		if s.grow && (round == 20 || round == 40) {
+			w.start(w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.absent })])
+			w.split(1)
+			w.work(1500, func(*node) bool { return false })
+		}
+	}
+	w.settle()
+	return w
+}
+
+var scenarios = map[string]scenario{
+	"two nodes":         {nodes: 2},
+	"three nodes":       {nodes: 3},
+	"four nodes":        {nodes: 4},
+	"five nodes":        {nodes: 5},
+	"replaced machines": {nodes: 3, replace: true},
+	"quorum device":     {nodes: 2, arbiter: true},
+	"growing node list": {nodes: 5, grow: true},
+}
+
+func TestWritesWithQuorumSurvivePowerFailuresAndColdStarts(t *testing.T) {
+	for name, s := range scenarios {
+		t.Run(name, func(t *testing.T) {
+			safe := 0
+			for seed := range worlds() {
+				w := survive(t, seed, s, nil)
+				w.check(seed, true)
+				if missing := w.unsaved(); len(missing) > 0 {
+					t.Fatalf("seed %d: changes were discarded without being saved: %v", seed, missing)
+				}
+				safe += len(w.safe)
+			}
+			if safe < int(worlds()) {
+				t.Errorf("only %d writes were acknowledged with quorum in %d runs", safe, worlds())
+			}
+		})
+	}
+}
+
+// Each mutant removes one part of the safety argument.
+func TestSimulationCatchesMutants(t *testing.T) {
+	if testing.Short() {
+		t.Skip("some mutants need many seeds")
+	}
+	statement := func(change func(*state)) func(*message) {
+		return func(m *message) {
+			if m.St != nil {
+				change(m.St)
+			}
+		}
+	}
+	for name, tc := range map[string]struct {
+		scenario string
+		mutate   func(*message)
+	}{
+		"documents are ranked without terms": {"three nodes", statement(func(st *state) { st.Record = record{} })},
+		"writes are not stamped":             {"three nodes", statement(func(st *state) { st.Record.Written = stamp{} })},
+		"an echo does not wait for the disk": {"three nodes", func(m *message) { m.Durable = m.Pos + 1000 }},
+		"the ring's quorum makes a majority": {"three nodes", func(m *message) {
+			if m.Ring != nil && m.Ring.Quorate {
+				m.Ring.Nodes = m.Ring.Members[:1]
+			}
+		}},
+		"an empty document may win": {"replaced machines", statement(func(st *state) {
+			if !st.Configured {
+				st.Configured, st.Version.Epoch = true, 1000
+			}
+		})},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(300) {
+				if len(survive(t, seed, scenarios[tc.scenario], tc.mutate).lost()) > 0 {
+					t.Logf("caught by seed %d", seed)
+					return
+				}
+			}
+			t.Error("no seed lost a write")
+		})
+	}
+}

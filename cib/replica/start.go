@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/messaging"
+)
+
+// MaxSnapshotAge is how long after it was taken a snapshot may be resumed. While no replica runs,
+// a ticket manager cannot revoke a ticket that has expired.
+const MaxSnapshotAge = time.Minute
+
+// Config is what a starting replica finds on its node.
+type Config struct {
+	// Root is the stored document, or nil if there is none. The replica takes ownership of it.
+	Root *etree.Element
+	// Mark was stored with Root.
+	Mark Mark
+	// Seed is a text that no other start of any replica uses. Document identities are made from it.
+	Seed string
+	// Now is the wall-clock time, for the date of a new document.
+	Now time.Time
+	// Snapshot is the encoded [Snapshot] that the previous process left during this boot, or nil.
+	Snapshot []byte
+	// SnapshotAge is the time since Snapshot was taken.
+	SnapshotAge time.Duration
+}
+
+// Start creates a replica from what its node has stored. The replica expects a [Quorum] event
+// after each [Joined], and one for each change of the quorum view.
+func Start(cfg Config) *Core {
+	root, rec := cfg.Root, parseMark(cfg.Mark)
+	if root == nil {
+		root, rec = document.Empty(""), record{ID: createdPrefix + shortHash(cfg.Seed)}
+		document.SetVersions(root, 0, 0, 0)
+		document.Set(root, "cib-last-written", cfg.Now.Format(operation.WrittenLayout))
+	}
+	// What was true when the document was written is not known to be true now.
+	statusOf(root).Child = nil
+	document.Unset(root, "dc-uuid")
+	document.Set(root, "have-quorum", "0")
+
+	c := New(root)
+	c.record, c.mark = rec, rec.mark()
+	c.seed, c.watchesRing = shortHash(cfg.Seed), true
+	var saved savedStatus
+	if cfg.SnapshotAge >= 0 && cfg.SnapshotAge <= MaxSnapshotAge && decode(cfg.Snapshot, &saved) == nil {
+		c.resume = &saved
+	}
+	return c
+}
+
+// A Snapshot is the part of a replica's state that is not stored on disk: the status section and
+// the attribute table. It lets the next process continue if no other replica has kept that state.
+type Snapshot struct {
+	saved  savedStatus
+	status *etree.Element
+}
+
+// savedStatus is the encoded form of a snapshot. Fields may be added.
+type savedStatus struct {
+	Ring    messaging.RingID   `codec:"r"`
+	Nodes   []messaging.NodeID `codec:"n"` // of the group
+	Version cib.Version        `codec:"v"`
+	Status  statusPart         `codec:"s"`
+}
+
+// Snapshot returns the present state, or nil if the replica is not in a working group.
+func (c *Core) Snapshot() *Snapshot {
+	if c.mode != ModeReady {
+		return nil
+	}
+	saved := savedStatus{
+		Ring:    c.ringID,
+		Nodes:   nodesOf(c.members),
+		Version: operation.VersionOf(c.root),
+		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants},
+	}
+	return &Snapshot{saved: saved, status: document.Child(c.root, "status")}
+}
+
+// Changes returns a number that grows whenever the result of [Core.Snapshot] may have changed.
+func (c *Core) Changes() uint64 { return c.changes }
+
+// Encode returns the value for [Config.Snapshot]. It may be called from any goroutine.
+func (s *Snapshot) Encode() []byte {
+	saved := s.saved
+	if s.status != nil {
+		saved.Status.XML = document.Compact(s.status)
+	}
+	return encode(&saved)
+}
+
+// StackStopping reports whether this node's controller has left or is leaving. A replica that is
+// stopped then leaves no snapshot, because attributes and tickets end with the stack.
+func (c *Core) StackStopping() bool {
+	state := nodeState(c.root, c.node)
+	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
+		if document.Get(nv, "name") == "shutdown" && document.Get(nv, "value") != "0" {
+			return true
+		}
+	}
+	return document.Get(state, "crmd") != "online" || document.Get(state, "expected") == "down"
+}
+
+// checkpoint asks for a snapshot to be saved before the actions that follow are run.
+func (c *Core) checkpoint() {
+	c.checkpointDue = false
+	if s := c.Snapshot(); s != nil && c.watchesRing {
+		c.act(&Checkpoint{Snapshot: s})
+	}
+}
+
+// mayResume reports whether the snapshot can stand for the status section. All replicas of its
+// group must be present, because one that outlived this replica may have changed the status.
+func (c *Core) mayResume() bool {
+	present := nodesOf(c.members)
+	return c.resume != nil && !slices.ContainsFunc(c.resume.Nodes, func(n messaging.NodeID) bool {
+		return !slices.Contains(present, n)
+	})
+}

@@ -1,0 +1,243 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// sinceTerms is the protocol version that brought identities, terms and durable echoes.
+const sinceTerms = 5
+
+// A standing says how much authority a group has.
+type standing uint8
+
+const (
+	standingUnknown  standing = iota // no member has reported the ring yet
+	standingNone                     // the ring has no quorum
+	standingWeak                     // the ring has quorum, but it rests on nodes whose replicas are absent
+	standingQuorum                   // the ring has quorum and all its nodes are in the group: a minor term
+	standingMajority                 // the ring has quorum and the group is a majority of the voters: a major term
+)
+
+// ringReport is one member's view of the ring.
+type ringReport struct {
+	Quorate bool               `codec:"q,omitempty"`
+	Nodes   []messaging.NodeID `codec:"n"` // all configured nodes
+	Members []messaging.NodeID `codec:"m"` // those in the ring
+	Seed    string             `codec:"s"` // makes an identity for a document that has none
+}
+
+// authority is the standing of the present group. It is computed from ordered messages only, so it
+// is the same on all members at the same position.
+type authority struct {
+	standing standing
+	nodes    []messaging.NodeID // the configured nodes
+	term     term               // proposed for standingQuorum and standingMajority
+	// promises has an entry for each member that has answered the proposal: true if it stored the term.
+	promises    map[messaging.MemberID]bool
+	established bool
+}
+
+// decided reports whether writes can be acknowledged: the group has its term, or will not get one.
+func (a *authority) decided() bool {
+	return a.established || a.standing == standingNone || a.standing == standingWeak
+}
+
+// hasTerms reports whether the group uses terms.
+func (c *Core) hasTerms() bool { return c.terms.version >= sinceTerms }
+
+// resetAuthority begins a group. Its standing is unknown until a member reports the ring.
+func (c *Core) resetAuthority() {
+	c.auth, c.promiseAt = authority{}, 0
+	if !c.watchesRing {
+		c.auth.standing = standingNone
+	}
+	c.reportRing()
+}
+
+// ringChanged handles a new quorum view.
+func (c *Core) ringChanged(view messaging.QuorumView) {
+	report := ringReport{Quorate: view.Quorate, Seed: c.seed}
+	for _, n := range view.Nodes {
+		report.Nodes = append(report.Nodes, n.ID)
+		if n.Member {
+			report.Members = append(report.Members, n.ID)
+		}
+	}
+	c.ring = &report
+	if view.Ring.Seq > c.ringID.Seq {
+		c.ringID = view.Ring
+		c.checkpoint()
+	}
+	c.reportSeq = view.Ring.Seq
+	c.reportRing()
+}
+
+// reportRing tells the group about the ring, unless the quorum view is older than the group.
+// A view that is newer than the group does no harm: the report then arrives with an outdated tag.
+func (c *Core) reportRing() {
+	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.reportSeq >= c.ringID.Seq {
+		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
+	}
+}
+
+// ringReported decides the standing of the group, and proposes a term if the group may have one.
+func (c *Core) ringReported(report *ringReport) {
+	next := c.standingIn(report)
+	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
+		return
+	}
+	c.auth, c.promiseAt = authority{standing: next, nodes: report.Nodes}, 0
+	c.hadQuorum = next > standingNone
+	c.unconfirm()
+	switch next {
+	case standingMajority:
+		c.propose(term{Major: c.record.Promised.Major + 1}, report.Seed)
+	case standingQuorum:
+		c.propose(term{Major: c.record.Promised.Major, Minor: c.record.Promised.Minor + 1}, report.Seed)
+	}
+	c.settle()
+}
+
+func (c *Core) standingIn(report *ringReport) standing {
+	present := nodesOf(c.members)
+	switch {
+	case !report.Quorate:
+		return standingNone
+	case c.isMajority(present, report.Nodes):
+		return standingMajority
+	case countIn(report.Members, present) == len(report.Members):
+		return standingQuorum
+	}
+	return standingWeak
+}
+
+// isMajority reports whether the present nodes are certain to know every write that a majority has
+// acknowledged. They must be a majority of the configured nodes, and those of them that have kept
+// their disks must be a majority of the previous voters. If all nodes are present, there is nobody left to ask.
+func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
+	n := countIn(present, nodes)
+	if 2*n <= len(nodes) {
+		return false
+	}
+	voters := c.record.Voters
+	witnesses := slices.DeleteFunc(slices.Clone(present), func(id messaging.NodeID) bool {
+		return !slices.Contains(c.witnesses, id)
+	})
+	return n == len(nodes) || len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters)
+}
+
+// propose stores a term. No write is stamped with it before enough members have stored it;
+// otherwise a later group could pick the same number for a different document.
+func (c *Core) propose(t term, seed string) {
+	if c.record.ID == "" {
+		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
+	}
+	c.record.Promised = t
+	c.auth.term, c.auth.promises = t, map[messaging.MemberID]bool{}
+	c.persist()
+	c.promiseAt = c.persisted
+}
+
+// answerProposal tells the group whether the proposed term is on this disk. After a failure, the
+// member answers again when the disk has recovered.
+func (c *Core) answerProposal(ev *Stored) {
+	if c.promiseAt == 0 || ev.Index < c.promiseAt || c.mode != ModeReady {
+		return
+	}
+	if ev.Err == nil {
+		c.promiseAt = 0
+	}
+	c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: ev.Err != nil})
+}
+
+// promised counts a member's answer, and establishes the term when there are enough.
+func (c *Core) promised(from messaging.MemberID, m message) {
+	a := &c.auth
+	if a.promises == nil || a.established || *m.Term != a.term {
+		return
+	}
+	a.promises[from] = !m.Failed
+	var stored []messaging.NodeID
+	for _, member := range c.members {
+		if a.promises[member] {
+			stored = append(stored, member.Node)
+		}
+	}
+	wanted, least := c.disksNeeded()
+	enough := len(stored) >= wanted && (a.standing == standingQuorum || c.isMajority(stored, a.nodes))
+	if enough || len(a.promises) == len(c.members) && len(stored) >= least {
+		c.establish()
+	}
+	c.settle()
+}
+
+func (c *Core) establish() {
+	c.auth.established, c.promiseAt = true, 0
+	c.record.Term = c.auth.term
+	if c.auth.standing == standingMajority {
+		c.record.Voters, c.record.Voter = c.auth.nodes, true
+		c.witnesses = nodesOf(c.members)
+	}
+	c.persist()
+	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
+}
+
+// disksNeeded returns on how many disks a write or a term should be, and how many suffice if the
+// disks of all other members have failed. In a majority term, both overlap every later majority.
+func (c *Core) disksNeeded() (wanted, least int) {
+	if c.auth.standing < standingQuorum {
+		return len(c.members)/2 + 1, 1
+	}
+	n := len(c.auth.nodes)
+	return min(len(c.members), n/2+1), min(len(c.members), (n+1)/2)
+}
+
+// stampWrite records that the configuration was written with the present authority.
+func (c *Core) stampWrite() {
+	written := &c.record.Written
+	switch {
+	case c.auth.established && written.Term == c.auth.term:
+		written.Index++
+	case c.auth.established:
+		*written = stamp{Term: c.auth.term, Index: 1}
+	case c.auth.standing == standingWeak:
+		written.Weak++
+	}
+}
+
+// claimsQuorum returns the statement by which releases without terms prefer this document to a
+// higher version. They take have-quorum for it, which says nothing about the replicas.
+func (c *Core) claimsQuorum(sameGroup bool) bool {
+	if c.lineage == "" || c.cut || c.root.SelectAttrValue("have-quorum", "0") != "1" {
+		return false
+	}
+	if sameGroup {
+		return true // the older members claim it, and the version has to decide
+	}
+	// A group that is left of a majority has that majority's writes, as the survivor of two nodes does.
+	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.metSize > len(c.ring.Nodes))
+}
+
+func nodesOf(members []messaging.MemberID) []messaging.NodeID {
+	nodes := make([]messaging.NodeID, len(members))
+	for i, m := range members {
+		nodes[i] = m.Node
+	}
+	return slices.Compact(nodes)
+}
+
+// countIn counts the nodes of list that are in set.
+func countIn(list, set []messaging.NodeID) int {
+	n := 0
+	for _, id := range list {
+		if slices.Contains(set, id) {
+			n++
+		}
+	}
+	return n
+}

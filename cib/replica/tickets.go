@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/value"
+)
+
+// grants names the present grant of each granted ticket. Every grant has a name of its own, so a
+// merge can tell a grant that one side has revoked from a later grant of the same ticket.
+// A map is never modified once it is in use.
+type grants map[string]string
+
+func ticketsOf(root *etree.Element) *etree.Element {
+	return document.Child(document.Child(root, "status"), "tickets")
+}
+
+// follow returns the grants of a document. A ticket that was not granted before gets a name made from origin.
+func (g grants) follow(root *etree.Element, origin string) grants {
+	next := grants{}
+	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
+		if !value.True(document.Get(ticket, "granted")) {
+			continue
+		}
+		id := document.ID(ticket)
+		name, known := g[id]
+		if !known {
+			name = shortHash(id, document.Get(ticket, "last-granted"), origin)
+		}
+		next[id] = name
+	}
+	return next
+}
+
+// trackTickets notes the grants that a write began or ended. It reports whether one ended.
+func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
+	if ticketsOf(old) == ticketsOf(c.root) {
+		return false
+	}
+	next := c.grants.follow(c.root, shortHash(c.group, c.applied))
+	for _, id := range slices.Sorted(maps.Keys(c.grants)) {
+		if _, granted := next[id]; !granted {
+			c.record.revoke(c.grants[id])
+			revoked = true
+		}
+	}
+	c.grants = next
+	c.checkpointDue = true
+	return revoked
+}
+
+// revokeEnded revokes the tickets in a merged document whose grant any member knows to have ended.
+// If the status section is outdated, it revokes all tickets. It reports whether it changed root.
+func (c *Core) revokeEnded(root *etree.Element, outdated bool) bool {
+	changed := false
+	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
+		grant, granted := c.grants[document.ID(ticket)]
+		if granted && (outdated || slices.Contains(c.record.Revoked, grant)) {
+			document.Set(ticket, "granted", "false")
+			c.record.revoke(grant)
+			c.notice(1, "ticket revoked at a merge", "ticket", document.ID(ticket), "status_outdated", outdated)
+			changed = true
+		}
+	}
+	c.grants = c.grants.follow(root, "")
+	return changed
+}
