@@ -8,14 +8,15 @@ import (
 	"strings"
 )
 
-// functions are the functions that expressions may use, those of XPath 1.0, with what
-// each costs for a byte of text. The library has more, among them some that make long
-// texts of short ones.
+// functions are the functions that expressions may use, those of XPath 1.0 and four later
+// ones, with what each costs for a byte of text. The library also has replace and string-join, which
+// can make long texts of short ones.
 var functions = map[string]int{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
 	"concat": 8, "contains": 1, "normalize-space": 8, "starts-with": 0, "string": 0, "string-length": 1,
 	"substring": 8, "substring-after": 1, "substring-before": 1, "translate": 16,
+	"ends-with": 0, "lower-case": 8, "matches": 64, "reverse": 0,
 }
 
 // notFunctions are the words that may stand before a parenthesis beside functions.
@@ -63,6 +64,9 @@ func survey(expr string) (price, error) {
 			own, ok := functions[word]
 			if !ok && word != "" && !notFunctions[word] {
 				return p, fmt.Errorf("%w: %s() is no function of XPath 1.0", ErrSyntax, word)
+			}
+			if word == "matches" {
+				own *= 1 + len(expr)/32 // matching also costs by the length of the pattern
 			}
 			p.fixed += own * bytesPerCall
 			open = append(open, cost()+own)

@@ -111,13 +111,14 @@ func TestFunctionsAreThoseOfXPath1(t *testing.T) {
 	for _, expr := range []string{
 		`//*[translate(@id,'IP','ip')='ip' and (not(../x) or (@a div (2) = 1))]`, `//*[text() and normalize-space ( . ) = "replace(x)"]`,
 		`//primitive[position() = last()][string-length(concat(@id, substring-before(@type, 'y'))) > number(2)]`, `child::node()`,
+		`//*[matches (@id, 'x')]`, `//*[lower-case(@id)='x']`, `//*[ends-with(@id, 'p')]`,
 	} {
 		if _, err := Select(root, expr); err != nil {
 			t.Errorf("%s: %v", expr, err)
 		}
 	}
 	for _, expr := range []string{
-		`//*[replace(@id,'.','aaaa')='x']`, `//*[fn:string-join(//@id, ',')='x']`, `//*[matches (@id, 'x')]`, `//*[lower-case(@id)='x']`, `//a[b]/reverse(c)`,
+		`//*[replace(@id,'.','aaaa')='x']`, `//*[fn:string-join(//@id, ',')='x']`,
 	} {
 		if _, err := Select(root, expr); !errors.Is(err, ErrSyntax) || !strings.Contains(err.Error(), "no function of XPath 1.0") {
 			t.Errorf("%s: %v", expr, err)

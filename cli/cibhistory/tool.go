@@ -42,7 +42,7 @@ type call struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := call{io: io}
 	cmd := &cobra.Command{
-		Use: "cib {log|show|undo} [VERSION]", Short: short, Args: cobra.RangeArgs(1, 2),
+		Use: "cib {log|show|undo} [VERSION] | {discarded|restore|dismiss} [NUMBER]", Short: short, Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
 	fs := cmd.Flags()
@@ -53,6 +53,9 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 }
 
 func (c *call) run(ctx context.Context, args []string) error {
+	if args[0] == "discarded" || args[0] == "restore" || args[0] == "dismiss" {
+		return c.discarded(ctx, args[0], args[1:])
+	}
 	var version cib.Version
 	if len(args) == 2 {
 		var err error
@@ -64,7 +67,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 	case args[0] == "log":
 		return c.log(version)
 	case args[0] != "show" && args[0] != "undo":
-		return exit.Errorf(exit.Usage, "quorate cib: %q is none of log, show and undo", args[0])
+		return exit.Errorf(exit.Usage, "quorate cib: %q is none of log, show and undo, or discarded, restore and dismiss", args[0])
 	case len(args) < 2:
 		return exit.Errorf(exit.Usage, "quorate cib: %s needs a version; quorate cib log lists them", args[0])
 	}

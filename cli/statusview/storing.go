@@ -4,6 +4,8 @@
 package statusview
 
 import (
+	"strings"
+
 	"github.com/quorate/quorate/cib"
 )
 
@@ -35,4 +37,23 @@ func storageAdvice(why string) string {
 		return "make /var/lib/pacemaker/cib writable"
 	}
 	return "see the log of cibd there"
+}
+
+// discarded lists the nodes that have saved a configuration whose changes were lost in a merge.
+func (v *View) discarded(s sink) {
+	var items []string
+	for _, n := range v.Cluster.Nodes {
+		if number, version, found := strings.Cut(n.Attrs[cib.AttrDiscarded], " "); found {
+			items = append(items, v.nodeName(n)+": version "+version+" was replaced in a merge: on that node, run 'quorate cib restore "+
+				number+"' or 'quorate cib dismiss "+number+"'")
+		}
+	}
+	if len(items) == 0 {
+		return
+	}
+	s.Begin("Discarded Configurations")
+	for _, item := range items {
+		s.Item(item)
+	}
+	s.End()
 }

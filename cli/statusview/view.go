@@ -92,6 +92,7 @@ func (v *View) render(s sink) {
 		show.Nodes(s, v.Cluster, v.shown())
 		v.leaving(s)
 		v.storing(s)
+		v.discarded(s)
 		v.readiness(s)
 	}
 	if v.has(SecResources) {

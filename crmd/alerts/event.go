@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // A Kind is what an event is about.
@@ -82,7 +84,7 @@ type Call struct {
 func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	var list []Call
 	for _, a := range c {
-		if !a.kinds[e.Kind] || e.Kind == Attribute && a.attributes != nil && !a.attributes[e.Env["CRM_alert_attribute_name"]] {
+		if !a.wants(e) {
 			continue
 		}
 		env := maps.Clone(e.Env)
@@ -99,4 +101,17 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 		list = append(list, Call{ID: a.id, Path: a.path, Env: env, Timeout: a.timeout})
 	}
 	return list
+}
+
+// wants reports whether an alert is to be told of an event. A discarded configuration is reported
+// as an attribute, and also goes to the alerts that take node events, as alerts do by default.
+func (a *alert) wants(e Event) bool {
+	if e.Kind != Attribute {
+		return a.kinds[e.Kind]
+	}
+	name := e.Env["CRM_alert_attribute_name"]
+	if name == cib.AttrDiscarded && e.Env["CRM_alert_attribute_value"] != "" && a.kinds[Node] {
+		return true
+	}
+	return a.kinds[Attribute] && (a.attributes == nil || a.attributes[name])
 }
