@@ -20,7 +20,7 @@ func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
 	own, version := c.record, operation.VersionOf(c.root)
 	notBehind := compareEpochs(version, chosen.Version) >= 0
 	switch {
-	case !configured(c.root):
+	case c.digest() == chosen.Digest || !configured(c.root):
 		return false
 	case chosen.Running && chosen.Lineage == c.lineage:
 		return notBehind // the two applied the same writes differently

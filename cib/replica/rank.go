@@ -66,11 +66,15 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority()
 	})
+	// Two voters both have every acknowledged write of their term. A higher index then stands for
+	// writes that were still in flight, which must not outrank later ones that were acknowledged.
+	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
 		return cmp.Or(
 			x.Record.Written.Term.compare(y.Record.Written.Term),
 			compareBool(x.Survivor, y.Survivor),
+			compareBool(pair && x.Record.Written.Weak > 0, pair && y.Record.Written.Weak > 0),
 			cmp.Compare(x.Record.Written.Index, y.Record.Written.Index),
 			cmp.Compare(x.Record.Written.Weak, y.Record.Written.Weak),
 			x.Record.Term.compare(y.Record.Term),

@@ -22,6 +22,10 @@ type scenario struct {
 	arbiter bool
 	// grow adds two empty nodes to the node list, one after the other.
 	grow bool
+	// conflicts lets groups that share no replica accept writes while the ring has quorum: node 2 of a
+	// pair writes without node 1's replica, or nodes are added while others are down. A merge cannot
+	// keep both sides then.
+	conflicts bool
 }
 
 // create submits the creation of a resource.
@@ -116,11 +120,18 @@ func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *worl
 	w.work(600, func(*node) bool { return false })
 	for round := range 60 {
 		w.fault()
-		w.work(w.rng.IntN(100*s.nodes), func(*node) bool { return true })
+		w.work(w.rng.IntN(100*s.nodes), func(n *node) bool {
+			return !s.arbiter || s.conflicts || n.id == 1 || w.nodes[0].core != nil || !w.nodes[0].inRing
+		})
 		if s.replace && round == 30 {
 			w.replaceMachines()
 		}
 		if s.grow && (round == 20 || round == 40) {
+			for _, n := range w.nodes {
+				if !s.conflicts && !n.absent && n.core == nil {
+					w.start(n)
+				}
+			}
 			w.start(w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.absent })])
 			w.split(1)
 			w.work(1500, func(*node) bool { return false })
@@ -156,6 +167,16 @@ func TestWritesWithQuorumSurvivePowerFailuresAndColdStarts(t *testing.T) {
 				t.Errorf("only %d writes were acknowledged with quorum in %d runs", safe, worlds())
 			}
 		})
+	}
+}
+
+func TestConflictingWritesWithQuorumAreSaved(t *testing.T) {
+	for _, s := range []scenario{{nodes: 2, arbiter: true, conflicts: true}, {nodes: 5, grow: true, conflicts: true}} {
+		for seed := range worlds() {
+			if missing := survive(t, seed, s, nil).unsaved(); len(missing) > 0 {
+				t.Fatalf("%+v, seed %d: changes were discarded without being saved: %v", s, seed, missing)
+			}
+		}
 	}
 }
 

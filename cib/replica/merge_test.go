@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/protocol"
+)
+
+func (r *rig) ticket(n messaging.NodeID, granted bool) {
+	data := fmt.Appendf(nil, `<tickets><ticket_state id="main" granted="%t"/></tickets>`, granted)
+	r.step(n, &Write{ID: 99, Req: cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data}})
+}
+
+func isGranted(c *Core) bool {
+	return document.Get(document.ByID(c.Root(), "", "main"), "granted") == "true"
+}
+
+func TestMergeKeepsRevocationsAndOwnAttributesOfTheSmallerSide(t *testing.T) {
+	r := three(t)
+	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
+	r.ticket(1, true)
+	r.step(3, &SetAttr{ID: 1, Up: attrs.Update{NodeID: "3", AttrUpdate: cib.AttrUpdate{Node: "node3", Name: "private", Value: "1", Private: true}}})
+	r.flow(all...)
+	r.group(larger, nil, smaller)
+	r.flow(larger...)
+	r.group(smaller, nil, larger)
+	r.ticket(3, false)
+	r.step(3, &SetAttr{ID: 2, Up: attrs.Update{NodeID: "3", AttrUpdate: cib.AttrUpdate{Node: "node3", Name: "standby", Value: "on"}}})
+	r.flow(smaller...)
+	r.group(all, all, nil)
+	r.flow(all...)
+	for n, c := range r.cores {
+		if isGranted(c) {
+			t.Errorf("node %d has the revoked ticket", n)
+		}
+		if got := fmt.Sprint(c.Attrs("", "")); got != "[{node3 private 1} {node3 standby on}]" {
+			t.Errorf("node %d has the attributes %s", n, got)
+		}
+	}
+}
+
+func TestSnapshotIsResumedOnlyInTheSameRingAndInTime(t *testing.T) {
+	for name, tc := range map[string]struct {
+		age     time.Duration
+		newRing bool
+		want    bool
+	}{
+		"at once":      {time.Second, false, true},
+		"too late":     {2 * MaxSnapshotAge, false, false},
+		"another ring": {time.Second, true, false},
+	} {
+		r, one := speaking(t, protocol.Range{Oldest: Oldest, Newest: Newest})
+		r.ticket(1, true)
+		r.flow(one...)
+		r.cores[1] = Start(Config{Snapshot: r.cores[1].Snapshot().Encode(), SnapshotAge: tc.age})
+		r.step(1, &Joined{Self: member(1)})
+		if !tc.newRing {
+			r.ring--
+		}
+		r.group(one, one, nil)
+		r.flow(one...)
+		if got := isGranted(r.cores[1]); got != tc.want {
+			t.Errorf("%s: granted is %t", name, got)
+		}
+	}
+}
