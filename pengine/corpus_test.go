@@ -60,7 +60,7 @@ func TestCorpus(t *testing.T) {
 			case !known && len(wrong) == 0 && os.Getenv("CORPUS_UPDATE") == "":
 				t.Errorf("passes now: add it to %s (or run with CORPUS_UPDATE=1)", passingList)
 			case len(wrong) > 0:
-				t.Skipf("does not pass yet: %s", strings.Join(wrong, ", "))
+				t.Skipf("deviates (see docs/design/pengine.md): %s", strings.Join(wrong, ", "))
 			}
 		})
 	}

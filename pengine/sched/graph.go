@@ -184,7 +184,9 @@ func (s *scheduler) toGraph(a *action) {
 	syn.ID = len(s.graph.Synapses)
 	prio := a.priority
 	if a.rsc != nil {
-		prio = max(prio, a.rsc.Priority)
+		// An infinite priority makes a synapse fire after a failed input and after an abort.
+		// Only notifications and the pseudo actions that lead to them may have it.
+		prio = max(prio, min(a.rsc.Priority, infinity-1))
 	}
 	syn.Priority = max(0, int(prio))
 	s.graph.Synapses = append(s.graph.Synapses, syn)

@@ -178,7 +178,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	}
 	if failed && !c.Quiet {
 		m.raise(transition.Abort{
-			Priority: min(a.syn.src.Priority+1, transition.Infinity),
+			Priority: transition.Infinity, // no resource's priority may pass a failure
 			Follow:   transition.FollowRestart,
 			Why:      a.src.OperationKey + " failed",
 		})
