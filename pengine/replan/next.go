@@ -43,6 +43,7 @@ func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	n := &next{
 		l: l, g: g, rel: relate(cib), left: l.leftover(), does: make(map[ident]*graph.Action, len(g.Synapses)), synapse: make(map[int]*graph.Synapse, len(g.Synapses)),
 		twins: map[int]*act{}, has: map[*act]bool{}, blocked: map[string]bool{}, nodes: map[string]bool{},
+		migrating: map[string]bool{},
 	}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -69,6 +70,8 @@ type next struct {
 	blocked map[string]bool         // sets that keep what they have
 	nodes   map[string]bool         // nodes that are being fenced or shut down against the plan
 	again   bool
+	// migrating has both nodes of each migration that the new graph does not continue.
+	migrating map[string]bool
 }
 
 // ident is what makes an action of one graph the same as one of another. The
@@ -113,6 +116,13 @@ func (n *next) decide() {
 		// A node that is dead too early does no harm.
 		if !fencing(a) && !n.reached(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.twins[a.ID])
+		}
+	}
+	for _, a := range n.l.acts { // any order: each action on its own
+		target := a.src.Attr("CRM_meta_migrate_target")
+		if target != "" && a.unseen && n.isBlocked(a.src) {
+			n.migrating[target] = true
+			n.migrating[a.src.Attr("CRM_meta_migrate_source")] = true
 		}
 	}
 }
@@ -199,7 +209,9 @@ func (n *next) waits(a *graph.Action) bool {
 		// Whatever else happens to the node, fencing need not wait for it.
 		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
 	case a.Operation == "do_shutdown":
-		return n.isBlocked(a) || n.runs(a.OnNode, n.keeps)
+		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)
+	case a.Operation == "stop" && a.Primitive != nil && n.migrating[a.Primitive.ID]:
+		return true // the connection of a remote node is to that node what a shutdown is to others
 	}
 	return n.nodes[a.OnNode] || n.isBlocked(a)
 }

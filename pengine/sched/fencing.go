@@ -172,6 +172,9 @@ func (s *scheduler) fenceAndShutDown() {
 	if dcDown.task == taskShutdown {
 		for _, shutdown := range slices.Backward(shutdowns) {
 			order(shutdown, dcDown, relOrdered)
+			if shutdown.node.MigrationPending {
+				dcDown.clear(runnable)
+			}
 		}
 	}
 	for _, f := range slices.Backward(fencing) {
@@ -200,6 +203,10 @@ func (s *scheduler) shutdownOp(n *node) *action {
 		}
 		stop.clear(optional)
 		s.addOrdering(ordering{first: stop.rsc, firstAction: stop, thenKey: taskShutdown, thenAction: a, rel: relOrdered | relUnrunnableFirstBlocks})
+	}
+	if n.MigrationPending {
+		// A resource is about to arrive. The result of its migrate_to starts another transition.
+		a.clear(runnable)
 	}
 	a.meta.set("op_no_wait", "true")
 	return a

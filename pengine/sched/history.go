@@ -80,6 +80,9 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 		if i < start {
 			continue
 		}
+		if started := status.StartedWith(op); started != nil {
+			op = started // a promotion or demotion does not make the agent take new parameters
+		}
 		task, interval := document.Get(op, "operation"), status.HistoryInterval(op)
 		if interval > 0 && (r.Is(status.InMaintenance) || n.Maintenance) {
 			r.scheduleCancel(op, task, interval, n)

@@ -50,6 +50,20 @@ func (r *rsc) migrate(current *node) {
 	}
 }
 
+// finishHandover completes the migration of a connection that is no longer wanted at its
+// target. The source has let go of the remote node and the target has not attached yet, so
+// without the migrate_from no node could stop what runs there.
+func (r *rsc) finishHandover() {
+	remote := r.s.findNode(r.ID)
+	if remote == nil || !remote.RemoteTracked || len(remote.Running) == 0 || r.Is(status.Failed) || r.HandedTo.Unclean {
+		return
+	}
+	r.attach = r.act(taskMigrateFrom, r.HandedTo, false)
+	r.attach.meta.set("migrate_source", r.HandedFrom.Name)
+	r.attach.meta.set("migrate_target", r.HandedTo.Name)
+	orderTasks(r, taskMigrateFrom, r, taskStop, relOrdered)
+}
+
 func taskOf(a *action, key string) string {
 	if a != nil {
 		return a.task

@@ -71,7 +71,7 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	switch {
 	case n == nil:
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
-		n.Online = n.Online || !n.RemoteAbsent || len(n.Running) > 0
+		n.Online = n.Online || !n.AwaitsConnection()
 		if !n.Seen {
 			n.Unclean = false
 		}
@@ -158,6 +158,10 @@ func (p primitive) createActions() {
 			needStop = true
 		}
 	}
+	if r.Is(status.DemotePending) && r.Role == status.RolePromoted && r.NextRole == status.RolePromoted {
+		r.demote(false) // it has to be promoted again, and what depends on that has to wait
+		needPromote = true
+	}
 	r.restart(current, needStop, needPromote)
 	for role := r.Role; role != r.NextRole; {
 		next := nextStep(role, r.NextRole)
@@ -169,6 +173,8 @@ func (p primitive) createActions() {
 	r.recurring()
 	if migrate {
 		r.migrate(current)
+	} else if r.Is(status.IsConnection) && r.HandedTo != nil {
+		r.finishHandover()
 	}
 }
 

@@ -78,6 +78,9 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		conn := s.of[a.node.Connection]
+		if conn.attach != nil {
+			order(conn.attach, a, relOrdered)
+		}
 		if a.task == taskStart {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -173,6 +176,9 @@ func (s *scheduler) router(a *action) *node {
 	}
 	r := s.of[a.node.Connection]
 	began, ended := r.CurrentNode(), r.node()
+	if r.attach != nil {
+		began = r.attach.node
+	}
 	switch {
 	case began == nil:
 		return ended

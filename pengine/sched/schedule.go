@@ -66,6 +66,7 @@ func Schedule(in Input) (*Result, error) {
 		s.orderRemoteConnections,
 		s.fenceAndShutDown,
 		s.applyOrderings,
+		s.awaitRelatedProbes,
 		s.makeGraph,
 	} {
 		if in.Canceled != nil {

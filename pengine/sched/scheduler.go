@@ -89,6 +89,7 @@ type rsc struct {
 	promotionPriority  score
 	notify             *notifications
 	bundle             *bundle
+	attach             *action // of a connection: see finishHandover
 }
 
 func (r *rsc) has(f schedFlags) bool { return r.sf&f == f }

@@ -124,6 +124,13 @@ func NewerOp(a, b *etree.Element) int {
 	case sameNode && cb >= 0 && ca > cb:
 		return 1
 	case ca >= 0 && cb >= 0 && (!sameNode || ca == cb):
+		// All results of a recurring operation have one call ID.
+		if order, known := compareSequence(a, b); known && sameNode {
+			return order
+		}
+		if order, known := compareTransitions(a, b); known && !sameNode {
+			return order
+		}
 		ta, tb := int64(intAttr(a, "last-rc-change", -1)), int64(intAttr(b, "last-rc-change", -1))
 		if ta >= 0 && ta < tb {
 			return -1
@@ -377,6 +384,7 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 // fenceForActive fences a lost node on which the resource was active.
 func (c *Cluster) fenceForActive(r *Resource, n *Node) {
 	reason := r.ID + " is thought to be active there"
+	n.RemoteAbsent = false // the history outranks the mark
 	switch {
 	case n.IsGuest():
 		r.Set(Failed | StopIfFailed)

@@ -54,14 +54,8 @@ func (h *entry) stoppedAfter(node string, op *etree.Element) bool {
 // changedAfter tells whether anything but a monitor ran on the node after op.
 func (h *entry) changedAfter(node string, op *etree.Element) bool {
 	for o := range document.Children(h.c.History(node, h.r.ID), "lrm_rsc_op") {
-		if o == op {
-			continue
-		}
-		switch document.Get(o, "operation") {
-		case "start", "stop", "migrate_to", "migrate_from":
-			if NewerOp(o, op) > 0 {
-				return true
-			}
+		if o != op && changesState(o) && NewerOp(o, op) > 0 {
+			return true
 		}
 	}
 	return false
@@ -94,6 +88,69 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	return source, target, true
 }
 
+// secondHalf returns the migrate_from that belongs to the entry, a migrate_to, or nil. The
+// target keeps the record of an earlier migration between the same nodes, which says nothing
+// about this one.
+func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element {
+	from := h.c.onlyOp(h.r.ID, "migrate_from", target, source, done)
+	if from == nil || h.changedAfter(source, h.xml) {
+		return from
+	}
+	if order, known := compareTransitions(from, h.xml); known {
+		if order < 0 {
+			return nil
+		}
+		return from
+	}
+	if !h.recordedByUs() && NewerOp(from, h.xml) > 0 {
+		return from
+	}
+	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
+		return from
+	}
+	// The resource has left the target since it arrived, and the source has done nothing since
+	// its migrate_to. Taking the migration for unfinished costs one more stop at worst.
+	return nil
+}
+
+// targetActed reports whether the target has acted on the resource since the entry, a
+// migrate_to, so that its own history says whether the resource is active there.
+func (h *entry) targetActed(source, target string, from *etree.Element) bool {
+	if from == nil && !h.changedAfter(source, h.xml) && h.recordedByUs() {
+		// The source still needs a stop, so a stop on the target costs nothing, and it is not
+		// left out because of what the clocks of two nodes say.
+		for op := range document.Children(h.c.History(target, h.r.ID), "lrm_rsc_op") {
+			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
+				return true
+			}
+		}
+		return false
+	}
+	return h.newerStateAfterMigrate(target, h.xml, from)
+}
+
+func (h *entry) recordedByUs() bool { return document.Get(h.xml, SequenceAttr) != "" }
+
+func changesState(op *etree.Element) bool {
+	switch document.Get(op, "operation") {
+	case "start", "stop", "migrate_to", "migrate_from":
+		return true
+	}
+	return false
+}
+
+// migrateToPending notes that the resource may arrive at the target at any moment.
+func (h *entry) migrateToPending() {
+	target := h.c.FindNode(document.Get(h.xml, "migrate_target"))
+	switch {
+	case target == nil:
+	case h.n.Unclean:
+		h.c.intendStop(h.r, target)
+	case h.n.Online:
+		target.MigrationPending = true
+	}
+}
+
 // migrateToSuccess judges a migration whose first half went well.
 func (h *entry) migrateToSuccess() {
 	source, target, ok := h.migrationNodes("migrate_source")
@@ -103,14 +160,14 @@ func (h *entry) migrateToSuccess() {
 	c, r := h.c, h.r
 	sourceNewer := h.changedAfter(source, h.xml)
 	rc, status := ExitOK, ExecPending
-	from := c.onlyOp(r.ID, "migrate_from", target, source, -1)
+	from := h.secondHalf(source, target, -1)
 	if from != nil {
 		if sourceNewer {
 			return
 		}
 		rc, status = ExitCode(intAttr(from, "rc-code", 0)), ExecStatus(intAttr(from, "op-status", -1))
 	}
-	targetNewer := h.newerStateAfterMigrate(target, h.xml, from)
+	targetNewer := h.targetActed(source, target, from)
 	if sourceNewer && targetNewer || from == nil && h.overtaken(source, target, targetNewer) {
 		return
 	}
@@ -136,8 +193,9 @@ func (h *entry) migrateToSuccess() {
 	}
 	if activeOnTarget {
 		c.addRunning(r, t, false)
-		if s := c.FindNode(source); s != nil && s.Online {
-			r.MigrationTarget, r.MigrationSource = t, s
+		r.HandedFrom, r.HandedTo = h.n, t
+		if h.n.Online {
+			r.MigrationTarget, r.MigrationSource = t, h.n
 		}
 	} else if !sourceNewer {
 		r.Set(Failed | StopIfFailed)
@@ -152,8 +210,8 @@ func (h *entry) migrateToFailure() {
 	}
 	r := h.r
 	r.Role = RoleStarted
-	from := h.c.onlyOp(r.ID, "migrate_from", target, source, ExitOK)
-	if !h.unknownOn(target) && !h.newerStateAfterMigrate(target, h.xml, from) {
+	from := h.secondHalf(source, target, ExitOK)
+	if !h.unknownOn(target) && !h.targetActed(source, target, from) {
 		if t := h.c.FindNode(target); t != nil && t.Online {
 			h.c.addRunning(r, t, false)
 		}

@@ -36,8 +36,12 @@ type Node struct {
 	// RemoteAbsent: the machine was fenced or has shut down. Nothing is planned for it before
 	// it is connected again. Pacemaker has no such mark, and leaves a resource that prefers
 	// the node stopped until each cluster node has tried to connect.
-	RemoteAbsent       bool
-	RemoteMaintenance  bool
+	RemoteAbsent      bool
+	RemoteMaintenance bool
+	// RemoteTracked is set if the node's state says whether it is absent, as ours always do.
+	RemoteTracked bool
+	// MigrationPending is set while a migrate_to with this node as its target is running.
+	MigrationPending   bool
 	FeatureSet         string
 	Member, Controller int64 // since when in the membership, in the controller's group
 	Join, Expected     string
@@ -188,6 +192,8 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	case n.IsRemote() && c.neverThere(n):
 		n.Unclean = false
 		c.warnf("not fencing %s: it was never connected, and nothing ever ran there", n.Name)
+	case n.IsRemote() && n.RemoteAbsent && len(n.Running) == 0:
+		n.Unclean = false // it has shut down or was fenced, and has not been connected since
 	case n.IsRemote():
 		if n.Connection == nil || n.Connection.Is(Managed) {
 			n.RemoteReset = true
@@ -215,7 +221,7 @@ func (c *Cluster) neverThere(n *Node) bool {
 			connection := document.ID(h) == n.Connection.ID
 			for op := range document.Children(h, "lrm_rsc_op") {
 				rc := ExitCode(intAttr(op, "rc-code", 0))
-				if own || connection && (rc == ExitOK || intAttr(op, "op-status", 0) == int(ExecPending)) {
+				if own || connection && rc == ExitOK && document.Get(op, "operation") != "stop" {
 					return false
 				}
 			}

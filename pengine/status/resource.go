@@ -51,6 +51,8 @@ const (
 	IgnoreFailure
 	ExclusiveProbes
 	ReplicaContainer // the container of a bundle's replica
+	DemotePending
+	ConnectFailed // a connection whose start has failed on some node
 )
 
 // MultipleActive is what to do with a resource active more often than allowed.
@@ -95,10 +97,13 @@ type Resource struct {
 	MigrationTarget    *Node // of a migration under way
 	MigrationSource    *Node
 	DanglingMigrations []*Node
-	LockNode           *Node // shutdown lock
-	LockTime           time.Time
-	Launcher           *Resource   // the resource this one runs inside of
-	Launched           []*Resource // what runs inside this one
+	// HandedFrom and HandedTo are the nodes of a migration whose migrate_to has succeeded and
+	// whose migrate_from has not. Unlike MigrationSource, the source may be offline.
+	HandedFrom, HandedTo *Node
+	LockNode             *Node // shutdown lock
+	LockTime             time.Time
+	Launcher             *Resource   // the resource this one runs inside of
+	Launched             []*Resource // what runs inside this one
 
 	// Of a clone: limits and the element that is cloned.
 	CloneMax, CloneNodeMax, PromotedMax, PromotedNodeMax int

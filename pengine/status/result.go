@@ -69,6 +69,9 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	if !ok {
 		return
 	}
+	if h.task == "start" && r.Is(IsConnection) && h.status != ExecPending && h.exit != ExitOK {
+		r.Set(ConnectFailed)
+	}
 	expired := h.expired()
 	old := h.exit
 	h.remap(onFail, expired)
@@ -291,11 +294,11 @@ func (h *entry) remapExit(onFail *OnFail, expired bool) {
 	}
 }
 
-// expired tells whether the entry is a failure that is too old to count. Fail
-// counts that are due are cleared.
+// expired reports whether the entry is a failure that is too old to count, and clears
+// the fail counts that are due. A pending operation never expires.
 func (h *entry) expired() bool {
 	c, r := h.c, h.r
-	if h.status == ExecNotInstalled {
+	if h.status == ExecNotInstalled || h.status == ExecPending {
 		return false
 	}
 	isLast := strings.HasSuffix(h.id, "_last_failure_0")
@@ -415,6 +418,8 @@ func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFai
 		if r.Role < RoleStarted {
 			r.setActive()
 		}
+	case h.task == "start" && document.Get(h.xml, RoleAttr) == RolePromoted.String():
+		r.Role, clear = RolePromoted, true // a reload, which is recorded as a start
 	case h.task == "start" || h.task == "migrate_from":
 		r.Role, clear = RoleStarted, true
 	case h.task == "stop":
@@ -466,9 +471,9 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		}
 		h.c.intendStop(r, h.n)
 	case "demote":
-		if r.Role < RoleStarted { // likewise
-			r.Role = RolePromoted
-		}
+		// The instance is promoted until the demotion ends, whatever older records say.
+		r.Set(DemotePending)
+		r.Role = RolePromoted
 	case "migrate_from":
 		// Usually the source's record says that it arrives here. That may be gone or outdated.
 		if !h.announced() {
@@ -476,11 +481,7 @@ func (h *entry) pending(lastFailure *etree.Element) {
 			r.setActive()
 		}
 	case "migrate_to":
-		if h.n.Unclean {
-			if t := h.c.FindNode(document.Get(h.xml, "migrate_target")); t != nil {
-				h.c.intendStop(r, t)
-			}
-		}
+		h.migrateToPending()
 	}
 	if r.PendingAction == "" && !IsProbe(h.task, h.intervalMS) {
 		r.PendingAction, r.PendingNode = h.task, h.n
@@ -491,6 +492,9 @@ func (h *entry) pending(lastFailure *etree.Element) {
 func (h *entry) failedSince(f *etree.Element) bool {
 	if f == nil || document.Get(f, "operation") != h.task || uintAttr(f, "interval") != h.intervalMS {
 		return false
+	}
+	if order, known := compareSequence(f, h.xml); known {
+		return order > 0
 	}
 	mine, ok1 := changedAt(h.xml)
 	theirs, ok2 := changedAt(f)

@@ -44,6 +44,9 @@ func (c *Cluster) unpackStatus() {
 		if !n.unpacked {
 			c.remoteOnline(n)
 		}
+		if n.Unclean && n.IsRemote() && n.Connection != nil && n.Connection.Is(ConnectFailed) && c.neverThere(n) {
+			n.Unclean = false // it is unseen only because it was never connected
+		}
 	}
 }
 
@@ -95,6 +98,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	if n.Remote {
 		n.RemoteFenced = minInt(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
+		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
 		return
 	}
 	c.nodeAttrs(document.Child(e, "transient_attributes"), n, true)
@@ -248,7 +252,7 @@ func (c *Cluster) remoteOnline(n *Node) {
 		host = r.ActiveOn[0]
 	}
 	if r.Role == RoleStarted {
-		n.Online = true
+		n.Online = !r.Is(StartPending) || !n.awaitsConnection(r) || n.hasActiveHistory(c)
 		if r.NextRole == RoleStopped {
 			n.Shutdown = true
 		}

@@ -39,6 +39,8 @@ func mayHaveRun(op *etree.Element) bool {
 	switch rc := ExitCode(intAttr(op, "rc-code", 0)); {
 	case document.Get(op, "operation") == "stop":
 		return rc != ExitOK && document.Get(op, KnownActive) != "false"
+	case isProbeEntry(op) && ExecStatus(intAttr(op, "op-status", 0)) == ExecTimeout:
+		return true // hung storage looks like this
 	case isProbeEntry(op):
 		return rc == ExitOK || rc == ExitPromoted || rc == ExitFailedPromoted || rc == ExitDegraded || rc == ExitDegradedPromoted
 	}

@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// awaitRelatedProbes makes stops, demotions, promotions and migrations wait for the probes of
+// all resources that constraints tie to theirs. The plan assumes that a resource which has not
+// been probed is stopped. If it runs, the plan may stop what it depends on, or needlessly stop
+// what depends on it. The probe's result then aborts the transition before any harm is done.
+//
+// Pacemaker has no such rule, and its own histories get its own graphs.
+func (s *scheduler) awaitRelatedProbes() {
+	var probes, waiting []*action
+	for _, a := range s.actions {
+		if a.rsc == nil || a.is(pseudo) || !a.wanted() {
+			continue
+		}
+		switch a.task {
+		case taskMonitor:
+			if a.isProbe() {
+				probes = append(probes, a)
+			}
+		case taskStop, taskDemote, taskPromote, taskMigrateTo:
+			waiting = append(waiting, a)
+		}
+	}
+	if len(probes) == 0 || len(waiting) == 0 || !s.ownHistory() {
+		return
+	}
+	sets := s.relatedSets()
+	open := map[*status.Resource][]*action{}
+	for _, probe := range probes {
+		set := sets.find(probe.rsc)
+		s.walk++
+		open[set] = s.leadingProbes(probe, open[set])
+	}
+	// One pseudo action for each set keeps the number of inputs linear.
+	barriers := map[*status.Resource]*action{}
+	for _, a := range waiting {
+		set := sets.find(a.rsc)
+		if len(open[set]) == 0 {
+			continue
+		}
+		if barriers[set] == nil {
+			barriers[set] = s.pseudoAction("probed-" + set.ID)
+			barriers[set].clear(optional)
+			for _, probe := range open[set] {
+				order(probe, barriers[set], relOrdered)
+			}
+		}
+		order(barriers[set], a, relOrdered)
+	}
+}
+
+func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
+
+// leadingProbes appends the probes that wait for nothing and are a or come before it. Waiting
+// only for those cannot make a cycle, nor hold up a stop for a remote node that is unreachable.
+// A probe on a remote node is represented by the probes of the node's connection.
+func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
+	if a.walk == s.walk {
+		return list
+	}
+	a.walk = s.walk
+	first := true
+	for _, in := range a.before {
+		if in.rel != 0 && in.action.wanted() {
+			first = false
+			list = s.leadingProbes(in.action, list)
+		}
+	}
+	if first && a.isProbe() {
+		list = append(list, a)
+	}
+	return list
+}
+
+// ownHistory reports whether any history entry was written by this program.
+func (s *scheduler) ownHistory() bool {
+	for op := range document.All(document.Child(s.c.Root, "status"), "lrm_rsc_op") {
+		if document.Get(op, status.SequenceAttr) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// resourceSets is a union-find forest of top-level resources.
+type resourceSets map[*status.Resource]*status.Resource
+
+func (f resourceSets) find(r *rsc) *status.Resource {
+	x := r.Top(true)
+	for f[x] != nil {
+		if above := f[f[x]]; above != nil {
+			f[x] = above
+		}
+		x = f[x]
+	}
+	return x
+}
+
+func (f resourceSets) join(a, b *rsc) {
+	if a == nil || b == nil {
+		return
+	}
+	if x, y := f.find(a), f.find(b); x != y {
+		f[y] = x
+	}
+}
+
+// relatedSets joins the resources that orderings and colocations tie together.
+func (s *scheduler) relatedSets() resourceSets {
+	sets := resourceSets{}
+	for _, o := range s.orderings {
+		sets.join(o.first, o.then)
+	}
+	var colocated func(list []*rsc)
+	colocated = func(list []*rsc) {
+		for _, r := range list {
+			for _, c := range r.thisWith {
+				sets.join(c.primary, c.dependent)
+			}
+			colocated(r.children)
+		}
+	}
+	colocated(s.rscs)
+	return sets
+}

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import "github.com/quorate/quorate/cib/document"
+
+// AwaitsConnection reports whether a remote node must be connected before resources are
+// assigned to it. Otherwise an attempt to connect is expected to succeed, and resources wait
+// for it. That is right only for the first attempt at a new node: a machine that is off would
+// keep the resources that prefer it stopped for as long as some node tries to reach it.
+func (n *Node) AwaitsConnection() bool {
+	return n.Connection != nil && n.awaitsConnection(n.Connection) && len(n.Running) == 0
+}
+
+func (n *Node) awaitsConnection(connection *Resource) bool {
+	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
+}
+
+// hasActiveHistory reports whether a resource may be active on a remote node whose history
+// has not been unpacked yet.
+func (n *Node) hasActiveHistory(c *Cluster) bool {
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	for history := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
+		ops, _, stop := SortedHistory(history)
+		for _, op := range ops[stop+1:] {
+			if mayHaveRun(op) {
+				return true
+			}
+		}
+	}
+	return false
+}
