@@ -159,6 +159,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r := n.Know(op.Resource, op.Agent)
 	records := Records(res, n.name, origin, meta)
 	r.prove(res, records)
+	r.annotate(res, records)
 	r.Given = op.Params
 	for _, e := range records {
 		r.Records[document.ID(e)] = e

@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"strconv"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// annotate adds to new records what the scheduler needs to know about the records that they
+// follow or replace. It must be called before the new records are stored.
+func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
+	sequence := 0
+	for _, e := range r.Records { // any order: only the maximum matters
+		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
+		sequence = max(sequence, n)
+	}
+	previous := r.Records[r.ID+"_last_0"]
+	for _, e := range records {
+		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
+		// The CIB merges a record into the one that it replaces, so a value that no longer
+		// applies has to be overwritten.
+		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {
+			document.Set(e, status.RoleAttr, "")
+		}
+		switch res.Op.Action {
+		case "promote", "demote":
+			inheritDigests(e, previous)
+		case "reload", "reload-agent":
+			if leftPromoted(previous) {
+				document.Set(e, status.RoleAttr, status.RolePromoted.String())
+			}
+		}
+	}
+}
+
+// inheritDigests keeps in the record of a promotion or demotion the digests of the parameters
+// that the instance runs with. Without them a pending change of a parameter would be lost.
+func inheritDigests(e, previous *etree.Element) {
+	prefix := ""
+	switch document.Get(previous, "operation") {
+	case "promote", "demote":
+		prefix = status.StartedPrefix
+	case "start", "monitor":
+	default:
+		previous = nil
+	}
+	for _, name := range status.StartedAttrs {
+		document.Set(e, status.StartedPrefix+name, document.Get(previous, prefix+name))
+	}
+}
+
+// leftPromoted reports whether a record says that its instance is promoted.
+func leftPromoted(e *etree.Element) bool {
+	return document.Get(e, "operation") == "promote" ||
+		document.Get(e, "rc-code") == strconv.Itoa(int(outcome.RunningPromoted)) ||
+		document.Get(e, status.RoleAttr) == status.RolePromoted.String()
+}
