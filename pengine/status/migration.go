@@ -114,7 +114,7 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 }
 
 // targetActed reports whether the target has acted on the resource since the entry, a
-// migrate_to, so that its own history says whether the resource is active there.
+// migrate_to, so that its own history shows whether the resource is active there.
 func (h *entry) targetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.recordedByUs() {
 		// The source still needs a stop, so a stop on the target costs nothing, and it is not

@@ -38,7 +38,7 @@ type Node struct {
 	// the node stopped until each cluster node has tried to connect.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
-	// RemoteTracked is set if the node's state says whether it is absent, as ours always do.
+	// RemoteTracked is set if the node's state has the absent attribute, which only Quorate writes.
 	RemoteTracked bool
 	// MigrationPending is set while a migrate_to with this node as its target is running.
 	MigrationPending   bool
