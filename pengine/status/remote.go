@@ -3,7 +3,11 @@
 
 package status
 
-import "github.com/quorate/quorate/cib/document"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib/document"
+)
 
 // AwaitsConnection reports whether a remote node must be connected before resources are
 // assigned to it. Otherwise an attempt to connect is expected to succeed, and resources wait
@@ -23,10 +27,8 @@ func (n *Node) hasActiveHistory(c *Cluster) bool {
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	for history := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		ops, _, stop := SortedHistory(history)
-		for _, op := range ops[stop+1:] {
-			if mayHaveRun(op) {
-				return true
-			}
+		if slices.ContainsFunc(ops[stop+1:], mayHaveRun) {
+			return true
 		}
 	}
 	return false
