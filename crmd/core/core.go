@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/calls"
 	"github.com/quorate/quorate/crmd/dc"
 	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/local"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -36,6 +37,7 @@ func New(cfg view.Config, now step.Time) *Core {
 	v := view.New(cfg)
 	v.Now, v.Started, v.Boot = now, now.Mono, cfg.NewID()
 	v.Seen.IgnoreResults()
+	v.Nodes.Get(v.UUID()).Identify(nodes.Introduction{Boot: cfg.BootID}, now.Mono)
 	return &Core{view: v, node: local.New(v), calls: calls.New(v)}
 }
 

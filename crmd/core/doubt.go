@@ -4,144 +4,117 @@
 package core
 
 import (
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/local"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A device may say that a node is fenced while the machine runs on. A switch that was
-// just turned off is right: the node leaves the ring within a second. One that turned
-// another machine off is not. A device that cuts nodes off from disks or network is
-// right too, and the machine stays. Nobody can tell which it is, so nothing that ran
-// there starts elsewhere before the node has left the ring, or its controller has
-// stopped everything and left the group: it hears of the fencing as all do.
-
-// doubtLasts is how long that may take: the node's own limit, and then the time for the
-// ring to notice that it has reset itself.
-const doubtLasts = local.FencedLimit + local.FencedLimit/3
-
-// ringNotices is how long the ring may take to notice that a machine was switched off.
-// One that leaves it later is lost anew, and may be running.
+// ringNotices is the least time that the ring gets to notice that a machine was switched off.
 const ringNotices = 10 * time.Second
 
-// fenced takes in how the fencing of a node ended.
-func (c *Core) fenced(n *peer.Node, e fencing.Event) {
+// ringLimit returns how long the ring may take to notice that a machine was switched off. That takes a token
+// timeout and a consensus timeout; the factor allows for a second round if another node fails meanwhile.
+func (c *Core) ringLimit() time.Duration {
+	t := c.view.Timeouts
+	return max(ringNotices, 2*(t.Token+t.Consensus))
+}
+
+// applyFencing updates the target's record for the result of an operation. It returns the result with Back set
+// if the result turns out to be about an earlier incarnation.
+func (c *Core) applyFencing(e fencing.Event) fencing.Event {
 	v := c.view
-	if e.State != fencing.StateSuccess {
-		if !e.Abandoned {
-			delete(v.InDoubt, n.ID)
+	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
+	if n == nil {
+		if name := v.Remote(e.Target); name != "" && succeeded && e.Action != "on" {
+			v.Nodes.Get(name).Fence(nodes.Report{Event: e}, v.Now.Mono)
 		}
-		return
+		return e
 	}
-	delete(v.LostAt, n.ID)
-	delete(v.Untold, n.ID)
-	if n.Ring && !e.Manual() && !v.Left[n.ID] {
-		if _, known := v.InDoubt[n.ID]; known {
-			return
-		}
-		d := view.Doubt{Event: e, Member: n.Member, Until: v.Now.Mono + doubtLasts, CutsOff: v.CutsOff(e.Device)}
-		if !d.CutsOff || n.Online() {
-			v.InDoubt[n.ID] = d
-			c.settleDoubts()
-			return
-		}
-		v.Untold[n.ID] = d
-	}
-	v.ExpectDown[n.ID], v.Left[n.ID] = true, n.Ring
-}
-
-// isDown ends the doubt about a node: nothing runs there that may run elsewhere.
-func (c *Core) isDown(n *peer.Node) {
-	v := c.view
-	d, doubted := v.InDoubt[n.ID]
-	if !doubted {
-		return
-	}
-	delete(v.InDoubt, n.ID)
-	v.ExpectDown[n.ID], v.Left[n.ID] = true, n.Ring
-	if c.dc != nil {
-		c.dc.Down(n, d.Event)
-	}
-}
-
-// offRing takes in that a node has left the ring.
-func (c *Core) offRing(n *peer.Node) {
-	if d := c.view.InDoubt[n.ID]; d.CutsOff || c.view.Now.Mono < d.Until-doubtLasts+ringNotices {
-		c.isDown(n)
-		return
-	}
-	c.settleDoubts()
-}
-
-// settleDoubts ends the doubts about nodes that neither left nor stopped in time.
-func (c *Core) settleDoubts() {
-	v := c.view
-	next := time.Duration(0)
-	for _, id := range slices.Sorted(maps.Keys(v.InDoubt)) {
-		d, n := v.InDoubt[id], v.Peers.Get(id)
-		late := d.Until <= v.Now.Mono
-		back := n.Online() && n.Member != d.Member
-		switch {
-		case !late && !back && n.Ring:
-			if next == 0 || d.Until < next {
-				next = d.Until
-			}
-		case late && d.CutsOff:
-			c.believe(n)
-		case c.dc != nil && n.ID != v.Cfg.Self && !d.Refuted:
-			d.Refuted = true
-			v.InDoubt[id] = d
-			c.refute(n, d.Event, back)
-		}
-	}
-	if next > 0 {
-		v.Emit(step.SetTimer{Name: timerDoubt, At: next})
-	}
-	c.tellUntold()
-}
-
-// believe takes the word of a device that cuts nodes off, though the node has not said
-// that it has stopped everything.
-func (c *Core) believe(n *peer.Node) {
-	c.view.Untold[n.ID] = c.view.InDoubt[n.ID]
-	c.isDown(n)
-}
-
-// tellUntold has controllers hear of the fencing of their node that were not there then.
-// What has run on since must stop before the device lets the node in again.
-func (c *Core) tellUntold() {
-	v := c.view
-	if c.dc == nil {
-		return
-	}
-	for _, id := range slices.Sorted(maps.Keys(v.Untold)) {
-		if n, d := v.Peers.Get(id), v.Untold[id]; n.Online() && n.Member != d.Member {
-			delete(v.Untold, id)
-			e := wire.FenceEvent(d.Event)
-			e.ID = v.Cfg.NewID()
-			v.Send(&wire.Message{FenceEvent: &e})
-		}
-	}
-}
-
-// refute tells all that a node was not fenced, whatever the device says.
-func (c *Core) refute(n *peer.Node, was fencing.Event, back bool) {
-	e := wire.FenceEvent(was)
-	e.ID, e.State, e.Joined, e.Completed = c.view.Cfg.NewID(), fencing.StateFailed, false, c.view.Now.Wall
+	r := v.Record(n)
 	switch {
-	case !n.Ring:
-		e.Why = "the node ran on after device " + e.Device + " said that it worked, and is lost now"
-	case back:
-		e.Why = "the node is a member of the cluster again"
+	case e.Action == "on":
+		r.AwaitsUnfencing = r.AwaitsUnfencing && !succeeded
+	case !succeeded:
+		if !e.Abandoned && !e.Withdrawn() {
+			r.Apply(nodes.FenceFailed, v.Now.Mono)
+		}
+	case e.Back || r.Outlived(e.BootID):
+		e.Back = true
 	default:
+		r.Fence(nodes.Report{
+			Event:    e,
+			CutsOff:  v.CutsOff(e.Device),
+			LeaveBy:  v.Now.Mono + c.ringLimit(),
+			Deadline: v.Now.Mono + local.FencedLimit + c.ringLimit(),
+		}, v.Now.Mono)
+		c.reviewReports()
+	}
+	return e
+}
+
+// tellIfDown tells the DC if the fencing of a node, which was unconfirmed until now, has been confirmed.
+func (c *Core) tellIfDown(n *peer.Node) {
+	if r := c.view.Record(n); c.dc != nil && r.Is(nodes.Fenced, nodes.CutOff) {
+		c.dc.Down(n, r.Report().Event)
+	}
+}
+
+// reviewReports checks the fencing reports about nodes that are still present. The DC announces the verdicts.
+func (c *Core) reviewReports() {
+	v := c.view
+	var next nodes.Mark
+	for _, n := range v.Peers.All() {
+		r := v.Record(n)
+		wasUnconfirmed := r.Is(nodes.Unconfirmed)
+		verdict, due := r.Review(v.Now.Mono)
+		if wasUnconfirmed {
+			c.tellIfDown(n)
+		}
+		if verdict != nodes.NoVerdict && c.dc != nil && n.ID != v.Cfg.Self {
+			r.SetAnnounced(true)
+			c.announce(r.Report().Event, verdict)
+		}
+		if due.Set && (!next.Set || due.At < next.At) {
+			next = due
+		}
+	}
+	if next.Set {
+		v.Emit(step.SetTimer{Name: timerDoubt, At: next.At})
+	}
+}
+
+// announce sends a verdict about a device's report to all controllers, as a new result.
+func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
+	e := wire.FenceEvent(report)
+	e.ID = c.view.Cfg.NewID()
+	switch verdict {
+	case nodes.LeftTooLate:
+		e.Why = "the node ran on after device " + e.Device + " said that it worked, and is lost now"
+	case nodes.Rejoined:
+		e.Why = "the node is a member of the cluster again"
+	case nodes.StillInRing:
 		e.Why = "device " + e.Device + " says that it worked, and the node is in the ring still"
 	}
+	if verdict != nodes.Repeat {
+		e.State, e.Joined, e.Completed = fencing.StateFailed, false, c.view.Now.Wall
+	}
 	c.view.Send(&wire.Message{FenceEvent: &e})
+}
+
+// noteCutOff tells the local half if a peer reports that this node was cut off and has not been unfenced.
+func (c *Core) noteCutOff(h *wire.FenceHistory) {
+	if !h.ListsCutOff {
+		c.node.OnFenceHistory()
+		return
+	}
+	if slices.ContainsFunc(h.CutOff, func(name string) bool { return strings.EqualFold(name, c.view.Cfg.Name) }) {
+		c.node.OnCutOff()
+	}
 }

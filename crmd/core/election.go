@@ -36,6 +36,7 @@ func (c *Core) beginRound(round string) {
 	}
 	vote := &wire.Vote{
 		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
+		BootID: v.Cfg.BootID,
 	}
 	if c.cannotStore(v.Peers.Get(v.Cfg.Self)) || c.node.Fenced() {
 		vote.Uptime, vote.DC = 0, false // any other is better
@@ -128,13 +129,12 @@ func (c *Core) handOver() {
 func (c *Core) takeOver() {
 	v := c.view
 	for _, n := range v.Peers.All() {
-		if _, known := v.LostAt[n.ID]; n.Ring && !n.Online() && !known {
-			v.LostAt[n.ID] = v.Now.Mono // its controller may have been lost before this one began
-		}
+		v.Record(n).GrantGrace(v.Now.Mono)
+		v.Record(n).SetAnnounced(false)
 	}
 	v.Seen.FollowResults(v.Root)
 	c.dc = dc.New(v)
-	c.settleDoubts()
+	c.reviewReports()
 }
 
 // setDC notes who the DC is, and ends the DC's half here where it is another

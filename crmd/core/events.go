@@ -23,6 +23,8 @@ func (c *Core) handle(ev step.Event) {
 	case step.Quorum:
 		c.quorum(ev.View)
 		c.node.AwaitWatchdogs()
+	case step.RingTimeouts:
+		c.view.Timeouts = ev
 	case step.Message:
 		c.message(ev.From, ev.Msg)
 	case step.CIBSnapshot:
@@ -125,6 +127,7 @@ func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
 	c.node.Configured()
 	c.watchTrial(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
+	c.reconcile(true)
 	if !first && c.dc != nil {
 		c.dc.CIBReplaced(configured, diffs)
 	}
@@ -135,6 +138,10 @@ func (c *Core) cibChanged(ev step.CIBChanged) {
 	v.Root, v.Version = ev.Root, ev.Version
 	scope := view.ScopeOf(ev.Patch)
 	diffs := v.Seen.Update(ev.Root, scope)
+	if !scope.Routine {
+		c.reconcile(false)
+	}
+	c.noteIdleNodes()
 	if scope.Config {
 		v.ReadOptions()
 		c.warnUnfenced()
@@ -154,13 +161,15 @@ func (c *Core) timer(name string) {
 		c.electionTimedOut()
 	case timerGrace:
 		c.graceOver()
+	case timerCrashLoop:
+		c.checkCrashLoops()
 	case timerTrial:
 		c.trialOver()
 	case timerDescribe:
 		c.view.FenceAgents.Retry()
 		c.describeAgents()
 	case timerDoubt:
-		c.settleDoubts()
+		c.reviewReports()
 	default:
 		c.node.Timer(name)
 		if c.dc != nil {

@@ -178,8 +178,9 @@ func TestDelaysAddUp(t *testing.T) {
 		for range 20 {
 			c.fenceRuns = nil
 			c.dc().do(step.Fence{Token: 7777, Node: "node2", Action: "off", Delay: row.asked})
+			took := c.waitFor("the device", time.Minute, func() bool { return len(c.fenceRuns) > 0 })
+			seen[took.Truncate(time.Second)] = true
 			c.runFor(20 * time.Second)
-			seen[c.fenceRuns[0].Run.Delay] = true
 		}
 		if got := fmt.Sprint(slices.Sorted(maps.Keys(seen))); got != row.want {
 			c.fatalf("with a delay of %v: %s, want %s", row.asked, got, row.want)

@@ -25,7 +25,7 @@ func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire
 		r := m.FenceRun
 		v.Fences.Began(v.Now.Mono, fencing.Attempt{
 			ID: r.ID, Op: r.Op, Node: v.Peers.Get(r.To).Name, Device: r.Device, Target: r.Target, Action: r.Action,
-			Timeout: r.Timeout, Delay: r.Delay,
+			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent,
 		})
 	case m.FenceRan != nil:
 		v.Log(step.Debug, "a fence device answered", "run", m.FenceRan.ID, "on", sender.Name, "ok", m.FenceRan.OK, "why", m.FenceRan.Why)
@@ -60,9 +60,7 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 		rc = outcome.GenericError
 	}
 	v.Tell(alerts.FencingEvent(e.Target, text, int(rc)))
-	if n := v.Peers.ByName(e.Target); n != nil && e.Action != "on" && !e.Back {
-		c.fenced(n, e)
-	}
+	e = c.applyFencing(e)
 	if c.dc != nil {
 		c.dc.OnFenced(e)
 	}
@@ -77,13 +75,14 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 		told = append(told, fencing.Event(e))
 	}
 	c.view.Fences.Hear(told)
-	defer c.node.OnFenceHistory()
+	defer c.noteCutOff(h)
 	if from != c.view.DC || c.dc != nil {
 		return
 	}
 	events := told[:len(h.Events)]
 	c.view.Fences.Merge(c.view.Now.Wall, events)
-	if c.view.Fences.KnowsMore(told) {
+	unlisted := func(name string) bool { return !slices.Contains(h.CutOff, name) }
+	if c.view.Fences.KnowsMore(told) || slices.ContainsFunc(c.view.AwaitingUnfencing(), unlisted) {
 		c.view.TellFencings()
 	}
 	for _, e := range events {

@@ -4,20 +4,22 @@
 package core
 
 import (
-	"maps"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
 
 // The names of the door's own timers.
 const (
-	timerElection = "election"
-	timerGrace    = "grace"
-	timerDoubt    = "doubt"
+	timerElection  = "election"
+	timerGrace     = "grace"
+	timerDoubt     = "doubt"
+	timerCrashLoop = "crash loop"
 )
 
 func (c *Core) groupJoined(self messaging.MemberID) {
@@ -36,7 +38,9 @@ func (c *Core) groupLost() {
 	c.asked = false
 	for _, n := range v.Peers.All() {
 		n.Member = messaging.MemberID{}
+		v.Record(n).Apply(nodes.GroupLost, v.Now.Mono)
 	}
+	v.Nodes.Distrust()
 	v.Election.Begin("", nil)
 	c.setDC(messaging.MemberID{}, why)
 	v.Input(fsa.InError, why)
@@ -54,16 +58,12 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 	for _, l := range cc.Left {
 		c.memberLeft(l)
 	}
-	for _, j := range cc.Joined {
-		delete(v.ExpectDown, j.Member.Node)
-		delete(v.Left, j.Member.Node)
-	}
 	for _, m := range cc.Members {
 		n := v.Peers.Get(m.Node)
 		n.Seen = true
 		if n.Member.Client <= m.Client {
 			n.Member = m
-			delete(v.LostAt, n.ID)
+			v.Record(n).SetController(m, v.Now.Mono)
 		}
 	}
 	if len(cc.Joined) > 0 {
@@ -72,7 +72,7 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 		v.Election.Shrink(cc.Members)
 	}
 	c.decide()
-	c.settleDoubts()
+	c.reviewReports()
 	if c.dc != nil {
 		c.dc.SyncNodeStates()
 	}
@@ -88,48 +88,56 @@ func (c *Core) memberLeft(l messaging.MemberChange) {
 	n.Member = messaging.MemberID{}
 	v.Fences.Lost(n.Name)
 	c.calls.NodeGone(n)
-	delete(v.LostAt, n.ID)
-	if l.Reason == messaging.ReasonNodeDown {
-		v.RingLostAt[n.ID] = v.Now.Mono
+	in := nodes.ControllerDied
+	switch l.Reason {
+	case messaging.ReasonLeave:
+		in = nodes.ControllerExited
+	case messaging.ReasonNodeDown:
+		in = nodes.ControllerUnreachable
 	}
-	n.Doubted = n.Doubted || l.Reason != messaging.ReasonProcDown
-	if l.Reason != messaging.ReasonLeave {
-		v.LostAt[n.ID] = v.Now.Mono
-		v.Emit(step.SetTimer{Name: timerGrace, At: v.Now.Mono + v.Cfg.Grace})
-	}
+	r := v.Record(n)
+	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
+	r.Depart(in, v.Now.Mono)
+	c.noteIdleNodes()
+	c.armGrace()
 	if l.Member == v.DC {
 		c.setDC(messaging.MemberID{}, "DC "+n.Name+" left")
 		v.Input(fsa.InElection, "the DC left")
 	}
-	if l.Reason == messaging.ReasonLeave {
-		v.ExpectDown[n.ID], v.Left[n.ID] = true, n.Ring && !v.Runs(n.UUID())
-		delete(v.Untold, n.ID)
+	if !wasLooping {
+		c.checkCrashLoop(n)
 	}
 	if c.dc != nil {
 		c.dc.MemberLeft(l.Member, n, l.Reason)
 	}
-	switch {
-	case l.Reason == messaging.ReasonNodeDown:
-		c.offRing(n)
-	case l.Reason == messaging.ReasonLeave:
-		c.isDown(n)
-	case v.InDoubt[n.ID].CutsOff:
-		c.believe(n)
+	if wasUnconfirmed {
+		c.tellIfDown(n)
 	}
 }
 
-// graceOver gives up waiting for controllers that did not come back.
+// armGrace sets the timer for the grace period that ends first.
+func (c *Core) armGrace() {
+	v := c.view
+	var next time.Duration
+	for _, r := range v.Nodes.All() {
+		if left := r.GraceLeft(v.Now.Mono, v.Cfg.Grace); left > 0 && (next == 0 || left < next) {
+			next = left
+		}
+	}
+	if next > 0 {
+		v.Emit(step.SetTimer{Name: timerGrace, At: v.Now.Mono + next})
+	}
+}
+
+// graceOver stops waiting for controllers that did not come back.
 func (c *Core) graceOver() {
 	v := c.view
-	for _, id := range slices.Sorted(maps.Keys(v.LostAt)) {
-		if v.LostAt[id]+v.Cfg.Grace > v.Now.Mono {
-			continue
-		}
-		delete(v.LostAt, id)
-		if n := v.Peers.Find(id); c.dc != nil && n != nil && n.Ring && !n.Online() {
+	for _, n := range v.Peers.All() {
+		if v.Record(n).GraceExpired(v.Now.Mono, v.Cfg.Grace) && c.dc != nil {
 			c.dc.ControllerLost(n)
 		}
 	}
+	c.armGrace()
 }
 
 // quorum takes in the ring's view of membership and votes.
@@ -148,31 +156,32 @@ func (c *Core) quorum(q messaging.QuorumView) {
 	for _, n := range left {
 		v.Log(step.Warn, "node left the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "lost"))
-		n.Doubted = true
-		delete(v.Left, n.ID)
-		delete(v.Untold, n.ID)
-		if !v.ExpectDown[n.ID] {
-			v.RingLostAt[n.ID] = v.Now.Mono
-		}
+		wasUnconfirmed := v.Record(n).Is(nodes.Unconfirmed)
+		v.Record(n).Depart(nodes.RingLeft, v.Now.Mono)
 		if c.dc != nil {
 			c.dc.NodeGone(n, messaging.ReasonNodeDown)
 		}
-		c.offRing(n)
+		if wasUnconfirmed {
+			c.tellIfDown(n)
+			c.reviewReports()
+		}
+	}
+	if !q.Quorate || !had {
+		v.Nodes.Distrust()
 	}
 	if q.Quorate && !had {
 		// Those who are not here may have had the quorum until now, and be stopping
 		// what they run.
 		for _, n := range v.Peers.All() {
 			if !n.Ring {
-				v.RingLostAt[n.ID] = v.Now.Mono
+				v.Record(n).Isolated = nodes.MarkAt(v.Now.Mono)
 			}
 		}
 	}
 	for _, n := range entered {
 		v.Log(step.Info, "node entered the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "member"))
-		n.Entered = v.Now.Mono
-		delete(v.RingLostAt, n.ID)
+		v.Record(n).Apply(nodes.RingEntered, v.Now.Mono)
 	}
 	if c.dc != nil {
 		c.dc.SyncQuorum()

@@ -5,6 +5,7 @@ package core
 
 import (
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -59,11 +60,8 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 		if c.dc != nil {
 			c.messageToDC(from, n, m)
 		}
-		switch {
-		case m.JoinRequest != nil:
-			n.Says(m.JoinRequest.Boot)
-		case m.JoinConfirm != nil:
-			n.Joined()
+		if m.JoinConfirm != nil {
+			c.view.Record(n).Joined()
 		}
 	}
 }
@@ -74,15 +72,13 @@ func (c *Core) hears(from messaging.MemberID, n *peer.Node, m *wire.Message) {
 	switch {
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
-		n.Says(m.Vote.Boot)
-		if m.Vote.Uptime > 0 { // a DC that steps down says 0
-			n.Began(m.Vote.Boot, c.view.Now.Mono-m.Vote.Uptime)
-		}
+		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime})
 		n.Sheds = m.Vote.Max >= 2 // the first release waits for a plan
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)
 	case m.JoinRequest != nil:
 		speakers.Heard(from, m.JoinRequest.Speaks)
+		c.identify(n, nodes.Introduction{Boot: m.JoinRequest.BootID, Run: m.JoinRequest.Boot})
 	case m.JoinAck != nil:
 		speakers.Heard(from, m.JoinAck.Speaks)
 	}
@@ -98,10 +94,11 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 	case m.JoinAck != nil:
 		c.node.OnJoinAck(from, m.JoinAck)
 	case m.Invoke != nil:
+		c.noteContact(&m.Invoke.Action)
 		c.node.OnInvoke(from, m.Invoke)
 	case m.Shutdown != nil:
 		if from == c.view.DC {
-			c.view.ExpectDown[m.Shutdown.To] = true
+			c.view.Record(c.view.Peers.Get(m.Shutdown.To)).Apply(nodes.ShutdownOrdered, c.view.Now.Mono)
 		}
 		c.node.OnShutdown(from, m.Shutdown)
 	case m.FenceRun != nil:
@@ -142,6 +139,7 @@ func (c *Core) onRemoveNode(name string) {
 	c.view.Log(step.Warn, "node removed by an operator", "node", name)
 	if n != nil {
 		c.view.Peers.Remove(n.ID)
+		c.view.Nodes.Remove(n.UUID())
 	}
 	if c.dc != nil {
 		c.dc.Removed(name)

@@ -17,9 +17,9 @@ import (
 var mutants = []struct{ name, file, old, planted string }{
 	{"a failed fencing counts as done", "crmd/dc/fence.go", "if e.State == fencing.StateFailed {", "if false {"},
 	{"a fenced node keeps its history", "crmd/dc/fence.go", "d.eraseHistory(n.UUID(), then)", "d.eraseAttributes(n, then)"},
-	{"a device is believed while its target is in the ring", "crmd/core/doubt.go", "if n.Ring && !e.Manual() && !v.Left[n.ID] {", "if false {"},
-	{"a node that is back counts as fenced", "crmd/core/membership.go", "delete(v.ExpectDown, j.Member.Node)", ""},
-	{"a controller that died counts as having left", "crmd/core/membership.go", "if l.Reason == messaging.ReasonLeave {\n\t\tv.ExpectDown", "if true {\n\t\tv.ExpectDown"},
+	{"a device is believed while its target is in the ring", "crmd/internal/nodes/fencing.go", "in := fenceReported", "in := fenceConfirmed"},
+	{"a node that is back counts as fenced", "crmd/internal/nodes/state.go", "Fenced: {\n\t\tRingEntered:      Booting,\n\t\tControllerJoined: Member,", "Fenced: {"},
+	{"a controller that died counts as having left", "crmd/core/membership.go", "in := nodes.ControllerDied", "in := nodes.ControllerExited"},
 	{"a DC that lost an election stays one", "crmd/core/election.go", "if c.dc != nil && (member != v.Member ||", "if false && (member != v.Member ||"},
 	{"quorum is always there", "crmd/dc/identity.go", "have := \"0\"", "have := \"1\""},
 	{"nobody waits for a node that is cut off", "crmd/dc/isolation.go", "return min(wait, d.Cfg.IsolationLimit)", "return 0 * wait"},

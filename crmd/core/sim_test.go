@@ -59,6 +59,7 @@ type cluster struct {
 	// fenceLate is how long after its effect a fence device answers.
 	fenceLate time.Duration
 	reboots   bool // a machine that was fenced boots again soon
+	bootIDs   bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
 	resets    int  // machines that reset themselves
 	// spares tells that fence devices say they worked, and did not; deadDevice is one
 	// that never answers in time.
@@ -164,7 +165,7 @@ func newCluster(t *testing.T, seed uint64, n int, config string) *cluster {
 		check: newChecker(), sick: map[string]bool{}, hangs: map[string]bool{}, reasons: map[string]time.Duration{},
 		named: map[string]time.Duration{}, since: map[string]time.Duration{}, verbose: *simSeed != 0,
 	}
-	c.schedule = decide
+	c.schedule, c.bootIDs = decide, seed%7 != 3
 	for i := range n {
 		c.nodes = append(c.nodes, &simNode{c: c, i: i, id: messaging.NodeID(i + 1), name: fmt.Sprintf("node%d", i+1)})
 	}
@@ -280,6 +281,9 @@ func (n *simNode) startCRM() {
 		return fmt.Sprintf("%08d-0000-4000-8000-%04d%08d", n.i+1, n.crmGen, n.ids)
 	})
 	cfg.Cluster = "sim"
+	if n.c.bootIDs {
+		cfg.BootID = fmt.Sprintf("%s-boot-%d", n.name, n.gen)
+	}
 	n.core = New(cfg, n.c.time())
 	n.do(step.Quorum{View: n.c.view(n)})
 	n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})

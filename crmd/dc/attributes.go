@@ -5,10 +5,9 @@ package dc
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 )
@@ -21,32 +20,35 @@ import (
 
 // outdate begins to doubt a node's transient attributes.
 func (d *Controller) outdate(n *peer.Node) {
-	if _, known := d.outdated[n.ID]; known {
+	a := &d.Record(n).Attributes
+	if a.Expiry.Set {
 		return
 	}
-	d.outdated[n.ID] = d.Now.Mono + d.Cfg.Grace
+	a.Expiry = nodes.MarkAt(d.Now.Mono + d.Cfg.Grace)
 	d.armAttributes()
 }
 
 // revive decides on a node's transient attributes when its controller joins again.
 func (d *Controller) revive(n *peer.Node, boot string) {
-	if _, doubted := d.outdated[n.ID]; !doubted {
+	r := d.Record(n)
+	if !r.Attributes.Expiry.Set {
 		return
 	}
-	delete(d.outdated, n.ID)
-	if (boot == "" || boot != n.Boot) && d.hasAttributes(n) {
+	r.Attributes.Expiry = nodes.Mark{}
+	if !r.SameController(boot) && d.hasAttributes(n) {
 		d.eraseAttributes(n, nil)
 	}
 }
 
 // attributesOver drops the attributes of nodes that did not come back.
 func (d *Controller) attributesOver() {
-	for _, id := range slices.Sorted(maps.Keys(d.outdated)) {
-		if d.outdated[id] > d.Now.Mono {
+	for _, n := range d.Peers.All() {
+		a := &d.Record(n).Attributes
+		if !a.Expiry.Set || a.Expiry.At > d.Now.Mono {
 			continue
 		}
-		delete(d.outdated, id)
-		if n := d.Peers.Find(id); n != nil && !n.Online() && d.hasAttributes(n) {
+		a.Expiry = nodes.Mark{}
+		if !n.Online() && d.hasAttributes(n) {
 			d.eraseAttributes(n, nil)
 		}
 	}
@@ -55,18 +57,24 @@ func (d *Controller) attributesOver() {
 
 // armAttributes sets the timer for the node whose time is over first.
 func (d *Controller) armAttributes() {
-	if len(d.outdated) > 0 {
-		d.Emit(step.SetTimer{Name: timerAttributes, At: slices.Min(slices.Collect(maps.Values(d.outdated)))})
+	var next nodes.Mark
+	for _, r := range d.Nodes.All() {
+		if at := r.Attributes.Expiry; at.Set && (!next.Set || at.At < next.At) {
+			next = at
+		}
+	}
+	if next.Set {
+		d.Emit(step.SetTimer{Name: timerAttributes, At: next.At})
 	}
 }
 
 // eraseAttributes drops a node's transient attributes. Where the CIB refuses that, they
 // go before the node is a member again.
 func (d *Controller) eraseAttributes(n *peer.Node, then func(error)) {
-	d.former[n.ID] = true
+	d.Record(n).Attributes.Stale = true
 	d.deleteOwn(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/transient_attributes", n.UUID()), func(err error) {
 		if err == nil {
-			delete(d.former, n.ID)
+			d.Record(n).Attributes.Stale = false
 		}
 		if then != nil {
 			then(err)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/pengine/status"
@@ -39,13 +38,8 @@ func (d *Controller) certified(a graph.Action) graph.Action {
 func (d *Controller) ground(rsc, uuid, name string) (certificate.Kind, string) {
 	last, n := history.Last(d.HistoryOf(uuid, rsc)), d.Peers.ByUUID(uuid)
 	switch {
-	case d.erasing[uuid] > 0, last == nil && d.Fences.Fenced(name) && document.Child(d.NodeState(uuid), "lrm") == nil:
-		for _, e := range d.Fences.History(name) {
-			if e.State == fencing.StateSuccess && e.Action != "on" {
-				return certificate.Fenced, e.ID
-			}
-		}
-		return certificate.Fenced, ""
+	case d.erasing[uuid] > 0, last == nil && d.Nodes.Get(uuid).IsFenced():
+		return certificate.Fenced, d.Nodes.Get(uuid).Report().Event.ID
 	case last == nil, !history.Runs(last) && document.Get(last, "op-status") == "-1":
 		return certificate.NeverRan, ""
 	case !history.Runs(last) && document.Get(last, "operation") == "monitor":

@@ -40,6 +40,7 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.writeIdentity()
 	d.SyncQuorum()
 	d.SyncNodeStates()
+	d.restoreRemoteStates()
 	d.rejoin()
 }
 

@@ -80,7 +80,7 @@ func (d *Controller) holdBack() string {
 	switch {
 	case d.Root == nil || d.Stale:
 		return "the CIB is not watched"
-	case !d.Election.Decided() || !d.allOffered():
+	case !d.electionSettled() || !d.allOffered():
 		return "members are being elected with"
 	case d.te.computing != 0:
 		return "a computation is under way"
@@ -107,7 +107,7 @@ func (d *Controller) holdBack() string {
 // allOffered reports whether each member was invited to join.
 func (d *Controller) allOffered() bool {
 	for _, m := range d.Members {
-		if d.book.Phase(m) == join.None {
+		if d.book.Phase(m) == join.None && !d.crashLoops(m) {
 			return false
 		}
 	}

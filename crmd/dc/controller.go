@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -41,8 +42,6 @@ type Controller struct {
 	lastQuorum string
 	doubt      bool            // the document changed since it was verified
 	removing   map[string]bool // names of nodes that left for good and that the CIB may still have
-	// missing is since when nodes are in the ring without a controller that joins.
-	missing map[messaging.NodeID]time.Duration
 
 	fences *fencing.Coordinator
 	// unfencings wait for the metadata of fence agents.
@@ -50,11 +49,9 @@ type Controller struct {
 	// halfFenced are the targets of operations under way that a device has cut off.
 	halfFenced []string
 	te         cycle
-	streaks    map[string]streak                  // by operation and node
-	removals   map[string]removal                 // by transition key
-	failures   map[string]int                     // attributes of failures that are being written
-	outdated   map[messaging.NodeID]time.Duration // nodes whose transient attributes may be of a former life, and until when that is waited for
-	former     map[messaging.NodeID]bool          // nodes whose transient attributes are of a former life, and not deleted yet
+	streaks    map[string]streak  // by operation and node
+	removals   map[string]removal // by transition key
+	failures   map[string]int     // attributes of failures that are being written
 	recheckBy  time.Time
 	settled    bool            // a computation has begun, in this cluster's life
 	released   bool            // this node was told to leave: nothing is decided any more
@@ -75,8 +72,12 @@ func New(c *view.Cluster) *Controller {
 		Cluster: c, book: join.New(0), waived: map[messaging.MemberID]bool{}, features: map[messaging.MemberID]string{}, entering: map[messaging.MemberID]int{},
 		written: map[messaging.NodeID]string{}, expectGone: map[string]int{}, erasing: map[string]int{}, writes: map[step.Token]func(cib.Version, error){},
 		fences:  c.Fences.Coordinator(c.Cfg.NewID),
-		streaks: map[string]streak{}, removals: map[string]removal{}, failures: map[string]int{}, outdated: map[messaging.NodeID]time.Duration{}, former: map[messaging.NodeID]bool{},
-		settled: c.Settled, missing: map[messaging.NodeID]time.Duration{}, removing: map[string]bool{},
+		streaks: map[string]streak{}, removals: map[string]removal{}, failures: map[string]int{},
+		settled: c.Settled, removing: map[string]bool{},
+	}
+	d.fences.Observe = d.observe
+	for _, r := range d.Nodes.All() {
+		r.Attributes = nodes.Attributes{}
 	}
 	d.Input(fsa.InElectionDC, "won the election")
 	d.Log(step.Info, "this node is the dc now", "node", d.Cfg.Name)
@@ -85,7 +86,7 @@ func New(c *view.Cluster) *Controller {
 	d.SyncNodeStates()
 	d.adoptFencing()
 	for _, n := range d.Peers.All() {
-		if n.Doubted {
+		if d.Record(n).Away() {
 			d.outdate(n)
 		}
 	}
@@ -161,13 +162,26 @@ func (d *Controller) ControllerLost(n *peer.Node) {
 	d.void("controller of " + n.Name + " lost")
 }
 
+// CrashLoopChanged handles the beginning or the end of a crash loop of a node's controller.
+func (d *Controller) CrashLoopChanged(n *peer.Node) {
+	d.void("the crash loop of the controller on " + n.Name + " began or ended")
+	d.OfferNewcomers()
+	d.SyncNodeStates()
+}
+
 // MemberLeft handles a controller that left the group.
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.book.Remove(m)
 	delete(d.waived, m)
 	delete(d.features, m)
 	delete(d.entering, m)
-	d.NodeGone(n, why)
+	if d.Record(n).Is(nodes.CrashLooping) {
+		// The node has no part in the plan, so its deaths must not cancel the recovery of other nodes.
+		d.failNode(n)
+		d.fenceOut(d.fences.Lost(d.Now.Mono, d.Now.Wall, n.Name, d.runners()))
+	} else {
+		d.NodeGone(n, why)
+	}
 	d.checkJoin() // it may have been the only one that was waited for
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -26,15 +27,30 @@ import (
 func (d *Controller) adoptFencing() {
 	d.fenceOut(d.fences.Adopt(d.Now.Mono, d.Now.Wall, d.levels, d.Options.Duration("stonith-timeout"), d.runners()))
 	for _, n := range d.Peers.All() {
-		if d.isFenced(n) && document.Child(d.NodeState(n.UUID()), "lrm") != nil {
+		if d.isFenced(n) && d.HasHistory(n.UUID()) {
 			d.markDown(n, nil)
+		}
+	}
+	for _, r := range d.Nodes.All() {
+		if r.IsFenced() && d.Remote(r.ID) != "" && (!r.Recorded() || d.HasHistory(r.ID)) {
+			d.remoteDown(r.ID, nil)
 		}
 	}
 }
 
 // isFenced reports whether a node was fenced and has not been seen since.
 func (d *Controller) isFenced(n *peer.Node) bool {
-	return n != nil && d.ExpectDown[n.ID] && (!n.Ring || d.Left[n.ID]) && !n.Online() && d.Fences.Fenced(n.Name)
+	return n != nil && d.Record(n).IsFenced()
+}
+
+// observe tells the coordinator what is known about a target.
+func (d *Controller) observe(target string) fencing.Target {
+	n := d.Peers.ByName(target)
+	if n == nil {
+		return fencing.Target{}
+	}
+	r := d.Record(n)
+	return fencing.Target{BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: d.Excused(n)}
 }
 
 // levels lists the devices for a target; see [fencing.LevelsTo].
@@ -50,14 +66,14 @@ func (d *Controller) levels(action, target string) [][]fencing.Device {
 func (d *Controller) runners() []fencing.Runner {
 	var list []fencing.Runner
 	for _, n := range d.Peers.All() {
-		if d.doubted(n) || !n.Online() || d.book.Phase(n.Member) == join.Nacked {
+		if d.Record(n).Is(nodes.Unconfirmed, nodes.CrashLooping) || !n.Online() || d.book.Phase(n.Member) == join.Nacked {
 			continue
 		}
 		if n.ID == d.Cfg.Self {
-			list = slices.Insert(list, 0, fencing.Runner{Name: n.Name, Born: n.Born()})
+			list = slices.Insert(list, 0, fencing.Runner{Name: n.Name})
 			continue
 		}
-		list = append(list, fencing.Runner{Name: n.Name, Born: n.Born()})
+		list = append(list, fencing.Runner{Name: n.Name})
 	}
 	return list
 }
@@ -71,7 +87,8 @@ func (d *Controller) fireFencing(a *graph.Action) {
 	}
 	if n := d.Peers.ByName(target); action != "on" && d.isFenced(n) {
 		d.Log(step.Info, "a node was fenced already and has not been seen since", "target", target)
-		d.markDown(n, func(err error) { d.confirm(a.ID, err != nil, false, err != nil) })
+		key := d.te.run.flights[a.ID].key
+		d.markDown(n, func(err error) { d.confirmIn(key, err) })
 		return
 	}
 	if n := d.Peers.ByName(target); action != "on" && n != nil && d.doubted(n) {
@@ -81,6 +98,14 @@ func (d *Controller) fireFencing(a *graph.Action) {
 	if n := d.Peers.ByName(target); action == "on" && n != nil && d.book.Phase(n.Member) != join.Confirmed {
 		// What ran there when it was cut off may still run, and must stop before it has the disks again.
 		d.Log(step.Info, "a node is unfenced once it has joined", "target", target)
+		d.confirm(a.ID, true, false, true)
+		return
+	}
+	n := d.Peers.ByName(target)
+	if action != "on" && n != nil && d.Record(n).Is(nodes.Member) && d.book.Phase(n.Member) != join.Confirmed &&
+		d.book.Phase(n.Member) != join.Nacked && !d.waived[n.Member] {
+		// No plan is computed while a node joins, so this plan predates the node's return.
+		d.void(target + " is joining")
 		d.confirm(a.ID, true, false, true)
 		return
 	}
@@ -94,6 +119,7 @@ func (d *Controller) fireFencing(a *graph.Action) {
 	d.startFencing(fencing.Request{
 		ID: d.Cfg.NewID(), Target: target, Action: action, Client: fencing.Controller + "." + d.UUID(), Origin: d.Cfg.Name,
 		Timeout: d.Options.Duration("stonith-timeout"), Delay: delayOf(a),
+		IfAbsent: action != "on" && n != nil && !n.Online() && !d.Record(n).Is(nodes.CrashLooping),
 	})
 }
 
@@ -156,6 +182,9 @@ func (d *Controller) startFencing(req fencing.Request) {
 		d.unfencings = append(d.unfencings, req)
 		return
 	}
+	if n := d.Peers.ByName(req.Target); n != nil {
+		req.BootID = d.Record(n).Boot()
+	}
 	req.Hint = fencing.Hint(d.Root, req.Target)
 	d.fenceOut(d.fences.Start(d.Now.Mono, d.Now.Wall, req, d.levels(req.Action, req.Target), d.runners()))
 }
@@ -173,7 +202,7 @@ func (d *Controller) fenceOut(out fencing.Output) {
 		}
 		d.Send(&wire.Message{FenceRun: &wire.FenceRun{
 			To: n.ID, ID: r.ID, Op: r.Op, Device: r.Device.ID, Target: r.Target, Action: r.Action, Timeout: r.Timeout, Delay: delay,
-			AdminEpoch: d.Version.AdminEpoch, Epoch: d.Version.Epoch,
+			AdminEpoch: d.Version.AdminEpoch, Epoch: d.Version.Epoch, BootID: r.BootID, IfAbsent: r.IfAbsent,
 		}})
 	}
 	for _, e := range out.Events {
@@ -223,6 +252,10 @@ func (d *Controller) OnFenced(e fencing.Event) {
 		}
 		return // it was another DC's; this one decides for itself
 	}
+	if e.Withdrawn() {
+		d.replanWithout(e)
+		return
+	}
 	if e.State == fencing.StateFailed {
 		d.confirmFencing(e, true)
 		if wait, again := d.fenceAgain(e.Action, e.Target); e.Action == "on" {
@@ -239,15 +272,16 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	if e.Action == "on" {
 		d.noteUnfenced(e.Target)
 	} else if name := d.Remote(e.Target); n == nil && name != "" {
-		d.remoteDown(name, func(err error) { d.confirmFencing(e, err != nil) })
+		d.remoteDown(name, d.confirmLater(e))
 		d.void("remote node " + name + " was fenced")
 		return
 	}
-	if e.Back {
-		d.void(e.Target + " is back") // the plan is for a cluster without it
-	}
-	if e.Action == "on" || e.Back || n == nil {
+	if e.Action == "on" || n == nil {
 		d.confirmFencing(e, false)
+		return
+	}
+	if e.Back || !d.Record(n).Is(nodes.Unconfirmed, nodes.Fenced, nodes.CutOff) {
+		d.replanWithout(e)
 		return
 	}
 	if d.doubted(n) {
@@ -261,14 +295,19 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	d.Down(n, e)
 }
 
-func (d *Controller) doubted(n *peer.Node) bool {
-	_, is := d.InDoubt[n.ID]
-	return is
+// replanWithout handles a result that does not show its target to be down, and is not a failure of a device.
+// Nothing that waits for the fencing is released; the next plan is computed from the target's present state.
+func (d *Controller) replanWithout(e fencing.Event) {
+	d.void("the fencing of " + e.Target + " no longer applies")
+	d.confirmFencing(e, true)
+	d.SyncNodeStates()
 }
+
+func (d *Controller) doubted(n *peer.Node) bool { return d.Record(n).Is(nodes.Unconfirmed) }
 
 // Down takes in that nothing runs any more on a node that was fenced.
 func (d *Controller) Down(n *peer.Node, e fencing.Event) {
-	d.markDown(n, func(err error) { d.confirmFencing(e, err != nil) })
+	d.markDown(n, d.confirmLater(e))
 	if !d.firedFencing(e.Target) {
 		d.void("external fencing of " + e.Target)
 	}
@@ -288,8 +327,29 @@ func (d *Controller) firedFencing(target string) bool {
 
 // confirmFencing tells the graph how its fencing of the target ended.
 func (d *Controller) confirmFencing(e fencing.Event, failed bool) {
+	for _, id := range d.fencingActions(e) {
+		d.confirm(id, failed, false, failed)
+	}
+}
+
+// confirmLater returns a function that confirms the actions that are waiting for a result now. It finds them by
+// their transition keys, because a new plan may have renumbered them by the time it is called.
+func (d *Controller) confirmLater(e fencing.Event) func(error) {
+	var keys []graph.Key
+	for _, id := range d.fencingActions(e) {
+		keys = append(keys, d.te.run.flights[id].key)
+	}
+	return func(err error) {
+		for _, key := range keys {
+			d.confirmIn(key, err)
+		}
+	}
+}
+
+// fencingActions returns the IDs of the running actions that a result answers.
+func (d *Controller) fencingActions(e fencing.Event) []int {
 	if d.te.run == nil {
-		return
+		return nil
 	}
 	var ids []int
 	for id, f := range d.te.run.flights {
@@ -301,9 +361,7 @@ func (d *Controller) confirmFencing(e fencing.Event, failed bool) {
 		}
 	}
 	slices.Sort(ids)
-	for _, id := range ids {
-		d.confirm(id, failed, false, failed)
-	}
+	return ids
 }
 
 // markDown writes that a node is safely down: nothing of it is active any more.

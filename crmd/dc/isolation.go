@@ -22,12 +22,11 @@ func (d *Controller) isolationLeft() time.Duration {
 		return 0
 	}
 	var left time.Duration
-	for id, at := range d.RingLostAt {
-		if d.Now.Mono-at >= d.Cfg.IsolationLimit {
+	for _, r := range d.Nodes.All() {
+		if !r.Isolated.Set || d.Now.Mono-r.Isolated.At >= d.Cfg.IsolationLimit {
 			continue
 		}
-		state := d.NodeState(strconv.FormatUint(uint64(id), 10))
-		left = max(left, at+d.isolation(d.Peers.Find(id), state)-d.Now.Mono)
+		left = max(left, r.Isolated.At+d.isolation(d.Peers.ByUUID(r.ID), d.NodeState(r.ID))-d.Now.Mono)
 	}
 	return left
 }

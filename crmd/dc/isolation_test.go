@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/view"
 )
 
@@ -34,7 +35,7 @@ func TestAnIsolatedNodeGetsTheTimeThatItsAgentsTake(t *testing.T) {
 			t.Fatal(err)
 		}
 		v.Root, v.HaveQuorum, v.Quorum.Quorate = root, true, true
-		v.RingLostAt[2] = 0
+		v.Nodes.Get("2").Isolated = nodes.MarkAt(0)
 		v.ReadOptions()
 		d := New(v)
 		for _, sheds := range []bool{false, true} {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -36,7 +37,7 @@ func (d *Controller) OfferNewcomers() {
 	}
 	var to []messaging.MemberID
 	for _, m := range d.Members {
-		if d.book.Phase(m) == join.None {
+		if d.book.Phase(m) == join.None && !d.crashLoops(m) {
 			to = append(to, m)
 		}
 	}
@@ -164,7 +165,7 @@ func (d *Controller) enter(n *peer.Node, leaves bool, then func(error)) {
 	b := &batch{then: then}
 	all := b.one()
 	d.addNode(n, b)
-	if d.former[n.ID] {
+	if d.Record(n).Attributes.Stale {
 		gone := b.one()
 		d.eraseAttributes(n, func(err error) { gone(cib.Version{}, err) })
 	} else if !leaves && d.Seen.Attr(n.UUID(), "shutdown") != "" {
@@ -220,6 +221,7 @@ func (d *Controller) joinTimedOut() {
 		name := ""
 		if n := d.Peers.ByMember(m); n != nil {
 			name = n.Name
+			d.Record(n).Missing = nodes.MarkAt(d.Now.Mono)
 		}
 		d.Log(step.Warn, "going on without a member that does not join", "node", name, "phase", d.book.Phase(m).String())
 		d.waived[m] = true

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 )
@@ -30,19 +31,23 @@ const (
 )
 
 func (d *Controller) presence(n *peer.Node) presence {
-	since, missing := d.missing[n.ID]
+	r := d.Record(n)
+	since, missing := d.missingSince(n)
+	expected := document.Get(d.NodeState(n.UUID()), "expected")
 	switch {
 	case !n.Ring || !d.Options.Bool("stonith-enabled"):
 		return asSeen
-	case d.doubted(n):
+	case r.Is(nodes.CrashLooping) && expected == "down" && !d.Runs(n.UUID()):
+		return gone
+	case r.Is(nodes.Unconfirmed, nodes.CrashLooping):
 		return lost
-	case d.Left[n.ID] && !n.Online():
+	case r.Clean():
 		return gone
 	case !missing || d.Now.Mono < since+d.Options.Duration("dc-deadtime"):
 		return asSeen
 	}
 	limit := d.Options.Duration("node-pending-timeout")
-	switch expected := document.Get(d.NodeState(n.UUID()), "expected"); {
+	switch {
 	case expected == "member" && !n.Online():
 		return lost
 	case !n.Online() && limit > 0 && d.Now.Mono >= since+limit:
@@ -57,17 +62,20 @@ func (d *Controller) presence(n *peer.Node) presence {
 	return asSeen
 }
 
-// watchMissing notes since when the controllers of nodes of the ring are missing.
+// missingSince returns the time since which a node has been in the ring without a controller that joins.
+func (d *Controller) missingSince(n *peer.Node) (since time.Duration, missing bool) {
+	mark := d.Record(n).Missing
+	return mark.At, mark.Set && (!n.Online() || d.waived[n.Member])
+}
+
+// watchMissing sets the timer for the next limit that a missing controller will exceed.
 func (d *Controller) watchMissing() {
-	for _, n := range d.Peers.All() {
-		if !n.Ring || d.Left[n.ID] || n.Online() && !d.waived[n.Member] {
-			delete(d.missing, n.ID)
-		} else if _, known := d.missing[n.ID]; !known {
-			d.missing[n.ID] = d.Now.Mono
-		}
-	}
 	var next time.Duration
-	for _, since := range d.missing {
+	for _, n := range d.Peers.All() {
+		since, missing := d.missingSince(n)
+		if !missing {
+			continue
+		}
 		for _, limit := range []string{"dc-deadtime", "node-pending-timeout"} {
 			if at := since + d.Options.Duration(limit); at > d.Now.Mono && (next == 0 || at < next) {
 				next = at

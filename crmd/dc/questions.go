@@ -4,8 +4,10 @@
 package dc
 
 import (
+	"slices"
 	"time"
 
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/messaging"
@@ -21,12 +23,23 @@ import (
 // the node.
 func (d *Controller) graceLeft() time.Duration {
 	var left time.Duration
-	for id, at := range d.LostAt {
-		if n := d.Peers.Find(id); n != nil && n.Ring && !n.Online() {
-			left = max(left, at+d.Cfg.Grace-d.Now.Mono)
-		}
+	for _, r := range d.Nodes.All() {
+		left = max(left, r.GraceLeft(d.Now.Mono, d.Cfg.Grace))
 	}
 	return left
+}
+
+// crashLoops reports whether a member of the group belongs to a node whose controller keeps dying.
+func (d *Controller) crashLoops(m messaging.MemberID) bool {
+	n := d.Peers.ByMember(m)
+	return n != nil && d.Record(n).Is(nodes.CrashLooping)
+}
+
+// electionSettled reports whether the election is decided, or waits only for controllers that keep dying. Such a
+// controller has just started, so its vote cannot unseat this DC.
+func (d *Controller) electionSettled() bool {
+	awaited := func(m messaging.MemberID) bool { return !d.crashLoops(m) }
+	return d.Election.Decided() || !slices.ContainsFunc(d.Election.Missing(), awaited)
 }
 
 func (d *Controller) joinsSettled() bool {

@@ -10,8 +10,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/view"
 )
 
 // stateAttrs is what the node_state of a node is to say.
@@ -28,7 +30,7 @@ func (d *Controller) stateAttrs(n *peer.Node) [][2]string {
 	if n.Ring {
 		attrs[0][1] = "true"
 	}
-	if n.Online() {
+	if n.Online() && !d.Record(n).Is(nodes.CrashLooping) {
 		attrs[1][1] = "online"
 		switch d.book.Phase(n.Member) {
 		case join.Confirmed:
@@ -39,10 +41,36 @@ func (d *Controller) stateAttrs(n *peer.Node) [][2]string {
 		case join.Welcomed, join.Integrated, join.Finalized:
 			attrs[2][1] = "pending"
 		}
-	} else if d.ExpectDown[n.ID] {
+	} else if d.expectedDown(n) {
 		attrs = append(attrs, [2]string{"expected", "down"})
 	}
 	return attrs
+}
+
+// expectedDown reports whether the CIB may say that a node is down on purpose. For a node that left resources
+// active, that is safe only while the CIB still shows those resources.
+func (d *Controller) expectedDown(n *peer.Node) bool {
+	r := d.Record(n)
+	return r.ExpectedDown() && (!r.Is(nodes.Detached) || d.HasHistory(n.UUID()))
+}
+
+// needsState reports whether a node must have an entry in the status section. Without an entry, the scheduler
+// takes a node that is known to be down for one that was never seen, and fences it.
+func (d *Controller) needsState(n *peer.Node) bool {
+	return n.Ring || d.expectedDown(n) && d.listed(n.UUID())
+}
+
+func (d *Controller) listed(uuid string) bool {
+	return document.ChildWith(document.Section(d.Root, "nodes"), "node", "id", uuid) != nil
+}
+
+// restoreRemoteStates writes again that remote nodes are down, after the status section was replaced.
+func (d *Controller) restoreRemoteStates() {
+	for _, r := range d.Nodes.All() {
+		if r.Clean() && d.NodeState(r.ID) == nil && d.Remote(r.ID) != "" && d.listed(r.ID) {
+			d.writeStatus("state of "+r.ID, view.RemoteState(r.ID, "in_ccm", "false", "absent", "true"))
+		}
+	}
 }
 
 // SyncNodeStates writes node_state attributes that are not true any more.
@@ -53,7 +81,7 @@ func (d *Controller) SyncNodeStates() {
 	d.watchMissing()
 	for _, n := range d.Peers.All() {
 		state := d.NodeState(n.UUID())
-		if n.Name == "" || (state == nil && !n.Ring && d.written[n.ID] == "") {
+		if n.Name == "" || (state == nil && !d.needsState(n) && d.written[n.ID] == "") {
 			continue
 		}
 		attrs := d.stateAttrs(n)
@@ -100,7 +128,7 @@ func (d *Controller) verify() {
 	}
 	d.doubt = false
 	for _, n := range d.Peers.All() {
-		if state := d.NodeState(n.UUID()); state != nil && !saysAlready(state, d.stateAttrs(n)) {
+		if state := d.NodeState(n.UUID()); (state != nil || d.needsState(n)) && !saysAlready(state, d.stateAttrs(n)) {
 			delete(d.written, n.ID)
 		}
 	}
@@ -109,6 +137,7 @@ func (d *Controller) verify() {
 	}
 	d.lastQuorum = ""
 	d.keepMembers()
+	d.restoreRemoteStates()
 	d.SyncQuorum()
 	d.SyncNodeStates()
 }
@@ -116,7 +145,9 @@ func (d *Controller) verify() {
 // stillMissing goes on without controllers that have not come in time.
 func (d *Controller) stillMissing() {
 	d.SyncNodeStates()
-	if len(d.missing) > 0 {
-		d.want("the controller of a node does not come")
+	for _, n := range d.Peers.All() {
+		if _, missing := d.missingSince(n); missing {
+			d.want("the controller of a node does not come")
+		}
 	}
 }

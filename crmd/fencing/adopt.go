@@ -29,8 +29,11 @@ func (c *Coordinator) Adopt(
 	var out Output
 	m := moment{now, wall, runners, &out}
 	for _, e := range c.log.open() {
-		req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, Timeout: timeout}
-		if o := c.same(req); o != nil {
+		req := Request{
+			ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin,
+			Timeout: timeout, BootID: e.BootID,
+		}
+		if o := c.same(m, req); o != nil {
 			o.joined = append(o.joined, req)
 			continue
 		}
@@ -39,6 +42,7 @@ func (c *Coordinator) Adopt(
 			c.left[e.ID] = leftover{req, now + leftoverPatience}
 			continue
 		}
+		req.IfAbsent = tries[0].IfAbsent
 		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
 	}
 	return out
@@ -46,10 +50,11 @@ func (c *Coordinator) Adopt(
 
 // resume repeats for an operation what is known to have happened.
 func (c *Coordinator) resume(m moment, o *op, tries []attempt) {
-	o.began = tries[0].began
+	o.began, o.aimedAt = tries[0].began, tries[0].began
 	for _, t := range tries {
 		o.seek(t.Device, t.Action)
 		o.try(t.Node, t.ID, t.overdue)
+		o.conditional = t.IfAbsent
 		if t.answer != nil {
 			o.take(*t.answer)
 		}

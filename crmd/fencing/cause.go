@@ -22,6 +22,8 @@ const (
 	// NoDevice is an agent that is not installed and, of a whole operation, that no
 	// device came to try.
 	NoDevice Cause = "no device"
+	// Withdrawn means that a device was not run because the reason for the fencing no longer held.
+	Withdrawn Cause = "withdrawn"
 )
 
 // A Failure is an error with its cause.

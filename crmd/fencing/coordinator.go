@@ -29,6 +29,10 @@ type Request struct {
 	Delay                              time.Duration // before the first device
 	NoDelay                            bool          // the devices' own delays are left out too
 	Hint                               string        // is added to the reason of a failure
+	// BootID identifies the incarnation of the target that is to be fenced, if it is known.
+	BootID string
+	// IfAbsent is set if the only reason for the request is that the target or its controller is absent.
+	IfAbsent bool
 }
 
 // own reports whether the cluster itself asks.
@@ -37,8 +41,7 @@ func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
 // A Runner is a node that may run devices, best first.
 type Runner struct {
 	Name string
-	// Born is when it came back into the ring with another controller, 0 where that
-	// was not seen.
+	// Born is when the node was last seen to have rebooted, or 0. It is used only if [Coordinator.Observe] is nil.
 	Born time.Duration
 }
 
@@ -50,6 +53,9 @@ type Run struct {
 	Target, Action        string
 	Timeout               time.Duration
 	DelayBase, DelayLimit time.Duration
+	// BootID and IfAbsent are the conditions that must still hold when the device acts; see [Request].
+	BootID   string
+	IfAbsent bool
 }
 
 // Output is what a step asks for.
@@ -60,6 +66,9 @@ type Output struct {
 
 // A Coordinator carries fencing operations out, on the DC.
 type Coordinator struct {
+	// Observe, if set, returns what is currently known about a target.
+	Observe func(target string) Target
+
 	log   *Log
 	ops   map[string]*op
 	left  map[string]leftover // by id: what a former DC did not begin
@@ -97,7 +106,7 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	if c.carries(req.ID) {
 		return out
 	}
-	if o := c.same(req); o != nil {
+	if o := c.same(m, req); o != nil {
 		o.joined = append(o.joined, req)
 		m.event(eventOf(req, StatePending))
 		return out
@@ -128,7 +137,7 @@ func Refuse(req Request, why string, wall time.Time) Output {
 func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	c.begun++
 	o := newOp(c.begun, req, levels, m.runners)
-	o.began = m.now
+	o.began, o.aimedAt = m.now, m.now
 	c.ops[req.ID] = o
 	return o
 }
@@ -147,10 +156,11 @@ func (c *Coordinator) carries(id string) bool {
 }
 
 // same finds the operation that does what a request asks for. To the cluster
-// itself a node that is switched off or rebooted is fenced either way.
-func (c *Coordinator) same(req Request) *op {
+// itself a node that is switched off or rebooted is fenced either way. An operation
+// against an earlier incarnation of the target does not qualify.
+func (c *Coordinator) same(m moment, req Request) *op {
 	for _, o := range c.sorted() {
-		if strings.EqualFold(o.req.Target, req.Target) &&
+		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) &&
 			(o.req.Action == req.Action || (req.own() && o.req.Action != "on" && req.Action != "on")) {
 			return o
 		}
@@ -165,7 +175,8 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 		return Event{}, false
 	}
 	for _, e := range c.log.inTransit {
-		if strings.EqualFold(e.Target, req.Target) && e.State == StateSuccess && e.Action != "on" && !e.Back {
+		sameBoot := e.BootID == "" || e.BootID == req.BootID
+		if strings.EqualFold(e.Target, req.Target) && sameBoot && e.State == StateSuccess && e.Action != "on" && !e.Back {
 			e.ID, e.Action, e.Client, e.Origin, e.Joined = req.ID, req.Action, req.Client, req.Origin, true
 			return e, true
 		}
@@ -177,10 +188,6 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 // not tried it yet, or waits for the device, or moves to the next level, or ends.
 func (c *Coordinator) next(m moment, o *op) {
 	o.waits = false
-	if o.req.Action != "off" && m.isBack(o) {
-		c.finish(m, o, "") // the next device would take down what has just booted
-		return
-	}
 	for len(o.levels) > 0 {
 		l := o.levels[0]
 		st := l.present()
@@ -191,6 +198,10 @@ func (c *Coordinator) next(m moment, o *op) {
 		case st == nil:
 			o.levels = o.levels[1:]
 			continue
+		}
+		if why := c.obsolete(m, o); why != "" {
+			c.withdraw(m, o, why)
+			return
 		}
 		node, ok := l.pick(st, o.req.Target, m.runners)
 		switch {
@@ -239,6 +250,7 @@ func (c *Coordinator) run(m moment, o *op, st *step, node string) {
 		Node: node, Device: st.device, Target: o.req.Target, Action: st.action,
 		Timeout: st.device.Options.Timeout(st.action, o.req.Timeout),
 	}
+	c.setConditions(m, o, &r)
 	if !o.req.NoDelay {
 		r.DelayBase, r.DelayLimit = st.device.Options.Delay(st.action, o.req.Target)
 		r.DelayBase += o.req.Delay
@@ -326,9 +338,9 @@ func (c *Coordinator) finish(m moment, o *op, why string) {
 	}
 	for i, req := range append([]Request{o.req}, o.joined...) {
 		e := failure(req, why, m.wall)
-		e.Delegate, e.Joined = o.node, i > 0
+		e.Delegate, e.Joined, e.BootID = o.node, i > 0, o.bootID()
 		if why == "" {
-			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, m.isBack(o)
+			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.rebooted(m, o)
 		} else {
 			e.Cause = string(o.cause)
 		}
@@ -364,22 +376,13 @@ func joinWhy(why, hint string) string {
 	return why + "; " + hint
 }
 
-// isBack reports whether the target has booted and come back since an operation
-// began. A device that cuts nodes off from disks, and has to let them in again, boots
-// nothing.
-func (m moment) isBack(o *op) bool {
-	if o.req.Action == "on" || len(o.levels) == 0 || slices.ContainsFunc(o.levels[0].steps, func(s step) bool { return s.device.Unfences }) {
-		return false
-	}
-	return slices.ContainsFunc(m.runners, func(r Runner) bool {
-		return strings.EqualFold(r.Name, o.req.Target) && r.Born > o.began
-	})
-}
-
 func (m moment) event(e Event) { m.out.Events = append(m.out.Events, e) }
 
 func eventOf(req Request, state string) Event {
-	return Event{ID: req.ID, Target: req.Target, Action: req.Action, Client: req.Client, Origin: req.Origin, State: state}
+	return Event{
+		ID: req.ID, Target: req.Target, Action: req.Action, Client: req.Client, Origin: req.Origin,
+		State: state, BootID: req.BootID,
+	}
 }
 
 func failure(req Request, why string, wall time.Time) Event {

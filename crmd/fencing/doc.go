@@ -20,5 +20,7 @@
 // from other nodes only when all other levels have failed. A request for what is
 // already under way joins it.
 //
-// A node counts as fenced only by a device's success or an operator's word.
+// An operation succeeds only if a device or an administrator confirms it, and it is about one incarnation of its
+// target. It is withdrawn if the target reboots, or if it was requested only because the target was absent and the
+// target returns. The history, which users can clear, is only for display.
 package fencing

@@ -40,8 +40,11 @@ type Event struct {
 	// shares the operation of an earlier one. Back is a success whose target has
 	// booted and come back before the device answered: it is not down.
 	Abandoned, Joined, Back bool
-	// Cause is the [Cause] of a failure: TimedOut, NoDevice or none.
+	// Cause is the [Cause] of a failure: TimedOut, NoDevice, Withdrawn or none.
 	Cause string
+	// BootID identifies the incarnation of the target that the operation is about. If it is empty, the operation
+	// is about whichever incarnation is current.
+	BootID string
 }
 
 // An Attempt is a node's run of a device.
@@ -49,6 +52,7 @@ type Attempt struct {
 	ID, Op                       string // of the run, and of the operation that it is part of
 	Node, Device, Target, Action string
 	Timeout, Delay               time.Duration
+	IfAbsent                     bool // see [Request]
 }
 
 // An Answer is what became of an attempt.
@@ -92,7 +96,6 @@ type Log struct {
 	heard    []Event
 	attempts []attempt
 	failures map[goal]failures
-	fenced   map[string]bool // targets whose fencing was reported
 	assumed  map[string]bool // ids of operations that ended for want of news
 
 	// The following fields are separate from the history because users can clear the history.
@@ -105,7 +108,7 @@ type Log struct {
 
 // NewLog returns an empty log.
 func NewLog() *Log {
-	return &Log{failures: map[goal]failures{}, fenced: map[string]bool{}, assumed: map[string]bool{}}
+	return &Log{failures: map[goal]failures{}, assumed: map[string]bool{}}
 }
 
 // Began notes that a node was asked to run a device.
@@ -170,10 +173,9 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 	case e.State == StateSuccess:
 		delete(l.failures, key)
 		if e.Action != "on" && !e.Back {
-			l.fenced[key.target] = true
 			delete(l.failures, goalOf("on", e.Target))
 		}
-	case !e.Abandoned && !e.Joined && !e.Manual():
+	case !e.Abandoned && !e.Joined && !e.Manual() && !e.Withdrawn():
 		l.failed(now, key)
 	}
 	return true
@@ -294,9 +296,14 @@ func about(e Event, target string) bool {
 	return target == "" || target == "*" || strings.EqualFold(target, e.Target)
 }
 
-// Fenced reports whether a target was fenced while this log was kept. Whether it
-// came back since is for the membership to say.
-func (l *Log) Fenced(target string) bool { return l.fenced[strings.ToLower(target)] }
+// Fenced reports whether one of the latest results is a successful fencing of the target.
+//
+// Deprecated: The result may be about an earlier boot of the target, so it must not replace a fencing.
+func (l *Log) Fenced(target string) bool {
+	return slices.ContainsFunc(l.results, func(e Event) bool {
+		return e.State == StateSuccess && e.Action != "on" && !e.Back && strings.EqualFold(e.Target, target)
+	})
+}
 
 // Pause returns how long the cluster itself is to wait before it tries an action
 // again, and how often in a row that failed.

@@ -31,18 +31,21 @@ func newLevel(steps []step) *level { return &level{steps: steps, tried: map[stri
 // An op is one fencing operation: a queue of levels, of which one has to be done
 // whole.
 type op struct {
-	number   int // in the order of their beginning
-	began    time.Duration
-	req      Request
-	joined   []Request // which share its outcome
-	levels   []*level  // the first is the present one
-	runID    string    // of the run under way
-	device   string    // that is run
-	node     string    // that runs it, or ran the last one
-	waits    bool      // for the device, which has enough to do
-	deadline time.Duration
-	lastWhy  string
-	cause    Cause // of that failure
+	number  int // in the order of their beginning
+	began   time.Duration
+	aimedAt time.Duration // when req.BootID was last set
+	// conditional is set if the run under way may be withdrawn when the target returns.
+	conditional bool
+	req         Request
+	joined      []Request // which share its outcome
+	levels      []*level  // the first is the present one
+	runID       string    // of the run under way
+	device      string    // that is run
+	node        string    // that runs it, or ran the last one
+	waits       bool      // for the device, which has enough to do
+	deadline    time.Duration
+	lastWhy     string
+	cause       Cause // of that failure
 }
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
@@ -166,6 +169,10 @@ func (o *op) take(a Answer) {
 		}
 	case OnTargetOnly:
 		st.onTarget = true
+	case Withdrawn:
+		if o.conditional && !o.ifAbsent() {
+			delete(l.tried, o.node) // An unconditional request has joined since the run was ordered.
+		}
 	}
 	o.blame(a)
 }
@@ -174,7 +181,7 @@ func (o *op) take(a Answer) {
 // one that could not.
 func (o *op) blame(a Answer) {
 	switch {
-	case a.Cause != NotItsTarget && a.Cause != OnTargetOnly && a.Cause != NoDevice:
+	case a.Cause != NotItsTarget && a.Cause != OnTargetOnly && a.Cause != NoDevice && a.Cause != Withdrawn:
 		o.lastWhy, o.cause = a.Why, a.Cause
 	case o.cause == NoDevice:
 		o.lastWhy = a.Why

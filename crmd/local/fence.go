@@ -41,10 +41,56 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 		return
 	}
 	l.Log(step.Warn, "fencing", "target", f.Target, "device", f.Device, "action", f.Action, "delay", f.Delay)
-	if devices[at].Unfences && f.Action != "on" {
-		l.cutting[f.ID] = f.Target
+	l.delayed = append(l.delayed, delayedRun{step.RunFence{Run: *f, Device: devices[at]}, l.Now.Mono + f.Delay})
+	l.runDelayed()
+}
+
+const timerFenceDelay = "fence delay"
+
+// A delayedRun is a run of a device whose delay has not passed yet. The DC bounds the number of runs.
+type delayedRun struct {
+	action step.RunFence
+	due    time.Duration
+}
+
+// runDelayed starts the runs that are due, and withdraws those whose reason no longer holds. The delay passes
+// here, not in the shell, so that the reason is checked up to the moment at which the agent starts.
+func (l *Node) runDelayed() {
+	var waiting []delayedRun
+	for _, d := range l.delayed {
+		run := &d.action.Run
+		switch why := l.obsolete(run); {
+		case why != "":
+			l.Log(step.Warn, "fencing withdrawn", "target", run.Target, "device", run.Device, "why", why)
+			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
+		case l.Now.Mono < d.due:
+			waiting = append(waiting, d)
+		default:
+			if d.action.Device.Unfences && run.Action != "on" {
+				l.cutting[run.ID] = run.Target
+			}
+			run.Delay = 0
+			l.Emit(d.action)
+		}
 	}
-	l.Emit(step.RunFence{Run: *f, Device: devices[at]})
+	l.delayed = waiting
+	if len(waiting) > 0 {
+		next := slices.MinFunc(waiting, func(a, b delayedRun) int { return cmp.Compare(a.due, b.due) })
+		l.Emit(step.SetTimer{Name: timerFenceDelay, At: next.due})
+	}
+}
+
+// obsolete returns why a device must not be run any more, or "".
+func (l *Node) obsolete(run *wire.FenceRun) string {
+	n := l.Peers.ByName(run.Target)
+	switch {
+	case n == nil:
+	case l.Record(n).Working() && l.Record(n).Outlived(run.BootID):
+		return run.Target + " has rebooted since the request"
+	case run.IfAbsent:
+		return l.Excused(n)
+	}
+	return ""
 }
 
 // An earlyRun is an order to let a node in that came before the configuration that it is
@@ -120,8 +166,17 @@ func (l *Node) OnFenced(e fencing.Event) {
 
 const straysWhy = "the stack was restarted under running services, which are not probed yet"
 
-// OnFenceHistory resets a machine with strays that was cut off from its disks while it was
-// away. It would be unfenced before its probes, and they would write again.
+// OnCutOff handles the news that this node was cut off from its disks while it was away. If services that the
+// cluster started earlier are still running, it resets the machine: the node is unfenced before it is probed, so
+// those services would be able to write again.
+func (l *Node) OnCutOff() {
+	if l.hasStrays() {
+		l.outlive(straysWhy)
+	}
+}
+
+// OnFenceHistory calls [Node.OnCutOff] if the history suggests it. It is for peers of earlier releases, which
+// send nothing but their history.
 func (l *Node) OnFenceHistory() {
 	history := l.Fences.Shown(l.name)
 	last := slices.IndexFunc(history, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })

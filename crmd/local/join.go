@@ -37,6 +37,7 @@ func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
 			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + offerEvery})
 			l.Send(&wire.Message{JoinRequest: &wire.JoinRequest{
 				JoinID: o.JoinID, FeatureSet: history.FeatureSet, CIBVersion: l.Version.String(), Boot: l.Boot,
+				BootID: l.Cfg.BootID,
 			}})
 		}
 	}
@@ -57,6 +58,7 @@ func (l *Node) OnJoinAck(from messaging.MemberID, a *wire.JoinAck) {
 // Proceed sends this node's history once the DC has accepted it and the
 // executor has told what it knows.
 func (l *Node) Proceed() {
+	l.runDelayed()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
 		return
 	}

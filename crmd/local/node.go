@@ -21,6 +21,7 @@ type Node struct {
 	remotes map[string]*remote // whose connections run here, by name
 
 	early    []earlyRun
+	delayed  []delayedRun
 	cutting  map[string]string // targets that devices are cutting off, by run
 	prover   prover
 	watchdog watchdog
@@ -129,6 +130,8 @@ func (l *Node) Timer(name string) {
 		}
 	case timerFenced:
 		l.outlive("it takes too long")
+	case timerFenceDelay:
+		l.runDelayed()
 	case timerProve:
 		l.prove()
 	case timerWatchdog:

@@ -21,14 +21,25 @@ type Node struct {
 	Ring       bool               // it is a member of the ring
 	Member     messaging.MemberID // its controller in the group, zero while there is none
 	Seen       bool               // it has been in the ring since this controller began
-	Boot       string             // names the run of its controller, of the last one that joined while Doubted
-	Doubted    bool               // it left the ring, and no controller of it has joined since
-	Entered    time.Duration      // when it entered the ring last
-	Reborn     bool               // since then another controller has joined than before
-	says       string             // the run that its controller names now
-	first      string             // the run that was heard of first
-	began      time.Duration      // when that began, by its own word
 	Sheds      bool               // its controller stops what runs there as soon as it has lost quorum
+
+	// Boot identifies the run of the node's controller.
+	//
+	// Deprecated: The controller keeps the lifecycle of nodes internally and no longer sets this field.
+	Boot string
+	// Doubted is set if the node left the ring and has not joined since. Reborn is set if it then joined with
+	// another controller.
+	//
+	// Deprecated: The controller no longer sets these fields.
+	Doubted, Reborn bool
+	// Entered is when the node last entered the ring.
+	//
+	// Deprecated: The controller no longer sets this field.
+	Entered time.Duration
+
+	// The following fields serve only the deprecated methods.
+	says, first string
+	began       time.Duration
 }
 
 // UUID is the id that the CIB knows the node by.
@@ -36,46 +47,6 @@ func (n *Node) UUID() string { return strconv.FormatUint(uint64(n.ID), 10) }
 
 // Online tells whether the node is in the ring and its controller in the group.
 func (n *Node) Online() bool { return n.Ring && n.Member != (messaging.MemberID{}) }
-
-// Says takes in which run of the node's controller speaks, "" where it does not say.
-func (n *Node) Says(boot string) {
-	if boot == "" {
-		return
-	}
-	n.says = boot
-	if !n.Doubted {
-		n.Boot = boot
-	}
-}
-
-// Began takes in when a run of the node's controller began.
-func (n *Node) Began(boot string, at time.Duration) {
-	if n.first == "" {
-		n.first, n.began = boot, at
-	}
-}
-
-// Joined takes in that the controller that speaks has joined.
-func (n *Node) Joined() {
-	if n.Doubted {
-		n.Reborn = n.Boot != n.says
-	}
-	n.Boot, n.Doubted = n.says, false
-}
-
-// Born is when the node came back into the ring after it had booted, as far as is
-// known: with another controller, or with one that has not joined yet. Of a node that
-// was never seen before, the age of its controller tells. It is 0 where nothing says so.
-func (n *Node) Born() time.Duration {
-	switch {
-	case !n.Online():
-	case n.Doubted || n.Reborn:
-		return n.Entered
-	case n.says != "" && n.says == n.first:
-		return n.began
-	}
-	return 0
-}
 
 // A Cache holds the nodes.
 type Cache struct {

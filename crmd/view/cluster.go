@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -29,6 +30,8 @@ type Config struct {
 	Name    string // of this node
 	Cluster string // cluster_name of corosync.conf, or ""
 	Version string // of the program, for dc-version
+	// BootID identifies the current boot of the machine. It is empty if that is not known.
+	BootID string
 	// NewID makes an identifier that nobody else has: 36 characters, a UUID.
 	NewID func() string
 	// Grace is how long the DC waits for the controller of a node that is still in
@@ -67,6 +70,7 @@ type Cluster struct {
 	Ring    messaging.RingID // of the group's last configuration change
 	// RingSince is when Ring changed last.
 	RingSince  time.Duration
+	Timeouts   step.RingTimeouts // zero until the shell has reported them
 	Quorum     messaging.QuorumView
 	HaveQuorum bool
 	WatchesSBD bool // this node watches its mailboxes on SBD disks
@@ -76,21 +80,20 @@ type Cluster struct {
 	Speakers   wire.Speakers      // which version of the messages all members know
 	DC         messaging.MemberID // zero while there is none
 
-	// LostAt is when a node's controller was lost without having left; RingLostAt
-	// when a node left the ring.
+	// Nodes holds the lifecycle of each node. It outlives a change of the DC.
+	Nodes nodes.Registry
+	// LostAt and RingLostAt held the times at which controllers and nodes were lost.
+	//
+	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
 	LostAt, RingLostAt map[messaging.NodeID]time.Duration
-	// ExpectDown are the nodes that left in good order, were told to, or were
-	// fenced. It outlives a change of the DC: the successor of a DC that left in
-	// good order must not take it for lost and have it fenced.
-	ExpectDown map[messaging.NodeID]bool
-	// Left are the nodes of the ring whose controller left in good order, or that were
-	// fenced without leaving the ring: nothing runs there that may run elsewhere.
-	Left map[messaging.NodeID]bool
-	// InDoubt are the nodes that were fenced, as a device says, and run on.
-	InDoubt map[messaging.NodeID]Doubt
-	// Untold are the nodes that a device has cut off, that have not left the ring since,
-	// and whose controller was not there to hear of it.
-	Untold map[messaging.NodeID]Doubt
+	// ExpectDown and Left held the nodes that were shut down or fenced.
+	//
+	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
+	ExpectDown, Left map[messaging.NodeID]bool
+	// InDoubt and Untold held the nodes that stayed in the ring after they were fenced.
+	//
+	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
+	InDoubt, Untold map[messaging.NodeID]Doubt
 	// Settled reports whether the cluster is past its cold start: a DC has computed.
 	Settled bool
 
@@ -113,6 +116,8 @@ type Cluster struct {
 
 // A Doubt is about a node that a device has fenced, by its own word, and that is in the
 // ring still.
+//
+// Deprecated: The controller no longer uses this type.
 type Doubt struct {
 	Event  fencing.Event
 	Member messaging.MemberID // its controller then, which is to stop what runs there
@@ -125,11 +130,15 @@ type Doubt struct {
 
 // New makes a view in which nobody was seen yet.
 func New(cfg Config) *Cluster {
-	return &Cluster{
+	c := &Cluster{
 		Cfg: cfg, State: fsa.Starting, Peers: peer.New(), Election: election.New(), Fences: fencing.NewLog(),
 		LostAt: map[messaging.NodeID]time.Duration{}, RingLostAt: map[messaging.NodeID]time.Duration{},
-		ExpectDown: map[messaging.NodeID]bool{}, Left: map[messaging.NodeID]bool{}, InDoubt: map[messaging.NodeID]Doubt{}, Untold: map[messaging.NodeID]Doubt{}, Options: options.Read(nil, time.Time{}),
+		ExpectDown: map[messaging.NodeID]bool{}, Left: map[messaging.NodeID]bool{},
+		InDoubt: map[messaging.NodeID]Doubt{}, Untold: map[messaging.NodeID]Doubt{},
+		Options: options.Read(nil, time.Time{}),
 	}
+	c.Nodes.OnChange = c.logTransition
+	return c
 }
 
 // Take returns the actions since the last call.
@@ -204,7 +213,12 @@ func (c *Cluster) NodeState(uuid string) *etree.Element {
 
 // TellFencings sends this node's history of fencing to all.
 func (c *Cluster) TellFencings() {
-	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{Events: wireEvents(c.Fences.History("")), Heard: wireEvents(c.Fences.Heard())}})
+	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{
+		Events:      wireEvents(c.Fences.History("")),
+		Heard:       wireEvents(c.Fences.Heard()),
+		CutOff:      c.AwaitingUnfencing(),
+		ListsCutOff: true,
+	}})
 }
 
 // CutsOff reports whether a device cuts nodes off from disks or network, and leaves them

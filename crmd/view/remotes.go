@@ -26,7 +26,7 @@ func (c *Cluster) Remotes() []string {
 }
 
 // Remote returns the name of a remote or guest node as the CIB spells it, "" where it has
-// no such node.
+// no such node. A remote node that has never been connected is known only by its connection resource.
 func (c *Cluster) Remote(name string) string {
 	names := c.Remotes()
 	for n := range document.Children(document.Section(c.Root, "nodes"), "node") {
@@ -34,10 +34,26 @@ func (c *Cluster) Remote(name string) string {
 			names = append(names, document.ID(n))
 		}
 	}
+	resources := document.Section(c.Root, "resources")
+	for p := range document.All(resources, "primitive") {
+		if strings.EqualFold(document.ID(p), name) && isConnection(resources, p) {
+			names = append(names, document.ID(p))
+		}
+	}
 	if i := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, name) }); i >= 0 {
 		return names[i]
 	}
 	return ""
+}
+
+// isConnection reports whether a primitive is the connection to a remote node.
+func isConnection(resources, primitive *etree.Element) bool {
+	agent := primitive
+	if id := document.Get(primitive, "template"); id != "" {
+		agent = document.ChildWith(resources, "template", "id", id)
+	}
+	return document.Get(agent, "class") == "ocf" && document.Get(agent, "provider") == "pacemaker" &&
+		document.Get(agent, "type") == "remote"
 }
 
 // Holders lists the members on which the connection of a remote node runs, or may.

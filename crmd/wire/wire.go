@@ -64,6 +64,8 @@ type Vote struct {
 	DC                      bool
 	// Boot names this run of the voter's controller. The first release says nothing.
 	Boot string
+	// BootID identifies the boot of the voter's machine. It is empty if the node does not report one.
+	BootID string `codec:",omitempty"`
 }
 
 // A NewRound starts a new round of the election among the present members.
@@ -92,6 +94,8 @@ type JoinRequest struct {
 	CIBVersion string
 	// Boot names this run of the sender's controller.
 	Boot string
+	// BootID is as in Vote.
+	BootID string `codec:",omitempty"`
 }
 
 // A JoinAck tells a member whether it may join.
@@ -123,6 +127,10 @@ type FenceRun struct {
 	Timeout, Delay         time.Duration
 	// AdminEpoch and Epoch are those of the DC's CIB; earlier releases pass over them.
 	AdminEpoch, Epoch uint64
+	// BootID, if set, withdraws the run when the target turns out to be in another boot. IfAbsent withdraws it when
+	// the target is a member again. Earlier releases ignore both fields.
+	BootID   string `codec:",omitempty"`
+	IfAbsent bool   `codec:",omitempty"`
 }
 
 // A FenceRan is the result of a FenceRun.
@@ -148,6 +156,8 @@ type FenceEvent struct {
 	Abandoned, Joined, Back bool
 	// Cause is the kind of a failure; earlier releases pass over it.
 	Cause string
+	// BootID identifies the incarnation of the target, if it is known. Earlier releases ignore it.
+	BootID string `codec:",omitempty"`
 }
 
 // A FenceManual is an operator's word that a node is down.
@@ -157,6 +167,10 @@ type FenceManual struct{ Target, Client, Origin string }
 type FenceHistory struct {
 	Events []FenceEvent
 	Heard  []FenceEvent `codec:",omitempty"` // from other nodes; they confirm no fencing
+	// CutOff lists the nodes that a device has cut off and that have not been unfenced since. Unlike the history,
+	// users cannot clear it. ListsCutOff distinguishes an empty list from a message of an earlier release.
+	CutOff      []string `codec:",omitempty"`
+	ListsCutOff bool     `codec:",omitempty"`
 }
 
 // A FenceForget has all nodes forget finished fencing operations against a target;

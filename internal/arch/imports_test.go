@@ -114,6 +114,7 @@ var cores = []string{
 	"transition/graph", "transition/machine", "transition/throttle",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls", "crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
+	"crmd/internal/nodes",
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
 	"console/view", "console/form", "console/plan",
 	"cli/crm/boothconf", "cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",

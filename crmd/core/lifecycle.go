@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// identify records what a controller reports about itself in a vote or a join request.
+func (c *Core) identify(n *peer.Node, in nodes.Introduction) {
+	r := c.view.Record(n)
+	wasUnconfirmed := r.Is(nodes.Unconfirmed)
+	r.Identify(in, c.view.Now.Mono)
+	if wasUnconfirmed && !r.Is(nodes.Unconfirmed) && c.dc != nil {
+		// The new boot ID shows that the device worked, although the ring never lost the node.
+		e := r.Report().Event
+		e.Back = true
+		c.dc.OnFenced(e)
+	}
+	c.reviewReports()
+	c.checkCrashLoop(n)
+}
+
+func (c *Core) checkCrashLoops() {
+	for _, n := range c.view.Peers.All() {
+		if c.view.Record(n).Is(nodes.CrashLooping) {
+			c.checkCrashLoop(n)
+		}
+	}
+}
+
+// checkCrashLoop begins or ends the crash loop of a node's controller.
+func (c *Core) checkCrashLoop(n *peer.Node) {
+	v := c.view
+	r := v.Record(n)
+	before := r.State()
+	next := r.CheckCrashLoop(v.Now.Mono, v.Cfg.Grace, v.Options.Bool("stonith-enabled"))
+	if next.Set {
+		v.Emit(step.SetTimer{Name: timerCrashLoop, At: next.At})
+	}
+	if r.State() != before && c.dc != nil {
+		c.dc.CrashLoopChanged(n)
+	}
+}
+
+// noteContact ends what is known about a remote node being down once the DC tries to reach it.
+func (c *Core) noteContact(a *graph.Action) {
+	v := c.view
+	switch {
+	case a.OfConnection() && (a.Operation == "start" || a.Operation == "migrate_from"):
+		v.Nodes.Get(a.Primitive.ID).Apply(nodes.Contacted, v.Now.Mono)
+	case a.RouterNode != "" && a.RouterNode != a.OnNode:
+		v.Nodes.Get(a.OnNode).Apply(nodes.Contacted, v.Now.Mono)
+	}
+}
+
+// reconcile compares the records with the status section. The argument is set if the document was replaced.
+func (c *Core) reconcile(replaced bool) {
+	v := c.view
+	for state := range document.Children(document.Section(v.Root, "status"), "node_state") {
+		id, inRing, expected := document.ID(state), document.Get(state, "in_ccm"), document.Get(state, "expected")
+		e := nodes.Entry{Up: expected == "member", Down: expected == "down"}
+		if document.Get(state, "remote_node") == "true" {
+			e = nodes.Entry{Remote: true, Up: inRing == "true"}
+			e.Down = !e.Up && document.Get(state, "absent") == "true"
+		}
+		e.Active = e.Down && v.Runs(id)
+		r := v.Nodes.Get(id)
+		r.Reconcile(e, replaced, v.Now.Mono)
+		if unfenced := v.Seen.Attr(id, "#node-unfenced"); r.Is(nodes.Member) && !r.Away() && unfenced != "" && unfenced != "0" {
+			r.AwaitsUnfencing = false // This observer missed the unfencing.
+		}
+	}
+}
+
+// noteIdleNodes marks detached nodes as stopped once the CIB shows that nothing is active on them. The result
+// of the last stop can arrive after the controller's exit.
+func (c *Core) noteIdleNodes() {
+	v := c.view
+	for _, r := range v.Nodes.All() {
+		if r.Is(nodes.Detached) && c.showsIdle(r.ID) {
+			r.Idle(v.Now.Mono)
+		}
+	}
+}
+
+// showsIdle reports whether the CIB shows that nothing is active on a node. A missing history proves nothing,
+// because the status section may have been lost, unless the node was already known to be down.
+func (c *Core) showsIdle(uuid string) bool {
+	v := c.view
+	if !v.HasHistory(uuid) {
+		return document.Get(v.NodeState(uuid), "expected") == "down"
+	}
+	return !v.Runs(uuid)
+}

@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// A controller that dies crashLimit times within crashWindow is in a crash loop.
+	crashLimit  = 5
+	crashWindow = 30 * time.Second
+	// stableAfter is how long a controller has to stay up to end a crash loop.
+	stableAfter = 10 * time.Second
+)
+
+// crashes tracks the recent deaths of a node's controller.
+type crashes struct {
+	recent    []time.Duration // the times of the last deaths, at most crashLimit
+	unjoined  int             // the number of deaths since a controller last completed a join
+	grace     Mark            // when the grace period began
+	startedAt time.Duration   // when the current controller entered the group
+}
+
+func (c *crashes) died(now time.Duration) {
+	c.beginGrace(now)
+	c.unjoined++
+	c.recent = append(c.recent, now)
+	c.recent = slices.Delete(c.recent, 0, max(len(c.recent)-crashLimit, 0))
+}
+
+// beginGrace starts a grace period, unless the controller that got the last one never completed a join.
+func (c *crashes) beginGrace(now time.Duration) {
+	if c.unjoined == 0 {
+		c.grace = MarkAt(now)
+	}
+}
+
+func (c *crashes) joined() { c.unjoined, c.grace = 0, Mark{} }
+
+// GrantGrace starts a grace period for a node whose controller has not been seen. A new DC calls it, because
+// the controller may have died just before the observer started.
+func (r *Record) GrantGrace(now time.Duration) {
+	if r.Is(Pending, Booting) && r.inRing {
+		r.crashes.beginGrace(now)
+	}
+}
+
+// GraceLeft returns how much longer the DC should wait for the node's controller to be restarted.
+func (r *Record) GraceLeft(now, grace time.Duration) time.Duration {
+	if !r.crashes.grace.Set || !r.inRing || !r.Is(Restarting, Pending, Booting) {
+		return 0
+	}
+	return max(r.crashes.grace.At+grace-now, 0)
+}
+
+// GraceExpired reports, once for each grace period, that the period ended without a controller.
+func (r *Record) GraceExpired(now, grace time.Duration) bool {
+	if !r.Is(Restarting) || !r.crashes.grace.Set || now < r.crashes.grace.At+grace {
+		return false
+	}
+	r.crashes.grace = Mark{}
+	return true
+}
+
+// CheckCrashLoop applies [CrashLoopBegan] or [CrashLoopEnded] if one is due. It returns the time at which it
+// needs to be called again. It must also be called after each death and each introduction of a controller.
+//
+// A crash loop begins when a controller dies again after the grace period, with no join in between. If fencing
+// is enabled, it also begins after crashLimit deaths within crashWindow. Without fencing, controllers that do
+// complete their joins are tolerated, because giving up on the node would start its resources a second time.
+func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
+	c := &r.crashes
+	switch {
+	case r.Is(Restarting):
+		neverJoins := c.unjoined > 1 && (!c.grace.Set || now >= c.grace.At+grace)
+		frequent := len(c.recent) == crashLimit && now-c.recent[0] <= crashWindow
+		if neverJoins || frequent && fencing && c.recent[crashLimit-1] == now && c.unjoined == 1 {
+			r.Apply(CrashLoopBegan, now)
+		}
+	case r.Is(CrashLooping) && r.hasController() && r.identity.voted:
+		if now < c.startedAt+stableAfter {
+			return MarkAt(c.startedAt + stableAfter)
+		}
+		r.Missing = Mark{}
+		r.Apply(CrashLoopEnded, now)
+	}
+	return Mark{}
+}

@@ -1,0 +1,22 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Package nodes tracks the lifecycle of cluster nodes and remote nodes. Each node has one [Record], and the
+// record's [State] changes only through [Record.Apply], which consults one transition table.
+//
+// Every controller keeps its own [Registry] and feeds it from the ring, the controllers' group and the CIB. A
+// new DC therefore starts with the records that it kept as an ordinary member.
+//
+// The table maintains these invariants:
+//
+//   - A node counts as fenced only after a fencing was confirmed. Neither a clean exit nor the fencing history
+//     leads to that state.
+//   - The confirmation ends as soon as the node shows a sign of life, and no later input restores it.
+//   - A fact about an absent node is marked as unverified once the node could have joined another partition.
+//     An unverified fact never replaces a fencing, and it yields to a CIB that contradicts it.
+//
+// An incarnation is one boot of a machine, identified by the kernel's boot ID. Older releases and nodes that
+// share a kernel report no boot ID; see [Record.BootedAt] for what is assumed about them.
+//
+// The package is pure: it has no clock and does no I/O. It is not safe for concurrent use.
+package nodes

@@ -1,0 +1,116 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A device can report success while the machine keeps running. The device may be right and the ring slow to
+// notice, it may have switched off the wrong machine, or it may only cut nodes off from storage or the network.
+// A report about a node that is still present is therefore confirmed only when the node leaves the ring in time,
+// or when its controller, which receives the report too, has stopped all resources and exited.
+
+// A Report is a successful fencing result together with the limits for confirming it.
+type Report struct {
+	Event fencing.Event
+	// CutsOff is set if the device leaves the machine running.
+	CutsOff bool
+	// LeaveBy is the time by which the ring notices a machine that was switched off. A node that leaves the
+	// ring later was still running, and may be running now.
+	LeaveBy time.Duration
+	// Deadline is the time by which a node that is still running has stopped its resources or reset itself.
+	Deadline time.Duration
+
+	controller messaging.MemberID // the controller that received the report
+	announced  bool               // the DC has sent the message that a Verdict asked for
+}
+
+// Report returns the report that led to the current state. It is valid in Unconfirmed, CutOff and Fenced.
+func (r *Record) Report() Report { return r.report }
+
+// Fence applies a successful fencing of the node's current incarnation.
+func (r *Record) Fence(report Report, now time.Duration) {
+	r.AwaitsUnfencing = report.CutsOff
+	in := fenceReported
+	switch {
+	case report.Event.Manual() && r.hasController() && r.inRing:
+		return // The node came back while the administrator's confirmation was in transit.
+	case report.Event.Manual(), !r.present(), r.Is(Stopped, Fenced):
+		in = fenceConfirmed
+	case r.Is(Unconfirmed):
+		return // A second report does not extend the limits.
+	case report.CutsOff && (!r.hasController() || r.Is(CutOff) && r.controller == r.report.controller):
+		in = cutOffConfirmed
+	}
+	report.controller = r.controller
+	r.report = report
+	r.Apply(in, now)
+	r.unverified = false
+}
+
+// IsFenced reports whether an earlier fencing still covers the node, so that no device has to run again.
+func (r *Record) IsFenced() bool { return r.Is(Fenced, CutOff) && !r.hasController() && !r.unverified }
+
+// Depart applies [RingLeft], [ControllerUnreachable], [ControllerDied] or [ControllerExited], and confirms an
+// unconfirmed fencing if the departure is the one that the device's report predicts.
+func (r *Record) Depart(in Input, now time.Duration) {
+	r.Apply(in, now)
+	switch {
+	case !r.Is(Unconfirmed):
+	case in == ControllerDied && r.report.CutsOff:
+		r.Apply(cutOffConfirmed, now)
+	case in != ControllerDied && (r.report.CutsOff || now < r.report.LeaveBy):
+		r.Apply(fenceConfirmed, now)
+	}
+}
+
+// A Verdict is a message that the DC has to send about a fencing report.
+type Verdict int
+
+// The verdicts.
+const (
+	// NoVerdict means that there is nothing to send.
+	NoVerdict Verdict = iota
+	// StillInRing means that the fencing failed because the node neither left nor stopped in time.
+	StillInRing
+	// LeftTooLate means that the fencing failed because the node left the ring too late.
+	LeftTooLate
+	// Rejoined means that the fencing failed because the node has a new controller and is not known to have rebooted.
+	Rejoined
+	// Repeat means that a new controller on a node that is cut off has to be told about the fencing.
+	Repeat
+)
+
+// Review checks a fencing report against its limits. It returns the verdict that is due, until
+// [Record.SetAnnounced] is called, and the time at which it needs to be called again.
+func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
+	replaced := r.hasController() && r.controller != r.report.controller
+	switch {
+	case r.Is(CutOff) && replaced:
+		v = Repeat
+	case !r.Is(Unconfirmed):
+	case now >= r.report.Deadline && r.report.CutsOff:
+		r.Apply(cutOffConfirmed, now)
+		return r.Review(now)
+	case !r.present():
+		v = LeftTooLate
+	case replaced && r.identity.voted:
+		v = Rejoined
+	case now >= r.report.Deadline:
+		v = StillInRing
+	default:
+		next = MarkAt(r.report.Deadline)
+	}
+	if r.report.announced {
+		v = NoVerdict
+	}
+	return v, next
+}
+
+// SetAnnounced notes whether this DC has sent the verdict about the current report.
+func (r *Record) SetAnnounced(announced bool) { r.report.announced = announced }

@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import "time"
+
+// An Entry summarizes what the status section of the CIB says about a node.
+type Entry struct {
+	// Remote is set for a remote or guest node.
+	Remote bool
+	// Up is set if the node is expected to be a member, or if the remote node is connected.
+	Up bool
+	// Down is set if the node was shut down or fenced.
+	Down bool
+	// Active is set if the node's history shows a resource that may be active.
+	Active bool
+}
+
+// Reconcile compares the record with the CIB. The argument replaced is set if the whole document was replaced,
+// as happens when partitions merge.
+//
+// The record learns from the CIB that a node is down, so that the fact survives the loss of the status section.
+// It also gives up an unverified fact if the CIB shows that the node has been a member since.
+func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
+	if e.Up && r.ExpectedDown() && r.isContradicted(e, replaced) {
+		r.Apply(contradicted, now)
+	}
+	switch {
+	case e.Remote && e.Up:
+		r.Apply(recordedConnected, now)
+	case e.Down && !e.Active && r.learnsFrom(e):
+		r.Apply(recordedDown, now)
+		r.unverified = true
+	}
+	if e.Down && r.ExpectedDown() {
+		r.recorded = true
+	}
+}
+
+// isContradicted reports whether an entry that shows the node as up is newer than the record.
+func (r *Record) isContradicted(e Entry, replaced bool) bool {
+	if e.Remote && r.recorded {
+		return true
+	}
+	return r.unverified && (replaced || r.recorded)
+}
+
+// learnsFrom reports whether an entry that shows the node as down is newer than the record. The entry of a
+// remote node keeps saying so while a connection is attempted, and that of a cluster node while it joins.
+func (r *Record) learnsFrom(e Entry) bool {
+	if e.Remote {
+		return r.Is(Unknown, Member)
+	}
+	return r.Is(Unknown, Pending)
+}
+
+// Idle notes that the node's history shows no active resource.
+func (r *Record) Idle(now time.Duration) { r.Apply(resourcesStopped, now) }
+
+// Recorded reports whether the CIB has shown that the node is down.
+func (r *Record) Recorded() bool { return r.recorded }

@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// A Mark is an optional time on the monotonic clock.
+type Mark struct {
+	At  time.Duration
+	Set bool
+}
+
+// MarkAt returns a mark that is set to now.
+func MarkAt(now time.Duration) Mark { return Mark{At: now, Set: true} }
+
+// A Record holds everything that one controller knows about the lifecycle of one node.
+type Record struct {
+	// ID is the node's ID in the CIB. The ID of a remote node is its name.
+	ID string
+	// Missing is the time since which the node has been in the ring without a working controller.
+	Missing Mark
+	// Isolated is the time at which the node may have lost quorum and begun to stop its own resources.
+	Isolated Mark
+	// Attributes tracks whether the node's transient attributes are still valid. Only the DC uses it.
+	Attributes Attributes
+	// AwaitsUnfencing is set from the time a device cuts the node off until the node is unfenced.
+	AwaitsUnfencing bool
+
+	state      State
+	inRing     bool
+	controller messaging.MemberID // zero while the node has no controller in the group
+	identity   identity
+	crashes    crashes
+	report     Report // valid in the states Unconfirmed, CutOff and Fenced
+	// unverified is set if the node may have joined another partition since the record reached its state.
+	unverified bool
+	// recorded is set if the CIB has shown the node as down since the record reached its state.
+	recorded bool
+	registry *Registry
+}
+
+// Attributes is the DC's knowledge about the transient attributes of a node.
+type Attributes struct {
+	// Expiry is set while the node is away. The attributes are deleted at that time unless the node returns.
+	Expiry Mark
+	// Stale is set from the time the DC decides to delete the attributes until the CIB confirms the deletion.
+	Stale bool
+}
+
+// State returns the node's state.
+func (r *Record) State() State { return r.state }
+
+// Is reports whether the node is in one of the given states.
+func (r *Record) Is(states ...State) bool { return slices.Contains(states, r.state) }
+
+func (r *Record) hasController() bool { return r.controller != messaging.MemberID{} }
+
+// present reports whether the ring or the group still lists the node. The two report changes independently.
+func (r *Record) present() bool { return r.inRing || r.hasController() }
+
+// ExpectedDown reports whether the node has no controller because it was stopped or fenced.
+func (r *Record) ExpectedDown() bool {
+	return !r.hasController() && r.Is(Detached, Stopped, Fenced, CutOff, Booting)
+}
+
+// Clean reports whether the node is down and known to run nothing that could conflict with other nodes.
+func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fenced, CutOff) }
+
+// Apply updates the record for an input.
+func (r *Record) Apply(in Input, now time.Duration) {
+	r.observe(in, now)
+	r.transition(in)
+	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
+		// The group has already reported the controller, or never noticed the absence.
+		r.transition(ControllerJoined)
+	}
+	switch {
+	case !r.inRing || r.Clean() || in == ControllerJoined && !r.Is(CrashLooping):
+		r.Missing = Mark{}
+	case !r.hasController() && !r.Missing.Set:
+		r.Missing = MarkAt(now)
+	}
+}
+
+// SetController notes that a controller of the node is in the group.
+func (r *Record) SetController(m messaging.MemberID, now time.Duration) {
+	if r.controller == m {
+		return
+	}
+	r.controller = m
+	r.Apply(ControllerJoined, now)
+}
+
+// observe updates the facts that do not depend on the state.
+func (r *Record) observe(in Input, now time.Duration) {
+	switch in {
+	case RingEntered:
+		r.inRing = true
+		r.Isolated = Mark{}
+		r.identity.enteredAt = now
+	case RingLeft:
+		if !r.ExpectedDown() && !r.Is(Stopping) {
+			r.Isolated = MarkAt(now)
+		}
+		r.inRing = false
+		r.identity.departed()
+		r.crashes = crashes{}
+	case ControllerJoined:
+		r.identity.voted = false
+		r.crashes.startedAt = now
+	case ControllerDied:
+		r.controller = messaging.MemberID{}
+		r.crashes.died(now)
+	case ControllerUnreachable:
+		r.controller = messaging.MemberID{}
+		r.Isolated = MarkAt(now)
+		r.identity.departed()
+		r.crashes.beginGrace(now)
+	case ControllerExited:
+		r.controller = messaging.MemberID{}
+		r.identity.away = true
+		r.crashes = crashes{}
+	case GroupLost:
+		r.controller = messaging.MemberID{}
+		r.crashes = crashes{}
+		r.unverified = true
+	}
+}
+
+func (r *Record) transition(in Input) {
+	from := r.state
+	to, ok := transitions[from][in]
+	if !ok {
+		return
+	}
+	if to == observed {
+		to = r.observedState()
+	}
+	if to == from {
+		return
+	}
+	r.state = to
+	switch in {
+	case RingEntered, RingLeft, GroupLost, resourcesStopped:
+		// These inputs only refine an earlier fact, which is no more certain than it was.
+	default:
+		r.unverified, r.recorded = false, false
+	}
+	if r.registry.OnChange != nil {
+		r.registry.OnChange(r, from, in)
+	}
+}
+
+func (r *Record) observedState() State {
+	switch {
+	case r.hasController():
+		return Member
+	case r.inRing:
+		return Pending
+	}
+	return Unknown
+}
+
+// A Registry holds the records of all nodes. The zero value is empty and ready to use.
+type Registry struct {
+	// OnChange, if set, is called after each change of state.
+	OnChange func(r *Record, from State, cause Input)
+
+	records map[string]*Record
+	sorted  []*Record // caches the result of All; nil after the set of records has changed
+}
+
+// Get returns the record for a node ID of the CIB, and creates the record if necessary.
+func (g *Registry) Get(id string) *Record {
+	if r := g.records[id]; r != nil {
+		return r
+	}
+	if g.records == nil {
+		g.records = map[string]*Record{}
+	}
+	r := &Record{ID: id, state: Unknown, registry: g}
+	g.records[id], g.sorted = r, nil
+	return r
+}
+
+// Remove forgets a node.
+func (g *Registry) Remove(id string) {
+	delete(g.records, id)
+	g.sorted = nil
+}
+
+// All returns the records sorted by ID. The caller must not modify the slice.
+func (g *Registry) All() []*Record {
+	if g.sorted == nil {
+		g.sorted = slices.SortedFunc(maps.Values(g.records), func(a, b *Record) int { return cmp.Compare(a.ID, b.ID) })
+	}
+	return g.sorted
+}
+
+// Distrust marks every record as unverified. The observer calls it while it has no quorum, because an absent
+// node can then join the quorate partition and start resources without the observer's knowledge.
+func (g *Registry) Distrust() {
+	for _, r := range g.records {
+		r.unverified = true
+	}
+}

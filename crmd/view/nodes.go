@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// Record returns the lifecycle record of a cluster node.
+func (c *Cluster) Record(n *peer.Node) *nodes.Record { return c.Nodes.Get(n.UUID()) }
+
+// HasHistory reports whether the CIB has an operation history for a node, even an empty one.
+func (c *Cluster) HasHistory(uuid string) bool {
+	return document.Child(c.NodeState(uuid), "lrm") != nil
+}
+
+// Excused returns why the absence of a node is no longer a reason to fence it, or "" if it still is.
+func (c *Cluster) Excused(n *peer.Node) string {
+	switch {
+	case c.Record(n).Working():
+		return n.Name + " is a member of the cluster again"
+	case !n.Ring && !c.Quorum.Quorate && c.Options.Text("no-quorum-policy") != "ignore":
+		return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
+	}
+	return ""
+}
+
+// AwaitingUnfencing lists the cluster nodes that a device has cut off and that have not been unfenced since.
+func (c *Cluster) AwaitingUnfencing() []string {
+	var names []string
+	for _, n := range c.Peers.All() {
+		if c.Record(n).AwaitsUnfencing {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+func (c *Cluster) logTransition(r *nodes.Record, from nodes.State, cause nodes.Input) {
+	name, level := r.ID, step.Debug
+	if n := c.Peers.ByUUID(r.ID); n != nil && n.Name != "" {
+		name = n.Name
+	}
+	if r.Is(nodes.CrashLooping) {
+		level = step.Error
+	}
+	c.Log(level, "node state changed", "node", name, "from", string(from), "to", string(r.State()), "cause", string(cause))
+}
