@@ -272,7 +272,7 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	if e.Action == "on" {
 		d.noteUnfenced(e.Target)
 	} else if name := d.Remote(e.Target); n == nil && name != "" {
-		d.remoteDown(name, d.confirmLater(e))
+		d.remoteDown(name, d.confirmFencingLater(e))
 		d.void("remote node " + name + " was fenced")
 		return
 	}
@@ -307,7 +307,7 @@ func (d *Controller) doubted(n *peer.Node) bool { return d.Record(n).Is(nodes.Un
 
 // Down takes in that nothing runs any more on a node that was fenced.
 func (d *Controller) Down(n *peer.Node, e fencing.Event) {
-	d.markDown(n, d.confirmLater(e))
+	d.markDown(n, d.confirmFencingLater(e))
 	if !d.firedFencing(e.Target) {
 		d.void("external fencing of " + e.Target)
 	}
@@ -332,9 +332,9 @@ func (d *Controller) confirmFencing(e fencing.Event, failed bool) {
 	}
 }
 
-// confirmLater returns a function that confirms the actions that are waiting for a result now. It finds them by
+// confirmFencingLater returns a function that confirms the actions that are waiting for a result now. It finds them by
 // their transition keys, because a new plan may have renumbered them by the time it is called.
-func (d *Controller) confirmLater(e fencing.Event) func(error) {
+func (d *Controller) confirmFencingLater(e fencing.Event) func(error) {
 	var keys []graph.Key
 	for _, id := range d.fencingActions(e) {
 		keys = append(keys, d.te.run.flights[id].key)
