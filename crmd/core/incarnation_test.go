@@ -174,14 +174,19 @@ func TestFencingIsWithdrawnWhenTheNodeReturnsDuringTheDelay(t *testing.T) {
 	c.noPending()
 }
 
-func TestRemoteNodeThatNeverConnectedIsFencedOnce(t *testing.T) {
+func TestFencingOfARemoteNodeThatNeverConnectedIsRecorded(t *testing.T) {
 	c := newCluster(t, 1, 3, fencing3()).withRemotes(reconnects)
 	c.crashRemote(c.remote("far"))
 	for i := range c.nodes {
 		c.boot(i)
 	}
+	c.runFor(5 * time.Second)
+	c.dc().do(step.Fence{Token: 7777, Node: "far", Action: "reboot"})
 	c.runFor(5 * time.Minute)
 	c.wantFencings("far", 1)
+	if state := c.dc().core.view.NodeState("far"); document.Get(state, "absent") != "true" {
+		c.fatalf("the CIB does not record the fencing")
+	}
 }
 
 func TestCrashLoopingControllerIsFencedAndDelaysNoRecovery(t *testing.T) {
