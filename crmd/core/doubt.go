@@ -59,7 +59,7 @@ func (c *Core) applyFencing(e fencing.Event) fencing.Event {
 	return e
 }
 
-// tellIfDown tells the DC if the fencing of a node, which was unconfirmed until now, has been confirmed.
+// tellIfDown notifies the DC if the fencing of a node, which was unconfirmed until now, has been confirmed.
 func (c *Core) tellIfDown(n *peer.Node) {
 	if r := c.view.Record(n); c.dc != nil && r.Is(nodes.Fenced, nodes.CutOff) {
 		c.dc.Down(n, r.Report().Event)
@@ -108,7 +108,7 @@ func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
 	c.view.Send(&wire.Message{FenceEvent: &e})
 }
 
-// noteCutOff tells the local half if a peer reports that this node was cut off and has not been unfenced.
+// noteCutOff notifies the local half if a peer reports that this node was cut off and has not been unfenced.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	if !h.ListsCutOff {
 		c.node.OnFenceHistory()

@@ -97,7 +97,7 @@ func (c *Coordinator) withdraw(m moment, o *op, why string) {
 	c.finish(m, o, why)
 }
 
-// setConditions tells the node that runs a device what it has to check after the delay.
+// setConditions adds the conditions that the node running the device has to check.
 func (c *Coordinator) setConditions(m moment, o *op, r *Run) {
 	first := o.levels[0].at == 0
 	if first && c.rebooted(m, o) {
