@@ -78,8 +78,11 @@ func TestAPlanThatWaitsForNothingStartsNothingTwice(t *testing.T) {
 			return g, reply
 		}
 		fault(c, int(c.runningOn("r0")[4]-'1'))
-		if c.runFor(10 * time.Second); !strings.Contains(strings.Join(c.log, ""), "after failed start") {
+		if c.runFor(10 * time.Second); !strings.Contains(strings.Join(c.log, ""), "start refused") {
 			c.fatalf("no start was refused")
+		}
+		if strings.Contains(strings.Join(c.log, ""), "after failed start") {
+			c.fatalf("a refusal counted as a failure of the resource")
 		}
 	}
 }

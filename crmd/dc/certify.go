@@ -6,6 +6,8 @@ package dc
 import (
 	"slices"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/lrmd/certificate"
@@ -15,13 +17,17 @@ import (
 
 // certified returns an action with the certificate that it needs.
 func (d *Controller) certified(a graph.Action) graph.Action {
-	if !a.StartsExclusive() {
+	if !a.NeedsCertificate() {
 		return a
+	}
+	ground := d.ground
+	if a.Operation == "promote" {
+		ground = d.promotionGround
 	}
 	c := certificate.Certificate{Resource: a.Primitive.ID}
 	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
 		if uuid, name := document.ID(state), document.Get(state, "uname"); uuid != a.OnNodeUUID {
-			kind, evidence := d.ground(c.Resource, uuid, name)
+			kind, evidence := ground(c.Resource, uuid, name)
 			c.Grounds = append(c.Grounds, certificate.Ground{Node: name, Kind: kind, Evidence: evidence})
 		}
 	}
@@ -36,6 +42,9 @@ func (d *Controller) certified(a graph.Action) graph.Action {
 
 // ground says how it is known that a resource does not run on a node.
 func (d *Controller) ground(rsc, uuid, name string) (certificate.Kind, string) {
+	if migration := d.migratedTo(rsc, uuid, name); migration != nil {
+		return certificate.MayRun, document.Get(migration, "operation_key")
+	}
 	last, n := history.Last(d.HistoryOf(uuid, rsc)), d.Peers.ByUUID(uuid)
 	switch {
 	case d.erasing[uuid] > 0, last == nil && d.Nodes.Get(uuid).IsFenced():
@@ -57,13 +66,80 @@ func (d *Controller) ground(rsc, uuid, name string) (certificate.Kind, string) {
 // waives reports whether the configuration lets a resource start although its last record
 // on a node does not say that it has stopped.
 func (d *Controller) waives(rsc, node string) bool {
+	c := d.read()
+	if c == nil {
+		return false
+	}
+	r, n := c.FindResource(rsc, status.MatchHistory), c.FindNode(node)
+	return r == nil || !slices.Contains(r.ActiveOn, n) || (n.Unclean || !n.Online) && !r.Is(status.NeedsFencing)
+}
+
+// read returns the CIB as the scheduler reads it, or nil if it cannot be read.
+func (d *Controller) read() *status.Cluster {
 	if d.reading == nil || d.readAt != d.Version {
 		c, err := status.Unpack(d.Root, status.Settings{Now: d.Now.Wall})
 		if err != nil {
-			return false
+			return nil
 		}
 		d.reading, d.readAt = c, d.Version
 	}
-	r, n := d.reading.FindResource(rsc, status.MatchHistory), d.reading.FindNode(node)
-	return r == nil || !slices.Contains(r.ActiveOn, n) || (n.Unclean || !n.Online) && !r.Is(status.NeedsFencing)
+	return d.reading
+}
+
+// promotionGround says how it is known that no instance of a resource is promoted on a node.
+func (d *Controller) promotionGround(rsc, uuid, name string) (certificate.Kind, string) {
+	for instance := range document.All(d.NodeState(uuid), "lrm_resource") {
+		last := history.Last(instance)
+		if status.StripInstance(document.ID(instance)) != status.StripInstance(rsc) || !history.MayBePromoted(last) {
+			continue
+		}
+		if d.erasing[uuid] > 0 {
+			return certificate.Fenced, ""
+		}
+		if d.waivesPromoted(rsc, name, history.IsPending(last)) {
+			return certificate.Waived, ""
+		}
+		return certificate.MayRun, document.Get(last, "operation_key")
+	}
+	return certificate.Unpromoted, ""
+}
+
+// waivesPromoted reports whether the configuration allows a promotion although the last record
+// of the resource on a node leaves it promoted. A pending operation of an online node is never waived.
+func (d *Controller) waivesPromoted(rsc, node string, pending bool) bool {
+	c := d.read()
+	if c == nil {
+		return false
+	}
+	n := c.FindNode(node)
+	if n == nil {
+		return true
+	}
+	if pending && n.Online && !n.Unclean {
+		return false
+	}
+	return !slices.ContainsFunc(n.Running, func(r *status.Resource) bool {
+		guarded := n.Online && !n.Unclean || r.Is(status.NeedsFencing)
+		return status.StripInstance(r.ID) == status.StripInstance(rsc) && r.Role == status.RolePromoted && guarded
+	})
+}
+
+// migratedTo returns the record of a migration of a resource to an online node if that node has
+// run nothing of the resource since. The resource may have arrived there.
+func (d *Controller) migratedTo(rsc, uuid, name string) *etree.Element {
+	if n := d.Peers.ByUUID(uuid); n == nil || !n.Online() {
+		return nil
+	}
+	last, err := graph.ParseKey(document.Get(history.Last(d.HistoryOf(uuid, rsc)), "transition-key"))
+	if err != nil {
+		return nil
+	}
+	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
+		record := document.ChildWith(d.HistoryOf(document.ID(state), rsc), "lrm_rsc_op", "id", rsc+"_migrate_to_0")
+		key, err := graph.ParseKey(document.Get(record, "transition-key"))
+		if err == nil && document.Get(record, "migrate_target") == name && key.UUID == last.UUID && key.TransitionID > last.TransitionID {
+			return record
+		}
+	}
+	return nil
 }

@@ -74,8 +74,13 @@ func (d *Controller) handle(diffs []view.Difference) {
 			d.onRecord(diff.UUID, diff.Resources[i], o)
 		}
 		for _, id := range diff.GoneOps {
-			if !expected && !d.expectedRemoval(diff.UUID, id) {
+			switch {
+			case d.expectedRemoval(diff.UUID, id):
+			case !expected:
 				d.void("resource operation removal: " + id.Record)
+			case d.erasing[diff.UUID] == 0:
+				// The DC deletes something of this node too, but this removal may be somebody else's.
+				d.want("resource operation removal: " + id.Record)
 			}
 		}
 		for _, name := range diff.Attrs {
@@ -91,6 +96,7 @@ func (d *Controller) handle(diffs []view.Difference) {
 			d.want("transient attribute removal: " + diff.GoneAttrs[i])
 		}
 	}
+	d.settleInherited()
 }
 
 // tellAttribute has alert agents know of an attribute's value or deletion. The DC does it for all.
@@ -198,6 +204,9 @@ func (d *Controller) onEvent(e event) {
 	case e.key.UUID != d.te.uuid:
 		d.failure(e, false, false)
 		d.news("foreign event: ", e)
+		if e.interval == "0" && d.te.computing != 0 {
+			d.void("foreign event: " + e.opKey) // the scheduler saw it as pending
+		}
 	default:
 		d.failure(e, false, false)
 		d.news("old event: ", e)

@@ -58,8 +58,7 @@ func (d *Controller) fire(r *run, a *graph.Action) {
 func (d *Controller) invoke(a *graph.Action, key string) {
 	n := d.nodeOf(a)
 	if n == nil || !n.Online() {
-		d.Log(step.Warn, "action for a node that is not there", "key", a.OperationKey, "node", a.OnNode)
-		d.confirm(a.ID, true, false, false)
+		d.notRun(a, "the node has no controller")
 		return
 	}
 	d.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: d.certified(*a)}})
@@ -96,10 +95,11 @@ func (d *Controller) fireClearFailcount(a *graph.Action) {
 		d.Send(&wire.Message{Expired: &wire.Expired{Node: a.OnNode, Resource: a.Primitive.ID}})
 		d.want("a failure has expired")
 	}
-	pending := 0
+	pending, confirm := 0, d.confirmLater(a)
 	done := func(cib.Version, error) {
-		if pending--; pending == 0 {
-			d.confirm(a.ID, false, false, false)
+		pending--
+		if pending == 0 {
+			confirm(nil)
 		}
 	}
 	for _, up := range view.ClearFailures(a.OnNode, a.Primitive.ID, op, a.Attr("CRM_meta_interval")) {
@@ -112,10 +112,21 @@ func (d *Controller) fireClearFailcount(a *graph.Action) {
 // it failed and aborted; the CIB is told too, so that the policy engine sees it.
 func (d *Controller) timedOut(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
+	if f != nil && d.mayBeQueued(r, f) {
+		// The transition engine has given the action up, so a new transition takes it over.
+		d.Log(step.Info, "still waiting for an action that was queued", "key", a.OperationKey, "node", a.OnNode)
+		f.extended, r.lost = d.Now.Mono, true
+		d.want(a.OperationKey + " was queued")
+		return
+	}
 	delete(r.flights, a.ID)
 	r.ledger.Ended(a.ID, true)
 	d.Log(step.Error, "no result of an action in time", "key", a.OperationKey, "node", a.OnNode)
 	d.want("no result of " + a.OperationKey)
+	if f != nil && f.inherited {
+		d.te.overdue[f.key.String()] = true // the next plan treats it as the pending operation that it is
+		return
+	}
 	n := d.nodeOf(a)
 	if a.Kind != graph.RscOp || a.Operation == history.Cancel || f == nil || n == nil || a.Primitive == nil {
 		return
@@ -166,8 +177,8 @@ func (d *Controller) OnAck(a *wire.Ack) {
 		return
 	}
 	if !a.OK {
-		d.Log(step.Warn, "action failed", "key", r.actions[id].OperationKey, "why", a.Why)
-		d.wantAfter(r.actions[id].OperationKey+" "+r.actions[id].OnNode, r.actions[id].OperationKey+" failed")
+		d.notRun(r.actions[id], a.Why)
+		return
 	}
-	d.confirm(id, !a.OK, false, false)
+	d.confirm(id, false, false, false)
 }

@@ -6,6 +6,7 @@ package dc
 import (
 	"time"
 
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition"
@@ -35,7 +36,16 @@ type flight struct {
 	action *graph.Action
 	key    graph.Key
 	began  time.Duration
+	// extended is when the transition engine's timer for the action was last restarted, or 0.
+	extended time.Duration
+	// inherited is set if this DC found the operation running and did not fire it.
+	inherited bool
 }
+
+// queueSlack is the time that an executor gets to kill an agent and to report the result.
+const queueSlack = 10 * time.Second
+
+func (f *flight) timeout() time.Duration { return history.Millis(f.action.Attr("CRM_meta_timeout")) }
 
 // find returns the action of the present run that a transition key names, also
 // where an earlier run fired it.
@@ -56,6 +66,9 @@ func (d *Controller) confirm(id int, failed, canFail, quiet bool) {
 	if r == nil || r.ledger.State(id) >= replan.Done {
 		return
 	}
+	if f := r.flights[id]; f != nil {
+		d.landed(f, failed)
+	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
 		d.want("what was under way has ended")
@@ -70,4 +83,33 @@ func (d *Controller) confirmIn(key graph.Key, err error) {
 	if r, id := d.find(key); r != nil {
 		d.confirm(id, err != nil, false, err != nil)
 	}
+}
+
+// landed notes the end of an action that was in flight.
+func (d *Controller) landed(f *flight, failed bool) {
+	switch {
+	case f.action.Kind == graph.RscOp:
+		if d.te.progress == nil {
+			d.te.progress = map[string]time.Duration{}
+		}
+		d.te.progress[f.action.OnNode] = d.Now.Mono
+	case f.action.Operation == "stonith" && !failed && d.Options.Bool("shutdown-lock"):
+		// The locks of a fenced node are erased with its history.
+		d.want("fencing has ended the shutdown locks of " + f.action.OnNode)
+	}
+}
+
+// confirmLater returns a function that confirms an action in flight. Use it in callbacks:
+// a new plan may have given the action's ID to another action by the time they run.
+func (d *Controller) confirmLater(a *graph.Action) func(error) {
+	key := d.te.run.flights[a.ID].key
+	return func(err error) { d.confirmIn(key, err) }
+}
+
+// notRun ends an action that was refused, canceled or could not be sent. Whatever depends on it
+// is skipped, the resource is not blamed, and the next attempt is subject to backoff.
+func (d *Controller) notRun(a *graph.Action, why string) {
+	d.Log(step.Warn, "action did not run", "key", a.OperationKey, "node", a.OnNode, "why", why)
+	d.wantAfter(a.OperationKey+" "+a.OnNode, a.OperationKey+" did not run")
+	d.confirm(a.ID, true, false, true)
 }

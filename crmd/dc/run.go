@@ -37,6 +37,7 @@ func (d *Controller) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
 	opts := transition.Options{
 		BatchLimit: batchLimit(g), NodeLimit: d.nodeLimit(), MigrationLimit: d.Options.Int("migration-limit"),
 	}
+	beside = d.inherit(beside)
 	if beside == nil {
 		r.ledger = replan.NewLedger(g)
 	} else {
@@ -65,7 +66,7 @@ func (d *Controller) goOn(r, beside *run, g *graph.Graph) (*graph.Graph, []trans
 	for _, m := range plan.Running {
 		f := beside.flights[m.Former]
 		r.flights[m.ID] = f
-		running = append(running, transition.Running{ActionID: m.ID, For: d.Now.Mono - f.began})
+		running = append(running, transition.Running{ActionID: m.ID, For: d.Now.Mono - max(f.began, f.extended)})
 	}
 	return plan.Graph, running
 }
@@ -131,7 +132,7 @@ func (d *Controller) TransitionLost(err error) {
 	}
 	d.Log(step.Error, "transition engine lost", "error", err.Error(), "in_flight", len(r.flights))
 	r.lost = true
-	wait := runRetry
+	wait := max(runRetry, min(d.repeats("transition engine"), computeRetry))
 	if errors.Is(err, transition.ErrInvalid) {
 		wait = computeRetry
 	}

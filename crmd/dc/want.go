@@ -28,6 +28,9 @@ type cycle struct {
 	shown     *run       // the run that it was computed beside, nil for none
 	notBefore time.Duration
 	run       *run
+
+	progress map[string]time.Duration // by node name: when its executor last ended an action
+	overdue  map[string]bool          // transition keys of inherited operations that had no result in time
 }
 
 // want asks for a computation.

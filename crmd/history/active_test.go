@@ -21,7 +21,7 @@ func TestAFailedStopSaysWhetherTheResourceWasEverActive(t *testing.T) {
 		marked bool
 	}{
 		"the probe failed":                        {[]lrmd.Result{result(probe, 1, 1, 0)}, true},
-		"the probe timed out":                     {[]lrmd.Result{result(probe, 1, 0, lrmd.StatusTimeout)}, true},
+		"the probe timed out":                     {[]lrmd.Result{result(probe, 1, 0, lrmd.StatusTimeout)}, false},
 		"the stop was announced":                  {[]lrmd.Result{result(probe, 1, 1, 0), Pending(stop, time.Unix(1, 0))}, true},
 		"no probe is known":                       {nil, false},
 		"the probe found it":                      {[]lrmd.Result{result(probe, 1, 0, 0)}, false},

@@ -89,7 +89,9 @@ func Runs(last *etree.Element) bool {
 	case "migrate_to":
 		return rc != "0"
 	case "monitor":
-		return !absent(last)
+		// A pending reload is recorded as a monitor too, but it expects success, which a probe does not.
+		key, err := graph.ParseKey(document.Get(last, "transition-key"))
+		return !absent(last) || IsPending(last) && err == nil && key.TargetRC == int(outcome.OK)
 	}
 	return true
 }
@@ -194,13 +196,62 @@ func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 	switch pending := res.Status == lrmd.StatusPending; {
 	case res.Op.Action == "monitor" && res.Op.Interval == 0:
 		if !pending {
-			r.unproven = !ok || !slices.Contains(tells, res.ExitCode)
+			r.unproven = cannotRun(res)
 		}
 	case res.Op.Action != "stop":
 		r.unproven = false
+	case res.Status == lrmd.StatusTimeout: // a stop that hangs has found something to stop
 	case r.unproven && !pending && (!ok || res.ExitCode != 0):
 		for _, e := range records {
 			document.Set(e, "known-active", "false")
+		}
+	}
+}
+
+// cannotRun reports whether the result of a probe suggests that the agent cannot work on this
+// node. A probe that timed out or was lost suggests nothing: the resource may be hung.
+func cannotRun(probe lrmd.Result) bool {
+	switch probe.Status {
+	case lrmd.StatusDone:
+		return !slices.Contains(tells, probe.ExitCode)
+	case lrmd.StatusError:
+		return probe.ExitCode != outcome.GenericError
+	}
+	return probe.Status != lrmd.StatusTimeout && probe.Status != lrmd.StatusNotConnected
+}
+
+// IsPending reports whether a record is of an operation that has no result yet.
+func IsPending(record *etree.Element) bool { return document.Get(record, "op-status") == "-1" }
+
+// MayBePromoted reports whether the last operation that does not recur may have left its
+// resource promoted.
+func MayBePromoted(last *etree.Element) bool {
+	rc := document.Get(last, "rc-code")
+	switch document.Get(last, "operation") {
+	case "promote":
+		return true
+	case "demote":
+		return rc != "0" && rc != "7"
+	case "monitor":
+		return rc == "8" || rc == "9" || rc == "191"
+	}
+	return false
+}
+
+// keepDigests gives the record of a promotion or demotion the digests of the record before it.
+// Neither operation applies new parameters, so a pending change must stay visible to the scheduler.
+func (r *Resource) keepDigests(op lrmd.Op, records []*etree.Element) {
+	before := r.Last()
+	if op.Action != "promote" && op.Action != "demote" || !Runs(before) || document.Get(before, "operation") == "stop" {
+		return
+	}
+	for _, e := range records {
+		for _, name := range []string{"op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest"} {
+			if value, ok := document.Lookup(before, name); ok {
+				document.Set(e, name, value)
+			} else {
+				e.RemoveAttr(name)
+			}
 		}
 	}
 }

@@ -33,12 +33,15 @@ func (l *machine) repeats(res lrmd.Result) bool {
 	if r.key == "" {
 		r.key = op.UserData
 	}
-	if !res.Lost || op.Interval > 0 || r.times >= maxRepeats || l.leaving || !l.mayRepeat(op, r.key) {
+	// A probe that timed out has found out nothing, so it gets a second try.
+	unknown := res.Lost || op.Action == "monitor" && res.Status == lrmd.StatusTimeout && r.times == 0
+	if !unknown || op.Interval > 0 || r.times >= maxRepeats || l.leaving || !l.mayRepeat(op, r.key) {
 		return false
 	}
 	delete(l.repeated, op.UserData)
 	r.times++
-	l.Log(step.Warn, "the executor ended while an operation ran: it runs again", "resource", op.Resource, "action", op.Action, "key", r.key)
+	l.Log(step.Warn, "the outcome of an operation is unknown: running it again", "why", res.ExitReason,
+		"resource", op.Resource, "action", op.Action, "key", r.key)
 	op.UserData = r.key
 	l.begin(op)
 	key, _ := graph.ParseKey(r.key)

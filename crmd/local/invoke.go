@@ -32,8 +32,16 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	default:
 		op := history.Operation(a, m.Key)
-		if a.StartsExclusive() && l.Speakers.Version() >= 2 { // the first release makes no certificates
+		// Version 2 brought certificates for starts, and version 3 for promotions and migrations.
+		version := l.Speakers.Version()
+		if a.StartsExclusive() && version >= 2 || a.NeedsCertificate() && (version >= 3 || op.Params[certificate.Param] != "") {
 			op.Params[certificate.RivalsParam] = certificate.Rivals(l.rivals())
+		}
+		// The executor checks again. A refusal here leaves no record, so the resource is not blamed.
+		if err := certificate.Check(op); err != nil {
+			l.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
+			l.ack(m.Key, err.Error(), cib.Version{})
+			return
 		}
 		l.invokeOp(op)
 	}
@@ -126,7 +134,6 @@ var errNoQuorum = errors.New("the node that holds the connection has lost quorum
 func (l *machine) writeAhead(op lrmd.Op) {
 	l.prepare(op)
 	run := l.hand(op)
-	l.ahead[op.UserData] = op
 	l.writeResult(history.Pending(op, l.Now.Wall), nil, func(_ cib.Version, err error) {
 		if err == nil && l.lacksQuorum() {
 			err = errNoQuorum
@@ -177,6 +184,9 @@ func (l *machine) execute(op lrmd.Op) { l.Emit(l.hand(op)) }
 // hand returns the action that does so, and awaits its answer.
 func (l *machine) hand(op lrmd.Op) step.Execute {
 	l.handed[op.UserData] = false
+	if op.Interval == 0 && op.Action != "notify" {
+		l.ahead[op.UserData] = op
+	}
 	t := l.NextToken()
 	l.answers[t] = func(err error, call int) {
 		finished := l.handed[op.UserData]

@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -74,17 +75,25 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 	}
 	l.history.Restore(kept, l.NodeState(l.uuid))
 	for _, key := range slices.Sorted(maps.Keys(l.ahead)) {
-		if op := l.ahead[key]; !known[op.UserData] && l.asked[op.Resource] == op.UserData {
+		if op := l.ahead[key]; !known[op.UserData] && l.isHanded(key) {
+			op.UserData = cmp.Or(l.repeated[key].key, key)
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil) // it is still on its way
 		}
 	}
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)
+		delete(l.ahead, r.Op.UserData)
 	}
 	for _, r := range lost {
 		l.LRMResult(r)
 	}
+}
+
+// isHanded reports whether an operation is on its way to the executor.
+func (l *machine) isHanded(key string) bool {
+	_, handed := l.handed[key]
+	return handed
 }
 
 // pushHistory replaces this node's history in the CIB where it differs.

@@ -29,7 +29,7 @@ type machine struct {
 	handed   map[string]bool
 	asked    map[string]string             // by resource: the key of the last operation that does not recur
 	repeated map[string]repeat             // by the key under which an operation runs again
-	ahead    map[string]lrmd.Op            // by transition key: recorded before they were sent, and without a result
+	ahead    map[string]lrmd.Op            // by transition key: one-shot operations without a result, also those not sent yet
 	heard    map[string]map[string]verdict // the last results, by resource and operation
 	// answers are for what the executor was asked, writes for changes of the CIB.
 	answers map[step.Token]func(err error, callID int)

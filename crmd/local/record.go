@@ -68,7 +68,8 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	delete(l.ahead, res.Op.UserData)
 	_, waited := l.accepted[res.Op.UserData]
 	delete(l.accepted, res.Op.UserData)
-	if _, handed := l.handed[res.Op.UserData]; handed {
+	if finished, handed := l.handed[res.Op.UserData]; handed {
+		waited = waited || !finished
 		l.handed[res.Op.UserData] = true
 	}
 	l.calls = max(l.calls, res.CallID)
@@ -79,7 +80,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	if res.Status == lrmd.StatusCancelled {
 		l.dropPending(res.Op)
 		if waited { // no record will tell the DC that its action is over
-			l.ack(res.Op.UserData, "", cib.Version{})
+			l.ack(res.Op.UserData, "the operation was canceled", cib.Version{})
 		}
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/lrmd"
@@ -34,6 +35,8 @@ const (
 	LeaseExpired Kind = "lease-expired"
 	// Waived is the configuration's word, as by requires=quorum or on-fail=ignore.
 	Waived Kind = "waived"
+	// Unpromoted is a ground for promotions only: no record leaves an instance promoted there.
+	Unpromoted Kind = "unpromoted"
 	// MayRun is no ground; its evidence is the operation that left the resource so.
 	MayRun Kind = "may-run"
 )
@@ -85,23 +88,32 @@ func Rivals(nodes []string) string {
 // Check returns why an operation must not run, or nil.
 func Check(op lrmd.Op) error {
 	rivals, needed := op.Params[RivalsParam]
-	if !needed || op.Action != "start" {
+	if !needed || !slices.Contains([]string{"start", "promote", "migrate_to", "migrate_from"}, op.Action) {
 		return nil
 	}
 	c := Of(op)
 	if c.Resource != op.Resource {
-		return fmt.Errorf("start refused: no certificate says that %s runs nowhere else", op.Resource)
+		return fmt.Errorf("%s refused: no certificate says that %s runs nowhere else", op.Action, op.Resource)
 	}
-	safe := map[string]bool{}
+	grounds := []Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}
+	others, state := 0, "run" // how many other nodes may be in that state
+	if op.Action == "promote" {
+		limit, _ := strconv.Atoi(op.Params["CRM_meta_promoted_max"])
+		grounds, others, state = append(grounds, Unpromoted), max(limit-1, 0), "be promoted"
+	}
+	named := map[string]bool{}
 	for _, g := range c.Grounds {
-		if !slices.Contains([]Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}, g.Kind) {
-			return fmt.Errorf("start refused: %s may run on %s (%s)", op.Resource, g.Node, g.Evidence)
+		if !slices.Contains(grounds, g.Kind) {
+			others--
 		}
-		safe[strings.ToLower(url.QueryEscape(g.Node))] = true
+		if others < 0 {
+			return fmt.Errorf("%s refused: %s may %s on %s (%s)", op.Action, op.Resource, state, g.Node, g.Evidence)
+		}
+		named[strings.ToLower(url.QueryEscape(g.Node))] = true
 	}
 	for node := range strings.FieldsSeq(rivals) {
-		if !safe[strings.ToLower(node)] {
-			return fmt.Errorf("start refused: the certificate of %s says nothing of %s", op.Resource, node)
+		if !named[strings.ToLower(node)] {
+			return fmt.Errorf("%s refused: the certificate of %s says nothing of %s", op.Action, op.Resource, node)
 		}
 	}
 	return nil

@@ -304,7 +304,7 @@ func (e *entry) cancellation(r lrmd.Result) lrmd.Result {
 }
 
 // Forget ends what is not running of a resource, "" for all, and drops its history.
-// A one-shot operation that runs is still awaited and reported.
+// A one-shot operation that runs is still awaited, reported and remembered.
 func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
 	if name == "" {
@@ -340,7 +340,8 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 	list := append(slices.Clone(r.queue), r.delay...)
 	if r.busy != nil {
-		r.busy.forgotten = true
+		// The result of a one-shot operation is newer than the request to forget, so it is kept.
+		r.busy.forgotten = r.busy.recurs()
 		if r.busy.recurs() && !r.busy.cancelled {
 			list = append(list, r.busy)
 		}

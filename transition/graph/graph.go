@@ -74,7 +74,23 @@ func (a *Action) OfConnection() bool {
 // StartsExclusive reports whether the action starts something that may run only once in the
 // cluster. Fence devices and connections hold no data.
 func (a *Action) StartsExclusive() bool {
-	if a.Operation != "start" || a.Primitive == nil || a.Primitive.Class == "stonith" || a.OfConnection() {
+	return a.Operation == "start" && a.exclusive()
+}
+
+// NeedsCertificate reports whether the action must prove that it is safe: a promotion, or the
+// start or migration of something that may run only once in the cluster.
+func (a *Action) NeedsCertificate() bool {
+	switch a.Operation {
+	case "start", "migrate_to", "migrate_from":
+		return a.exclusive()
+	case "promote":
+		return a.Primitive != nil
+	}
+	return false
+}
+
+func (a *Action) exclusive() bool {
+	if a.Primitive == nil || a.Primitive.Class == "stonith" || a.OfConnection() {
 		return false
 	}
 	return a.Attr("CRM_meta_clone") == "" && a.Primitive.LongID == "" || a.Attr("CRM_meta_globally_unique") == "true"

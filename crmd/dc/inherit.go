@@ -1,0 +1,141 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/replan"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A node reports its running and queued operations as pending records when it joins. The DC
+// inherits those that it is not waiting for already: a former DC ordered them, or the node
+// began them on its own. No action touches a related resource until they have ended.
+
+// inherit adds such operations to the run that the next plan continues. It creates that run
+// if r is nil and there is something to inherit.
+func (d *Controller) inherit(r *run) *run {
+	awaited := map[string]bool{}
+	if r != nil {
+		for _, f := range r.flights {
+			awaited[f.key.String()] = true
+		}
+	}
+	overdue := map[string]bool{}
+	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
+		for record := range document.All(state, "lrm_rsc_op") {
+			if !history.IsPending(record) || document.Get(record, "interval") != "0" {
+				continue
+			}
+			key, err := graph.ParseKey(document.Get(record, "transition-key"))
+			if d.te.overdue[key.String()] {
+				overdue[key.String()] = true
+			}
+			if err != nil || awaited[key.String()] || overdue[key.String()] {
+				continue
+			}
+			a := d.actionOf(state, record)
+			if a == nil {
+				continue
+			}
+			if r == nil {
+				r = &run{ledger: replan.NewLedger(&graph.Graph{}), flights: map[int]*flight{}}
+			}
+			d.Log(step.Info, "waiting for an operation that is already running", "key", a.OperationKey, "node", a.OnNode)
+			r.flights[r.ledger.Inherit(a)] = &flight{action: a, key: key, began: d.Now.Mono, inherited: true}
+		}
+	}
+	d.te.overdue = overdue
+	return r
+}
+
+// actionOf rebuilds the action of a pending record. It returns nil if no online controller
+// could report the result.
+func (d *Controller) actionOf(state, record *etree.Element) *graph.Action {
+	rsc, agent := document.ID(record.Parent()), history.AgentOf(record.Parent())
+	a := &graph.Action{
+		Kind:         graph.RscOp,
+		Operation:    document.Get(record, "operation"),
+		OperationKey: document.Get(record, "operation_key"),
+		OnNode:       document.Get(state, "uname"),
+		OnNodeUUID:   document.ID(state),
+		Primitive:    &graph.Primitive{ID: rsc, Class: agent.Class, Provider: agent.Provider, Type: agent.Type},
+	}
+	if holders := d.Holders(a.OnNode); len(holders) > 0 {
+		a.RouterNode = holders[0].Name
+	}
+	if n := d.nodeOf(a); n == nil || !n.Online() {
+		return nil
+	}
+	for _, name := range []string{"migrate_source", "migrate_target"} {
+		if node := document.Get(record, name); node != "" {
+			a.Attributes = append(a.Attributes, graph.Attr{Name: "CRM_meta_" + name, Value: node})
+		}
+	}
+	if c := d.read(); c != nil {
+		if r := c.FindResource(status.StripInstance(rsc), status.MatchBasename); r != nil {
+			meta := c.OpMeta(r, c.FindNode(a.OnNode), a.Operation, 0, r.Operation(a.Operation, 0, true))
+			a.Attributes = append(a.Attributes, graph.Attr{Name: "CRM_meta_timeout", Value: meta["timeout"]})
+		}
+	}
+	return a
+}
+
+// settleInherited stops waiting for the inherited operations that are no longer pending.
+func (d *Controller) settleInherited() {
+	r := d.te.run
+	if r == nil {
+		return
+	}
+	var ended []int
+	for id, f := range r.flights {
+		if f.inherited && !d.isPending(f) {
+			ended = append(ended, id)
+		}
+	}
+	slices.Sort(ended)
+	for _, id := range ended {
+		d.void("an inherited operation has ended: " + r.flights[id].action.OperationKey)
+		d.confirm(id, true, false, true)
+	}
+}
+
+func (d *Controller) isPending(f *flight) bool {
+	records := d.HistoryOf(f.action.OnNodeUUID, f.action.Primitive.ID)
+	return slices.ContainsFunc(slices.Collect(document.Children(records, "lrm_rsc_op")), func(record *etree.Element) bool {
+		key, _ := graph.ParseKey(document.Get(record, "transition-key"))
+		return history.IsPending(record) && key == f.key
+	})
+}
+
+// mayBeQueued reports whether an action without a result may still be within its timeout,
+// which starts when its agent starts. An executor that has work finishes some operation within
+// the longest timeout of that work, so an action is late only if the executor has been silent
+// for longer. Its queues are first in, first out, which bounds the wait.
+func (d *Controller) mayBeQueued(r *run, f *flight) bool {
+	if n := d.nodeOf(f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
+		return false
+	}
+	var others []*flight
+	for o := range maps.Values(r.flights) {
+		if o.action.Kind == graph.RscOp && o.action.OnNode == f.action.OnNode {
+			others = append(others, o)
+		}
+	}
+	since, longest := f.began, f.timeout()
+	for _, o := range others {
+		since = min(since, o.began)
+		longest = max(longest, o.timeout())
+	}
+	since = max(since, d.te.progress[f.action.OnNode])
+	return d.Now.Mono < since+longest+queueSlack
+}

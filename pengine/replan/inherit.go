@@ -1,0 +1,22 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replan
+
+import "github.com/quorate/quorate/transition/graph"
+
+// Inherit adds an action that is running although this transition did not fire it, and
+// returns the ID that it gives the action. The next plan leaves the related resources
+// alone until [Ledger.Ended] is called for that ID.
+func (l *Ledger) Inherit(a *graph.Action) int {
+	a.ID = 1
+	for id := range l.acts {
+		a.ID = max(a.ID, id+1)
+	}
+	s := &graph.Synapse{Actions: []*graph.Action{a}}
+	g := *l.graph // the transition engine may still read the original
+	g.Synapses = append(g.Synapses[:len(g.Synapses):len(g.Synapses)], s)
+	l.graph = &g
+	l.acts[a.ID] = &act{src: a, syn: s, state: Running, unseen: true, key: graph.Key{ActionID: a.ID, UUID: "inherited"}}
+	return a.ID
+}
