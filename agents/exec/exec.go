@@ -59,7 +59,7 @@ type Outcome struct {
 	// TimedOut and Cancelled tell that the group was killed by the timeout or
 	// because the context ended.
 	TimedOut, Cancelled bool
-	// Stuck says that the process was still there UnkillableAfter its kill.
+	// Stuck says that the process or a child was still there UnkillableAfter the kill.
 	Stuck          bool
 	Stdout, Stderr []byte
 	Started, Ended time.Time
@@ -167,8 +167,22 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 	case <-w.exited:
 	case <-t.C():
 		out.Stuck = true
+		return
+	}
+	// The agent has ended, but a child of it may be the one that hangs.
+	for GroupSurvives(agents.Process{PID: w.p.Pid}) {
+		select {
+		case <-t.C():
+			out.Stuck = true
+			return
+		default:
+			_, _ = unix.Poll(nil, groupPollMillis)
+		}
 	}
 }
+
+// groupPollMillis is the pause between checks whether a killed process group has ended.
+const groupPollMillis = 20
 
 func (w *waiter) plainEnd(out *Outcome) {
 	if w.state == nil {

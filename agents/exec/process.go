@@ -157,3 +157,25 @@ func awaitEnd(pid int) {
 		})
 	}
 }
+
+// GroupSurvives reports whether the process group that p led has a member that was sent
+// SIGKILL and has not ended, usually because it waits for a device.
+func GroupSurvives(p agents.Process) bool {
+	if p.PID <= 1 || errors.Is(syscall.Kill(-p.PID, 0), syscall.ESRCH) {
+		return false
+	}
+	names, _ := os.ReadDir("/proc")
+	return slices.ContainsFunc(names, func(n os.DirEntry) bool {
+		b, _ := os.ReadFile("/proc/" + n.Name() + "/stat")
+		st, ok := parseStat(b)
+		return ok && st.pgrp == p.PID && st.state != 'Z' && st.state != 'X' && killPending(n.Name())
+	})
+}
+
+func killPending(pid string) bool {
+	b, _ := os.ReadFile("/proc/" + pid + "/status")
+	_, rest, _ := strings.Cut(string(b), "\nShdPnd:\t")
+	mask, _, _ := strings.Cut(rest, "\n")
+	pending, _ := strconv.ParseUint(mask, 16, 64)
+	return pending&(1<<(syscall.SIGKILL-1)) != 0
+}

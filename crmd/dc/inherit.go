@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -32,10 +33,7 @@ func (d *Controller) inherit(r *run) *run {
 	}
 	overdue := map[string]bool{}
 	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
-		for record := range document.All(state, "lrm_rsc_op") {
-			if !history.IsPending(record) || document.Get(record, "interval") != "0" {
-				continue
-			}
+		for rsc, record := range pendingRecords(state) {
 			key, err := graph.ParseKey(document.Get(record, "transition-key"))
 			if d.te.overdue[key.String()] {
 				overdue[key.String()] = true
@@ -43,7 +41,7 @@ func (d *Controller) inherit(r *run) *run {
 			if err != nil || awaited[key.String()] || overdue[key.String()] {
 				continue
 			}
-			a := d.actionOf(state, record)
+			a := d.actionOf(state, rsc, record)
 			if a == nil {
 				continue
 			}
@@ -58,10 +56,23 @@ func (d *Controller) inherit(r *run) *run {
 	return r
 }
 
+// pendingRecords yields a node's pending one-shot operations, each with its <lrm_resource>.
+func pendingRecords(state *etree.Element) iter.Seq2[*etree.Element, *etree.Element] {
+	return func(yield func(rsc, record *etree.Element) bool) {
+		for rsc := range document.All(state, "lrm_resource") {
+			for record := range document.Children(rsc, "lrm_rsc_op") {
+				if history.IsPending(record) && document.Get(record, "interval") == "0" && !yield(rsc, record) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // actionOf rebuilds the action of a pending record. It returns nil if no online controller
 // could report the result.
-func (d *Controller) actionOf(state, record *etree.Element) *graph.Action {
-	rsc, agent := document.ID(record.Parent()), history.AgentOf(record.Parent())
+func (d *Controller) actionOf(state, resource, record *etree.Element) *graph.Action {
+	rsc, agent := document.ID(resource), history.AgentOf(resource)
 	a := &graph.Action{
 		Kind:         graph.RscOp,
 		Operation:    document.Get(record, "operation"),

@@ -115,11 +115,13 @@ func absent(probe *etree.Element) bool {
 type Node struct {
 	uuid, name string
 	resources  map[string]*Resource
+	// unconfirmed are the resources that were active when their history was dropped.
+	unconfirmed map[string]*Resource
 }
 
 // NewNode makes an empty history.
 func NewNode(uuid, name string) *Node {
-	return &Node{uuid: uuid, name: name, resources: map[string]*Resource{}}
+	return &Node{uuid: uuid, name: name, resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}}
 }
 
 // Resource finds a resource, nil where it is not known.
@@ -135,7 +137,22 @@ func (n *Node) Resources() []*Resource {
 }
 
 // Forget drops a resource.
-func (n *Node) Forget(id string) { delete(n.resources, id) }
+func (n *Node) Forget(id string) {
+	if r := n.resources[id]; r != nil && r.Active() && document.Get(r.Last(), "operation") != "stop" {
+		n.unconfirmed[id] = r
+	}
+	delete(n.resources, id)
+}
+
+// Unconfirmed lists, as they were last known, the resources that were active when their history
+// was dropped and that have had no result since. They probably still run.
+func (n *Node) Unconfirmed() []*Resource {
+	var list []*Resource
+	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {
+		list = append(list, n.unconfirmed[id])
+	}
+	return list
+}
 
 // ForgetRecord drops one record of a resource.
 func (n *Node) ForgetRecord(rsc, id string) {
@@ -168,6 +185,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	}
 	if res.Status == lrmd.StatusPending {
 		return records
+	}
+	if op.Interval == 0 && op.Action != "notify" {
+		delete(n.unconfirmed, op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0
 	if lock := op.Params[lockParam]; lock != "" && !r.Active() {
@@ -238,24 +258,6 @@ func MayBePromoted(last *etree.Element) bool {
 	return false
 }
 
-// keepDigests gives the record of a promotion or demotion the digests of the record before it.
-// Neither operation applies new parameters, so a pending change must stay visible to the scheduler.
-func (r *Resource) keepDigests(op lrmd.Op, records []*etree.Element) {
-	before := r.Last()
-	if op.Action != "promote" && op.Action != "demote" || !Runs(before) || document.Get(before, "operation") == "stop" {
-		return
-	}
-	for _, e := range records {
-		for _, name := range []string{"op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest"} {
-			if value, ok := document.Lookup(before, name); ok {
-				document.Set(e, name, value)
-			} else {
-				e.RemoveAttr(name)
-			}
-		}
-	}
-}
-
 // tells are the answers to a probe that say whether a resource is active.
 var tells = []lrmd.ExitCode{
 	outcome.OK, outcome.NotRunning, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted,
@@ -278,7 +280,9 @@ func InstanceParams(params map[string]string) map[string]string {
 // Operations under way become pending records.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
-	n.resources = map[string]*Resource{}
+	for id := range n.resources {
+		n.Forget(id)
+	}
 	results := slices.Clone(snap.Results)
 	slices.SortStableFunc(results, func(a, b lrmd.Result) int { return a.CallID - b.CallID })
 	// What is under way comes last: where it has no result, the cluster must not

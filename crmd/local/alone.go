@@ -4,21 +4,13 @@
 package local
 
 import (
-	"math"
-	"strconv"
 	"time"
 
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/internal/value"
-	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/transition/graph"
 )
 
-// A node that is to shut down while no DC can drain it stops its own resources,
-// the last started first, and leaves: nothing may run on where nobody looks.
+// This file decides when a node stops its resources without a DC. How it does so is in selfstop.go.
 
 // Times of a node that shuts down alone.
 const (
@@ -90,106 +82,4 @@ func (l *Node) shutDownAlone() {
 	l.alone = true
 	l.Log(step.Warn, "no dc can drain this node: stopping its resources alone")
 	l.stopAll()
-}
-
-// stopAll begins to stop what runs here, one resource after the other.
-func (l *Node) stopAll() {
-	l.aloneTried = map[string]bool{}
-	l.readStays()
-	l.stopNext()
-}
-
-// stopNext stops the resource that was started last. When none is left, a node that
-// is to shut down leaves; one that is only cut off waits for the others. It does
-// nothing while the stop before goes on: a DC, which may be this node, stops the same
-// resources, and its results come between.
-func (l *Node) stopNext() {
-	if l.aloneStop != "" && l.Now.Mono < l.aloneUntil {
-		l.watchStop()
-		return
-	}
-	var last *history.Resource
-	newest, failed := -1, false
-	for _, r := range l.history.Resources() {
-		if !l.isLeft(r) {
-			continue
-		}
-		if l.aloneTried[r.ID] {
-			failed = true
-			continue
-		}
-		call, _ := strconv.Atoi(document.Get(r.Last(), "call-id"))
-		if call < 0 { // under way, so the latest
-			call = math.MaxInt
-		}
-		if call > newest {
-			newest, last = call, r
-		}
-	}
-	switch {
-	case newest == math.MaxInt && document.Get(last.Last(), "operation") == "stop": // its result brings the next
-	case last != nil:
-		l.stopAlone(last)
-	case l.fenced && failed:
-		l.outlive("a resource cannot be stopped")
-	case l.fenced:
-		l.leaveFenced()
-	case !l.alone || !l.draining():
-		l.shedding = false
-	case failed:
-		l.giveUpDrain("a resource cannot be stopped")
-	default:
-		l.leave("everything here was stopped without a dc")
-	}
-}
-
-// watchStop goes on when a stop takes too long. Beside a DC, that one does.
-func (l *Node) watchStop() {
-	if l.alone {
-		l.Emit(step.SetTimer{Name: timerAlone, At: l.aloneUntil})
-	}
-}
-
-func (l *Node) stopAlone(last *history.Resource) {
-	l.aloneTried[last.ID] = true
-	l.letGo(last.ID, "this node stops its resources")
-	// A resource that only a probe has found was never started here.
-	params := history.InstanceParams(last.Given)
-	timeout := l.stopTimeout(last.ID)
-	params["CRM_meta_timeout"] = strconv.FormatInt(timeout.Milliseconds(), 10)
-	params["crm_feature_set"] = history.FeatureSet
-	l.aloneStop = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
-	l.aloneUntil = l.Now.Mono + timeout + time.Second
-	l.watchStop()
-	l.invokeOp(lrmd.Op{
-		Resource: last.ID, Agent: last.Agent, Action: "stop", Timeout: timeout, Params: params, UserData: l.aloneStop,
-	})
-}
-
-// stopTimeout is how long the stop of a resource may take.
-func (l *Node) stopTimeout(rsc string) time.Duration {
-	timeout := aloneStop
-	operations := document.Child(l.primitive(rsc), "operations")
-	for op := range document.Children(operations, "op") {
-		if document.Get(op, "name") != "stop" {
-			continue
-		}
-		if t, ok := value.Duration(document.Get(op, "timeout")); ok {
-			timeout = max(timeout, t)
-		}
-	}
-	return timeout
-}
-
-// stoppedAlone goes on after a stop.
-func (l *Node) stoppedAlone(res lrmd.Result) {
-	if res.Op.UserData == l.aloneStop {
-		l.aloneStop = ""
-	}
-	if l.shedding && l.Quorum.Quorate {
-		l.shedding = false
-	}
-	if (l.alone || l.shedding) && !l.leaving && res.Op.Action == "stop" {
-		l.stopNext()
-	}
 }

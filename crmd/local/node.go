@@ -39,16 +39,14 @@ type Node struct {
 	drainTold  time.Duration // when the log was told last what is waited for
 	alone      bool          // this node stops its resources without a DC
 	shedding   bool          // it does so because quorum is lost, beside the DC
-	aloneTried map[string]bool
-	aloneStop  string          // the transition key of the stop that it awaits, or ""
-	aloneUntil time.Duration   // how long at most
+	selfStop   selfStop
 	stays      map[string]stay // what is left running then, by resource
 	fenced     bool            // this node has heard of its own fencing, and stops everything
 }
 
 // New makes the half of a node on which nothing is known to run.
 func New(c *view.Cluster) *Node {
-	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutting: map[string]string{}, aloneTried: map[string]bool{}}
+	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutting: map[string]string{}}
 	l.speaks = l.Joined // else the confirmation of the join brings the history
 	l.holdsBack, l.afterRecord = l.awaitsRemote, l.stoppedAlone
 	return l

@@ -30,6 +30,10 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		return
 	}
 	a := &m.Action
+	if l.conflicts(a) {
+		l.ack(m.Key, "refused: this node stops the resource on its own", cib.Version{})
+		return
+	}
 	if a.RouterNode == "" || a.RouterNode == a.OnNode {
 		if a.OfConnection() {
 			l.beforeConnection(a.Primitive.ID, a.Operation)

@@ -10,7 +10,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -20,7 +19,7 @@ import (
 func (l *Node) draining() bool { return len(l.shutdown) > 0 && !l.leaving }
 
 func (l *Node) anyActive() bool {
-	return slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
+	return len(l.mayRun()) > 0
 }
 
 // coldStart reports whether this node has joined a cluster in which nothing was

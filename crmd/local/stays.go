@@ -34,7 +34,7 @@ func (l *Node) readStays() {
 	}
 	node := c.FindNode(l.Cfg.Name)
 	maintenance := value.True(l.Seen.Attr(l.UUID(), "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
-	for _, r := range l.history.Resources() {
+	for _, r := range l.mayRun() {
 		base, _, _ := strings.Cut(r.ID, ":")
 		conf := c.FindResource(base, status.MatchBasename)
 		switch {
@@ -47,11 +47,8 @@ func (l *Node) readStays() {
 	}
 }
 
-// isLeft reports whether a resource runs here that this node has to stop by itself.
+// isLeft reports whether this node has to stop an active resource on its own.
 func (l *Node) isLeft(r *history.Resource) bool {
-	if !r.Active() {
-		return false
-	}
 	if l.fenced || l.draining() && l.alone {
 		return l.stays[r.ID] != unmanaged
 	}

@@ -10,5 +10,8 @@
 // It bridges a death and nothing else: an orderly stop leaves the last call id and
 // the processes that could not be killed ([Journal.End]).
 //
+// A write that fails empties the file until it can be rewritten whole, so that a successor
+// never believes a journal with a gap.
+//
 // A last line cut short by a kill, and lines that cannot be read, are skipped.
 package journal

@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/internal/atomicfile"
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
@@ -28,8 +27,8 @@ const (
 
 // A Journal appends records. It is not safe for concurrent use.
 type Journal struct {
-	path  string
-	f     *os.File
+	file  File
+	gap   bool  // a write failed, and the file has not been rewritten since
 	grown int64 // bytes since the file was rewritten
 	base  int64 // its size then
 }
@@ -58,6 +57,19 @@ type State struct {
 	Running []agents.Process
 }
 
+// Trusted returns what an executor may believe of the journal of its predecessor. That is
+// everything only if the predecessor died during the same boot of the machine. Version 1 does
+// not show whether its writer died or was stopped.
+func (s State) Trusted(kernel string) queue.Saved {
+	if s.Kernel == kernel && s.Version > firstVersion {
+		return s.Saved
+	}
+	return queue.Saved{LastCall: s.LastCall}
+}
+
+// New returns a journal that writes to f. Call [Journal.Rewrite] first.
+func New(f File) *Journal { return &Journal{file: f} }
+
 // Open reads the journal of a former incarnation in dir, and begins a new one
 // for the incarnation boot. What the old one said is gone from the file once
 // [Journal.Rewrite] is called.
@@ -75,7 +87,7 @@ func Open(dir string) (*Journal, State, error) {
 		_ = f.Close()
 		return nil, State{}, fmt.Errorf("journal: read %s: %w", path, err)
 	}
-	return &Journal{path: path, f: f}, s, nil
+	return New(&diskFile{path: path, f: f}), s, nil
 }
 
 // Read replays a journal.
@@ -117,41 +129,44 @@ func readLine(br *bufio.Reader) ([]byte, error) {
 	}
 }
 
-// Rewrite replaces the file by one that says s and nothing else.
+// Rewrite replaces the file by one that says s and nothing else. If that fails, the file is left
+// without any result, and takes no records until a later Rewrite succeeds.
 func (j *Journal) Rewrite(s State) error {
+	b, err := s.encode()
+	if err == nil {
+		err = j.file.Replace(b)
+	}
+	j.gap = err != nil
+	if err == nil {
+		j.grown, j.base = 0, int64(len(b))
+		return nil
+	}
+	err = errors.Join(err, j.file.Clear())
+	// The room that has become free usually holds this much. An empty file is safe too.
+	s.Saved = s.WithoutResults()
+	if b, encodeErr := s.encode(); encodeErr == nil {
+		_ = j.file.Append(b)
+	}
+	return fmt.Errorf("journal: %w", err)
+}
+
+func (s State) encode() ([]byte, error) {
 	var b []byte
 	for _, rec := range s.records() {
 		line, err := json.Marshal(rec)
 		if err != nil {
-			return fmt.Errorf("journal: %w", err)
+			return nil, err
 		}
 		b = append(append(b, line...), '\n')
 	}
-	if err := atomicfile.WriteFile(j.path, b, 0o600); err != nil {
-		return fmt.Errorf("journal: %w", err)
-	}
-	f, err := os.OpenFile(j.path, os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
-		return fmt.Errorf("journal: %w", err)
-	}
-	_ = j.f.Close()
-	j.f, j.grown, j.base = f, 0, int64(len(b))
-	return nil
+	return b, nil
 }
 
-// End leaves s behind for the executor that follows an orderly stop, and closes
-// the file. Where s cannot be written the file is emptied: to know nothing is
-// better than to believe what was true before the stop.
-func (j *Journal) End(s State) error {
-	err := j.Rewrite(s)
-	if err != nil {
-		err = errors.Join(err, j.f.Truncate(0))
-	}
-	return errors.Join(err, j.Close())
-}
+// End leaves s behind for the executor that follows an orderly stop, and closes the file.
+func (j *Journal) End(s State) error { return errors.Join(j.Rewrite(s), j.Close()) }
 
-// Grown reports whether the file should be rewritten.
-func (j *Journal) Grown() bool { return j.grown > rewriteAfter && j.grown > 4*j.base }
+// Grown reports whether the file should be rewritten, because it is large or has missed a write.
+func (j *Journal) Grown() bool { return j.gap || j.grown > rewriteAfter && j.grown > 4*j.base }
 
 // Save notes a change of the queue.
 func (j *Journal) Save(c queue.Change) error {
@@ -166,18 +181,25 @@ func (j *Journal) Started(run queue.Run, p agents.Process) error {
 // Ended notes that a run has no process any more.
 func (j *Journal) Ended(run queue.Run) error { return j.append(record{Run: run, Ended: true}) }
 
+var errGap = errors.New("journal: an earlier write failed")
+
+// append adds a record. After a failure it empties the file, because a journal with a gap would
+// pass for a complete one, whereas an empty one has all resources probed.
 func (j *Journal) append(rec record) error {
 	b, err := json.Marshal(rec)
 	if err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
-	n, err := j.f.Write(append(b, '\n'))
-	j.grown += int64(n)
-	if err != nil {
-		return fmt.Errorf("journal: %w", err)
+	if j.gap {
+		return errGap
+	}
+	j.grown += int64(len(b)) + 1
+	if err := j.file.Append(append(b, '\n')); err != nil {
+		j.gap = true
+		return fmt.Errorf("journal: %w", errors.Join(err, j.file.Clear()))
 	}
 	return nil
 }
 
 // Close closes the file.
-func (j *Journal) Close() error { return j.f.Close() }
+func (j *Journal) Close() error { return j.file.Close() }

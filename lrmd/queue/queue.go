@@ -33,6 +33,7 @@ type Core struct {
 	history    map[Key]lrmd.Result
 	requests   requests
 	strays     []string
+	blocked    map[string]int // by resource: the processes that could not be killed
 	out        []Output
 }
 
@@ -94,6 +95,7 @@ func New(cfg Config) *Core {
 	return &Core{
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
+		blocked:  map[string]int{},
 		requests: newRequests(maxEnded),
 		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
@@ -276,6 +278,7 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 	var res lrmd.Result
 	if e.phase == queued {
 		res.Queued = now - e.queuedAt
+		c.disarm(e)
 		c.unready(r)
 		r.queue = remove(r.queue, e)
 		c.makeReady(r)
@@ -362,6 +365,10 @@ func (c *Core) Tick(now time.Duration) []Output {
 	for len(c.timers) > 0 && c.timers[0].due <= now {
 		e := c.timers[0]
 		c.disarm(e)
+		if e.phase == queued {
+			c.expire(now, e)
+			continue
+		}
 		r := c.resources[e.op.Resource]
 		r.delay = remove(r.delay, e)
 		c.enqueue(now, e)
@@ -391,6 +398,14 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r := c.resources[e.op.Resource]
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = e.op, e.call, e.waited
+	c.conclude(now, e, res)
+	c.makeReady(r)
+	c.dispatch(now)
+	return c.take()
+}
+
+// conclude handles the result of one run of an operation.
+func (c *Core) conclude(now time.Duration, e *entry, res lrmd.Result) {
 	switch {
 	case e.cancelled:
 		c.emit(Report{e.cancellation(res)})
@@ -407,9 +422,6 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 		c.emit(Report{res})
 		c.drop(e)
 	}
-	c.makeReady(r)
-	c.dispatch(now)
-	return c.take()
 }
 
 // note reports a recurring operation's result if it is news.
@@ -460,6 +472,9 @@ func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
 	e.phase, e.queuedAt = queued, now
 	r.queue = append(r.queue, e)
+	if c.blocked[r.name] > 0 {
+		c.arm(e, now+e.op.Timeout)
+	}
 	if len(r.queue) == 1 {
 		c.makeReady(r)
 	}
@@ -468,7 +483,7 @@ func (c *Core) enqueue(now time.Duration, e *entry) {
 // makeReady puts a resource that has something to run and runs nothing at the
 // end of the line.
 func (c *Core) makeReady(r *resource) {
-	if r.busy != nil || len(r.queue) == 0 {
+	if r.busy != nil || len(r.queue) == 0 || c.blocked[r.name] > 0 {
 		return
 	}
 	l := c.lane(r.queue[0])

@@ -119,22 +119,25 @@ func (c *Core) Saved() Saved {
 	return s
 }
 
-// Left returns what an orderly stop leaves to the next executor: no result, but the names
-// of what was not stopped.
-func (c *Core) Left() Saved {
-	now, runs := c.Snapshot(), map[string]bool{}
-	for _, r := range now.Results {
-		stopped := r.Op.Action == "stop" && r.ExitCode == outcome.OK
+// Left returns what an orderly stop leaves to the next executor.
+func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
+
+// WithoutResults returns a state that claims nothing about any resource, so that all of them
+// are probed again. It keeps the last call ID and the names of the resources that may run.
+func (s Saved) WithoutResults() Saved {
+	runs := map[string]bool{}
+	for _, r := range s.Results {
+		stopped := r.Op.Action == "stop" && r.ExitCode == outcome.OK && r.Status == lrmd.StatusDone
 		absent := r.Op.Action == "monitor" && (r.ExitCode == outcome.NotRunning || r.ExitCode == outcome.NotInstalled)
 		if r.Op.Interval == 0 && r.Op.Action != "notify" {
 			runs[r.Op.Resource] = !stopped && !absent
 		}
 	}
-	for _, op := range now.InFlight {
-		runs[op.Resource] = runs[op.Resource] || op.Action != "monitor"
+	for _, p := range s.Once {
+		runs[p.Op.Resource] = runs[p.Op.Resource] || p.Op.Action != "monitor"
 	}
 	maps.DeleteFunc(runs, func(_ string, does bool) bool { return !does })
-	return Saved{LastCall: c.lastCall, Strays: append(now.Strays, slices.Sorted(maps.Keys(runs))...)}
+	return Saved{LastCall: s.LastCall, Strays: slices.Concat(s.Strays, slices.Sorted(maps.Keys(runs)))}
 }
 
 // entries lists all operations by call id.

@@ -26,15 +26,6 @@ func kernelBoot() string {
 	return strings.TrimSpace(string(b))
 }
 
-// bridges reports whether an executor goes on with what the journal of a former
-// one says. That is so only where the former one died, on a machine that has not
-// been booted since: minutes or months may lie between an orderly stop and the
-// next start. A stop leaves nothing but the last call id, except by builds that
-// wrote version 1, whose journals do not show how they ended.
-func bridges(old journal.State, kernel string) bool {
-	return old.Kernel == kernel && old.Version > 1
-}
-
 // mark is the environment entry by which what an executor started is known.
 func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
@@ -52,6 +43,9 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	for _, p := range slices.Compact(left) {
 		if exec.KillLeftOver(p) {
 			e.cfg.Log.Warn("killed an agent that the former executor left running", "pid", p.PID)
+		}
+		if exec.GroupSurvives(p) {
+			e.blockLeftOver(p, old.Unsettled())
 		}
 	}
 	if n := len(old.Once); n > 0 {

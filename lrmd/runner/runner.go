@@ -33,8 +33,6 @@ const (
 	maxResults = 4096
 	// MaxOutput bounds what a result carries of an agent's output, in bytes.
 	MaxOutput = 8 << 10
-	// maxStuck bounds the processes remembered that could not be killed.
-	maxStuck = 256
 )
 
 // Config says what an executor works with.
@@ -66,7 +64,7 @@ type Executor struct {
 	core    *queue.Core
 	journal *journal.Journal
 	procs   map[queue.Run]agents.Process
-	stuck   []agents.Process // could not be killed when their run was given up
+	stuck   []stuckAgent // could not be killed when their run was given up
 	cancels map[queue.Run]context.CancelFunc
 	watches map[*watch]struct{}
 	closing bool
@@ -99,14 +97,8 @@ func New(cfg Config) (*Executor, error) {
 	if old.Kernel == kernel {
 		e.killLeftOvers(old)
 	}
-	if !bridges(old, kernel) {
-		old.Saved = queue.Saved{LastCall: old.LastCall}
-	}
-	out := e.core.Restore(cfg.Clock.Now(), cfg.Clock.Wall(), old.Saved)
-	if err := j.Rewrite(e.state()); err != nil {
-		_ = j.Close()
-		return nil, err
-	}
+	out := e.core.Restore(cfg.Clock.Now(), cfg.Clock.Wall(), old.Trusted(kernel))
+	e.rewrite()
 	e.apply(out)
 	go e.own()
 	return e, nil
@@ -126,6 +118,7 @@ func (e *Executor) own() {
 			f()
 		case <-timer.C():
 			if !e.closing {
+				e.reapStuck()
 				e.apply(e.core.Tick(e.cfg.Clock.Now()))
 			}
 		case <-quit:
@@ -169,6 +162,9 @@ func (e *Executor) arm(t clock.ChanTimer) {
 	if at, ok := e.core.Next(); ok && !e.closing {
 		d = max(0, at-e.cfg.Clock.Now())
 	}
+	if len(e.stuck) > 0 {
+		d = min(d, stuckPoll)
+	}
 	t.Reset(d)
 }
 
@@ -200,10 +196,18 @@ func (e *Executor) post(f func()) {
 
 // apply does what the queue says.
 func (e *Executor) apply(out []queue.Output) {
+	var failed error
+	saves := false
+	for _, o := range out {
+		if s, ok := o.(queue.Save); ok {
+			failed, saves = errors.Join(failed, e.journal.Save(s.Change)), true
+		}
+	}
+	if saves {
+		e.saved(failed)
+	}
 	for _, o := range out {
 		switch o := o.(type) {
-		case queue.Save:
-			e.saved(e.journal.Save(o.Change))
 		case queue.Start:
 			e.start(o)
 		case queue.Kill:
@@ -220,22 +224,23 @@ func (e *Executor) apply(out []queue.Output) {
 }
 
 func (e *Executor) state() journal.State {
-	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuck}
+	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuckProcesses()}
 }
 
-// saved notes whether the journal works. The executor goes on without it: an
+// saved follows each write to the journal. The executor goes on without a journal: an
 // operation that cannot be journaled is still better run than not.
 func (e *Executor) saved(err error) {
+	if err != nil || e.journal.Grown() {
+		e.rewrite()
+	}
+}
+
+func (e *Executor) rewrite() {
+	err := e.journal.Rewrite(e.state())
 	if err != nil && !e.broken {
-		e.cfg.Log.Error("journal is not written; a restart will not know what runs", "error", err)
+		e.cfg.Log.Error("cannot write the journal; all resources will be probed if the executor restarts", "error", err)
 	}
-	if e.broken = err != nil; e.broken || !e.journal.Grown() {
-		return
-	}
-	if err := e.journal.Rewrite(e.state()); err != nil {
-		e.cfg.Log.Error("journal is not rewritten", "error", err)
-		return
-	}
+	e.broken = err != nil
 	for run, p := range e.procs {
 		_ = e.journal.Started(run, p)
 	}
@@ -301,13 +306,12 @@ func (e *Executor) request(s queue.Start) agents.Request {
 
 func (e *Executor) finished(s queue.Start, r agents.Result, took time.Duration) {
 	delete(e.cancels, s.Run)
-	if p, ok := e.procs[s.Run]; ok {
-		delete(e.procs, s.Run)
-		if r.Stuck {
-			e.stuck = append(e.stuck[max(0, len(e.stuck)+1-maxStuck):], p)
-		} else {
-			e.saved(e.journal.Ended(s.Run))
-		}
+	p, started := e.procs[s.Run]
+	delete(e.procs, s.Run)
+	if r.Stuck {
+		e.stuck = append(e.stuck, stuckAgent{process: p})
+	} else if started {
+		e.saved(e.journal.Ended(s.Run))
 	}
 	e.metrics.done(e.cfg.Classes, s.Op, r, took)
 	if e.closing && r.Status == agents.StatusCancelled {
@@ -316,7 +320,12 @@ func (e *Executor) finished(s queue.Start, r agents.Result, took time.Duration) 
 	}
 	res := resultOf(r)
 	res.Ran = took
-	out := e.core.Finished(e.cfg.Clock.Now(), s.Run, res)
+	var out []queue.Output
+	if r.Stuck {
+		out = e.abandon(s, res)
+	} else {
+		out = e.core.Finished(e.cfg.Clock.Now(), s.Run, res)
+	}
 	e.logEnd(s, r, took, slices.ContainsFunc(out, func(o queue.Output) bool {
 		_, news := o.(queue.Report)
 		return news

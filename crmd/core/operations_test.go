@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// withSlowStops adds resources on node3 whose stops take a while and time out after 180 s.
+func (c *cluster) withSlowStops(count int, takes time.Duration) *cluster {
+	for i := range count {
+		id := fmt.Sprint("vm", i)
+		c.slow[id+" stop"] = takes
+		vm := `<primitive id="` + id + `" class="ocf" provider="pacemaker" type="Dummy"><operations>
+			<op id="` + id + `-stop" name="stop" interval="0" timeout="180s"/></operations></primitive>`
+		c.config = preferNode(strings.Replace(c.config, "<resources>", "<resources>"+vm, 1), "node3", id)
+	}
+	return c
+}
+
+func (c *cluster) runUnfenced(d time.Duration) {
+	c.runFor(d)
+	if len(c.fenced) > 0 {
+		c.fatalf("healthy nodes were fenced: %v", c.fenced)
+	}
+}
+
+func TestNewDCInheritsLongStart(t *testing.T) {
+	c := formed(t, 5, eachSecond(fencing3()))
+	c.slow["r1 start"] = 5 * time.Minute
+	c.dies("r1")
+	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
+	c.runFor(time.Second)
+	c.killCRM(c.dc().i, 100*time.Millisecond)
+	c.runUnfenced(6 * time.Minute)
+}
+
+func TestTimeInExecutorQueueDoesNotCount(t *testing.T) {
+	c := newCluster(t, 6, 3, fencing3()).withSlowStops(7, 150*time.Second).bootAndRest()
+	c.setAttr("node3", "standby", "on")
+	c.runUnfenced(10 * time.Minute)
+	if c.nodes[2].lrm.active["vm6"] {
+		c.fatalf("vm6 was never stopped")
+	}
+}
+
+func TestCanceledStopDoesNotReleaseOrder(t *testing.T) {
+	c := newCluster(t, 1000, 3, "")
+	c.withServices()
+	c.config = preferNode(c.config, "node3", "dbs")
+	c.withSlowStops(4, 20*time.Second).bootAndRest().runFor(30 * time.Second)
+	c.lawful = true // checks the order constraints
+	c.setAttr("node3", "standby", "on")
+	c.runFor(5 * time.Second)
+	c.startRefresh("r1")
+	c.runUnfenced(time.Minute)
+}
+
+func TestSelfStopDemotesAndKeepsOrderAfterRefresh(t *testing.T) {
+	c := newCluster(t, 3, 3, "")
+	c.withServices()
+	c.config = cutsOff(c.config)
+	c.bootAndRest().runFor(30 * time.Second)
+	c.startRefresh("")
+	c.runFor(time.Minute)
+	n := c.nodes[c.runningOn("r0")[4]-'1']
+	c.operatorFences(n.i)
+	for _, next := range [][2]string{{"r1", "stop"}, {"r0", "stop"}, {"db", "demote"}, {"db", "notify"}, {"db", "stop"}} {
+		c.slow[next[0]+" "+next[1]] = time.Second
+	}
+	for _, next := range [][2]string{{"r1", "stop"}, {"r0", "stop"}, {"db", "demote"}, {"db", "notify"}, {"db", "stop"}} {
+		c.awaitAgent(n, next[0], next[1], 10*time.Second)
+	}
+}
+
+func TestActionForUnreachableGuestBacksOff(t *testing.T) {
+	c, _ := formedWithRemotes(t, 1, "")
+	c.fenceOK = func(string) bool { return false }
+	c.killCRM(c.remote("inner").far.host.i, time.Hour)
+	c.runFor(6 * time.Second)
+	if c.graphs > 50 {
+		c.fatalf("%d transitions in 6 s", c.graphs)
+	}
+}

@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package selfstop
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A Resource may be active on the node.
+type Resource struct {
+	ID       string
+	Agent    lrmd.Agent
+	Promoted bool
+}
+
+// overrides are the cluster options under which the scheduler stops everything and waits for nobody.
+var overrides = [][2]string{
+	{"stonith-enabled", "false"},
+	{"no-quorum-policy", "ignore"},
+	{"enable-startup-probes", "false"},
+	{"shutdown-lock", "false"},
+}
+
+// Plan returns the transition that stops the resources on a node. The CIB is not changed.
+func Plan(cib *etree.Element, uuid, name string, active []Resource, now time.Time) (g *graph.Graph, err error) {
+	defer func() {
+		// The node has to stop its resources even if the scheduler has a bug.
+		if cause := recover(); cause != nil {
+			g, err = nil, fmt.Errorf("plan the stops of %s: %v", name, cause)
+		}
+	}()
+	res, err := sched.Schedule(sched.Input{CIB: input(cib, uuid, name, active), Now: now})
+	if err != nil {
+		return nil, fmt.Errorf("plan the stops of %s: %w", name, err)
+	}
+	return res.Graph, nil
+}
+
+// input builds a CIB in which the node is the only member, is in standby, and runs the resources
+// without any failure.
+func input(cib *etree.Element, uuid, name string, active []Resource) *etree.Element {
+	root := document.Clone(cib)
+	conf, status := child(root, "configuration"), child(root, "status")
+	for _, o := range overrides {
+		override(child(conf, "crm_config"), "cluster_property_set", o[0], o[1])
+	}
+	node := document.ChildWith(child(conf, "nodes"), "node", "id", uuid)
+	if node == nil {
+		node = document.Add(child(conf, "nodes"), "node", "id", uuid, "uname", name)
+	}
+	override(node, "instance_attributes", "standby", "on")
+
+	state := document.New("node_state", "id", uuid, "uname", name,
+		"in_ccm", "true", "crmd", "online", "join", "member", "expected", "member")
+	for _, old := range slices.Collect(document.Children(status, "node_state")) {
+		if attrs := document.Child(old, "transient_attributes"); attrs != nil && document.ID(old) == uuid {
+			state.AddChild(attrs)
+		}
+		status.RemoveChild(old)
+	}
+	override(child(state, "transient_attributes"), "instance_attributes", "standby", "on")
+	records := history.NewNode(uuid, name)
+	for i, r := range active {
+		op := lrmd.Op{Resource: r.ID, Agent: r.Agent, Action: "start", UserData: graph.Key{UUID: "self-stop"}.String()}
+		if r.Promoted {
+			op.Action = "promote"
+		}
+		records.Add(lrmd.Result{Op: op, CallID: i + 1}, history.OriginRefresh, nil)
+	}
+	state.AddChild(records.LRM())
+	status.AddChild(state)
+	return root
+}
+
+// override makes value the only value of a name in the sets below parent.
+func override(parent *etree.Element, setTag, name, value string) {
+	for _, pair := range slices.Collect(document.All(parent, "nvpair")) {
+		if strings.EqualFold(document.Get(pair, "name"), name) {
+			pair.Parent().RemoveChild(pair)
+		}
+	}
+	id := "self-stop-" + parent.Tag + "-" + name
+	document.Add(document.Add(parent, setTag, "id", id), "nvpair", "id", id+"-value", "name", name, "value", value)
+}
+
+func child(e *etree.Element, tag string) *etree.Element {
+	if c := document.Child(e, tag); c != nil {
+		return c
+	}
+	return document.Add(e, tag)
+}

@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package journal
+
+import (
+	"errors"
+	"os"
+
+	"github.com/quorate/quorate/internal/atomicfile"
+)
+
+// A File stores a journal. A simulation supplies its own.
+type File interface {
+	// Append adds data. It may have added a part of it when it fails.
+	Append(data []byte) error
+	// Replace replaces the content atomically, which needs room for both versions.
+	Replace(data []byte) error
+	// Clear empties the file, which needs no room.
+	Clear() error
+	Close() error
+}
+
+type diskFile struct {
+	path string
+	f    *os.File
+}
+
+func (d *diskFile) Append(data []byte) error {
+	_, err := d.f.Write(data)
+	return err
+}
+
+func (d *diskFile) Replace(data []byte) error {
+	if err := atomicfile.WriteFile(d.path, data, 0o600); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(d.path, os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	_ = d.f.Close()
+	d.f = f
+	return nil
+}
+
+func (d *diskFile) Clear() error {
+	// By name, because a failed Replace may have left the descriptor on the former file.
+	if err := os.Truncate(d.path, 0); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return os.Remove(d.path)
+	}
+	return nil
+}
+
+func (d *diskFile) Close() error { return d.f.Close() }

@@ -1,0 +1,89 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package queue
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// BlockedReason is the exit reason of an operation that waited in vain for an unkillable agent.
+const BlockedReason = "an earlier agent of the resource cannot be killed and may still act"
+
+// Abandon is [Core.Finished] for a run with a process that survived SIGKILL. That process may
+// still change the resource, as a hung mount does when its disk returns, so the resource is
+// blocked until [Core.Unblock]. A monitor changes nothing and blocks nothing.
+func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked bool, out []Output) {
+	e := c.running[run]
+	blocked = e != nil && e.op.Action != "monitor"
+	if blocked {
+		c.Block(now, e.op.Resource)
+	}
+	return blocked, c.Finished(now, run, res)
+}
+
+// Block keeps the operations of a resource from starting until each call of Block is matched by
+// one of [Core.Unblock]. An operation that waits for longer than its timeout fails.
+func (c *Core) Block(now time.Duration, name string) {
+	c.blocked[name]++
+	r := c.resources[name]
+	if r == nil || c.blocked[name] > 1 {
+		return
+	}
+	c.unready(r)
+	for _, e := range r.queue {
+		c.arm(e, now+e.op.Timeout)
+	}
+}
+
+// Unblock notes that a process that blocked a resource has ended.
+func (c *Core) Unblock(now time.Duration, name string) []Output {
+	c.blocked[name]--
+	if c.blocked[name] > 0 {
+		return nil
+	}
+	delete(c.blocked, name)
+	if r := c.resources[name]; r != nil {
+		for _, e := range r.queue {
+			c.disarm(e)
+		}
+		c.makeReady(r)
+	}
+	c.dispatch(now)
+	return c.take()
+}
+
+// expire fails an operation of a blocked resource.
+func (c *Core) expire(now time.Duration, e *entry) {
+	r := c.resources[e.op.Resource]
+	r.queue = remove(r.queue, e)
+	c.conclude(now, e, lrmd.Result{
+		Op:         e.op,
+		CallID:     e.call,
+		ExitCode:   outcome.GenericError,
+		Status:     lrmd.StatusTimeout,
+		ExitReason: BlockedReason,
+		Queued:     now - e.queuedAt,
+	})
+}
+
+// Unsettled lists the resources that a surviving agent of a former executor may act on.
+func (s Saved) Unsettled() []string {
+	names := slices.Clone(s.Strays)
+	for _, p := range s.Once {
+		if p.Op.Action != "monitor" {
+			names = append(names, p.Op.Resource)
+		}
+	}
+	for _, r := range s.Results {
+		if r.Op.Action != "monitor" && r.Status != lrmd.StatusDone {
+			names = append(names, r.Op.Resource)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package queue
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+func TestUnkillableStartBlocksStop(t *testing.T) {
+	for _, ends := range []bool{false, true} {
+		c := New(DefaultConfig(1))
+		for _, action := range []string{"start", "stop"} {
+			if _, _, err := c.Submit(0, lrmd.Op{Resource: "disk", Action: action, Agent: lrmd.Agent{Class: "ocf"}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.Abandon(time.Second, 1, lrmd.Result{Status: lrmd.StatusTimeout})
+		if running, _ := c.Counts(); running != 0 {
+			t.Fatal("the stop runs beside the start")
+		}
+		if ends {
+			c.Unblock(2*time.Second, "disk")
+		}
+		c.Tick(time.Minute)
+		running, _ := c.Counts()
+		results := c.Snapshot().Results
+		failed := results[len(results)-1].ExitReason == BlockedReason
+		if (running == 1) != ends || failed == ends {
+			t.Errorf("the start has ended: %t; %d operations run; the stop failed: %t", ends, running, failed)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package runner
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/queue"
+)
+
+// stuckPoll is how often the executor checks whether unkillable agents have ended.
+const stuckPoll = time.Second
+
+// A stuckAgent is a process group that survived SIGKILL.
+type stuckAgent struct {
+	process agents.Process // zero if its class did not report it; then it never counts as ended
+	blocks  []string       // resources
+}
+
+// abandon finishes the run whose agent was added to e.stuck last.
+func (e *Executor) abandon(s queue.Start, res lrmd.Result) []queue.Output {
+	blocked, out := e.core.Abandon(e.cfg.Clock.Now(), s.Run, res)
+	if blocked {
+		e.stuck[len(e.stuck)-1].blocks = []string{s.Op.Resource}
+	}
+	return out
+}
+
+// blockLeftOver blocks the resources that an unkillable agent of the former executor may belong to.
+func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
+	e.cfg.Log.Error("an agent of the former executor cannot be killed", "pid", p.PID, "blocks", resources)
+	e.stuck = append(e.stuck, stuckAgent{process: p, blocks: resources})
+	for _, name := range resources {
+		e.core.Block(e.cfg.Clock.Now(), name)
+	}
+}
+
+// reapStuck unblocks the resources of the agents that have ended at last.
+func (e *Executor) reapStuck() {
+	var left []stuckAgent
+	var free []string
+	for _, s := range e.stuck {
+		if s.process.PID == 0 || exec.GroupSurvives(s.process) {
+			left = append(left, s)
+		} else {
+			free = append(free, s.blocks...)
+		}
+	}
+	e.stuck = left
+	for _, name := range free {
+		e.apply(e.core.Unblock(e.cfg.Clock.Now(), name))
+	}
+}
+
+func (e *Executor) stuckProcesses() []agents.Process {
+	var list []agents.Process
+	for _, s := range e.stuck {
+		list = append(list, s.process)
+	}
+	return list
+}
