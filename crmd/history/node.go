@@ -186,7 +186,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	if res.Status == lrmd.StatusPending {
 		return records
 	}
-	if op.Interval == 0 && op.Action != "notify" {
+	if op.Action != "notify" && op.Interval == 0 {
 		delete(n.unconfirmed, op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0

@@ -45,11 +45,12 @@ func (d *diskFile) Replace(data []byte) error {
 }
 
 func (d *diskFile) Clear() error {
-	// By name, because a failed Replace may have left the descriptor on the former file.
-	if err := os.Truncate(d.path, 0); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return os.Remove(d.path)
+	// Also by name, because a failed Replace may have left the descriptor on the former file.
+	err := d.f.Truncate(0)
+	if byName := os.Truncate(d.path, 0); byName != nil && !errors.Is(byName, os.ErrNotExist) {
+		err = errors.Join(err, os.Remove(d.path))
 	}
-	return nil
+	return err
 }
 
 func (d *diskFile) Close() error { return d.f.Close() }

@@ -140,7 +140,7 @@ func TestEveryFieldOfAResultIsKept(t *testing.T) {
 	}
 }
 
-func TestEndLeavesWhatItIsGivenOrNothing(t *testing.T) {
+func TestEndDropsOperationsEvenIfFileCannotBeReplaced(t *testing.T) {
 	for _, writable := range []bool{true, false} {
 		dir := t.TempDir()
 		j, _ := open(t, dir)
@@ -161,9 +161,6 @@ func TestEndLeavesWhatItIsGivenOrNothing(t *testing.T) {
 		got, err := Read(f)
 		must(t, err, f.Close())
 		left.Version = Version
-		if !writable {
-			left = State{Version: 1}
-		}
 		if d := cmp.Diff(left, got, cmpopts.EquateEmpty()); d != "" {
 			t.Errorf("writable %v: %s", writable, d)
 		}
