@@ -98,8 +98,11 @@ func (d *Controller) nodeLimit() int {
 	if n := d.Options.Int("node-action-limit"); n > 0 {
 		return n
 	}
-	return d.Cfg.NodeLimit
+	return defaultNodeLimit
 }
+
+// defaultNodeLimit is the same for all nodes. Each executor bounds what runs by its own processors.
+const defaultNodeLimit = 8
 
 // Step takes in a step of the transition engine.
 func (d *Controller) Step(s transition.Step) {
