@@ -61,8 +61,8 @@ func wantReason(t testing.TB, err error, want Reason) {
 	}
 }
 
-// shake lets a and b exchange hellos until nobody wants to answer, and tells
-// how many were sent.
+// shake runs the handshake between a and b to completion and returns the number of
+// hellos sent.
 func shake(t testing.TB, a, b *Guard) int {
 	t.Helper()
 	n := 0
@@ -75,7 +75,7 @@ func shake(t testing.TB, a, b *Guard) int {
 			to = b
 		}
 		if n++; n > 20 {
-			t.Fatal("hellos do not end")
+			t.Fatal("the handshake does not terminate")
 		}
 		o, err := open(to, helloOf(t, from, to.cfg.Self))
 		if err != nil {
@@ -88,7 +88,7 @@ func shake(t testing.TB, a, b *Guard) int {
 	return n
 }
 
-func TestFourHellosProveBothBoots(t *testing.T) {
+func TestHandshakeTakesFourHellos(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	wantReason(t, func() error { _, err := open(b, seal(t, a, 0, "early")); return err }(), UnknownBoot)
 	if n := shake(t, a, b); n != 4 {
@@ -108,7 +108,7 @@ func TestFourHellosProveBothBoots(t *testing.T) {
 	}
 }
 
-func TestCrossingHellosEnd(t *testing.T) {
+func TestSimultaneousHandshakesTerminate(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	type mail struct {
 		to *Guard
@@ -117,7 +117,7 @@ func TestCrossingHellosEnd(t *testing.T) {
 	box := []mail{{b, helloOf(t, a, 2)}, {a, helloOf(t, b, 1)}}
 	for n := 0; len(box) > 0; n++ {
 		if n > 20 {
-			t.Fatal("hellos do not end")
+			t.Fatal("the handshake does not terminate")
 		}
 		m := box[0]
 		box = box[1:]
@@ -136,9 +136,9 @@ func TestCrossingHellosEnd(t *testing.T) {
 	}
 }
 
-func TestRestartedPeerIsAcceptedAndItsOldBootNever(t *testing.T) {
+func TestRestartedPeerIsAcceptedAndOldBootRejected(t *testing.T) {
 	a, b1 := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	// Record what b1 says during the handshake, its proof among it.
+	// Record b1's handshake packets, including its answer to the challenge.
 	var recorded [][]byte
 	send := func(from, to *Guard) Opened {
 		p := helloOf(t, from, to.cfg.Self)
@@ -169,14 +169,14 @@ func TestRestartedPeerIsAcceptedAndItsOldBootNever(t *testing.T) {
 	}
 	for _, p := range append(recorded, old, unseen) {
 		if o, err := open(a, p); err == nil && (o.NewBoot || o.Kind == Data) {
-			t.Errorf("a packet of the old boot was believed: %+v", o)
+			t.Errorf("a packet of the old boot was accepted: %+v", o)
 		}
 	}
 	if o, err := open(a, seal(t, b2, 0, "still")); err != nil || string(o.Plain) != "still" {
-		t.Errorf("the new boot lost its place: %v", err)
+		t.Errorf("the new boot is no longer accepted: %v", err)
 	}
 
-	// The other side restarts: captures from before mean nothing to it.
+	// After the receiver restarts, it must reject the captured packets too.
 	a2 := newGuard(t, 1, 7, "c")
 	_, err := open(a2, unseen)
 	wantReason(t, err, UnknownBoot)
@@ -220,7 +220,7 @@ func TestRefusals(t *testing.T) {
 		})
 	}
 	if o, err := open(b, good); err != nil || string(o.Plain) != "x" {
-		t.Errorf("the true packet after the forgeries: %v", err)
+		t.Errorf("genuine packet after the forgeries: %v", err)
 	}
 	if n := b.Refused()[BadSeal]; n != 4 {
 		t.Errorf("%d bad seals counted, want 4", n)
@@ -235,7 +235,7 @@ func TestUnlistedAddressIsRefused(t *testing.T) {
 	wantReason(t, err, UnknownNode)
 }
 
-func TestKeyMovesOnAfterFourGigapackets(t *testing.T) {
+func TestKeyChangesWhenCounterEntersNextEpoch(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)
 	a.counter = 1<<32 - 2
@@ -274,7 +274,7 @@ func TestWindowAgreesWithAModel(t *testing.T) {
 	})
 }
 
-func TestLoadKeyRefusesWhatOthersMayRead(t *testing.T) {
+func TestLoadKeyRejectsUnsafeOrInvalidFiles(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "authkey")
 	if err := os.WriteFile(path, bytes.Repeat([]byte{1}, 256), 0o600); err != nil {
@@ -325,9 +325,9 @@ func BenchmarkSealOpen1400(bm *testing.B) {
 	}
 }
 
-// Node 2 runs on while node 1 restarts: what node 2 sealed for the former life of
-// node 1 is not for its present one, though node 2's boot and key are the same.
-func TestARestartedReceiverTakesNoPacketsFromBeforeItsStart(t *testing.T) {
+// Node 1 restarts while node 2 keeps running. Packets that node 2 sealed before the
+// restart must be rejected, although node 2's boot and key are unchanged.
+func TestRestartedReceiverRejectsEarlierPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)
 	var recorded [][]byte
@@ -339,7 +339,7 @@ func TestARestartedReceiverTakesNoPacketsFromBeforeItsStart(t *testing.T) {
 	for i, p := range recorded {
 		_, err := open(a2, p)
 		if err == nil {
-			t.Fatalf("packet %d from before the start is taken", i)
+			t.Fatalf("packet %d from before the restart was accepted", i)
 		}
 		wantReason(t, err, Replay)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A drawer stands in for randomness: the same input must take the same way, in
-// each of the processes that fuzz.
+// A drawer is a deterministic replacement for the random source, so that an input
+// behaves the same in every fuzzing process.
 type drawer byte
 
 func (d *drawer) Read(b []byte) (int, error) {
@@ -25,7 +25,8 @@ func (d *drawer) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// A pair of nodes know each other, and go back to that after each input.
+// A pair is two guards that have completed the handshake. They are reset to that state
+// before each input.
 type pair struct {
 	a, b    *Guard
 	draws   drawer
@@ -53,7 +54,7 @@ func newPair(t testing.TB) *pair {
 	return p
 }
 
-// keep makes the present state of b the one to go back to.
+// keep saves the current state of b for back to restore.
 func (p *pair) keep() {
 	p.peer, p.counter = *p.b.peers[1], p.a.counter
 	p.proven = *p.peer.proven
@@ -67,13 +68,14 @@ func (p *pair) back() {
 	clear(p.b.refused)
 }
 
-// untouched tells whether b still believes what it did.
+// untouched reports whether b's sessions are unchanged.
 func (p *pair) untouched() bool {
 	known := p.b.peers[1]
 	return len(p.b.peers) <= 2 && known.proven.boot == p.proven.boot && known.proven.win == p.proven.win && known.unproven == nil
 }
 
-// forges offers b a packet that is not from a: nothing of it is ever taken.
+// forges passes b a packet that a did not send, and checks that it is rejected without
+// side effects.
 func (p *pair) forges(t testing.TB, packet []byte) {
 	t.Helper()
 	p.back()
@@ -86,11 +88,11 @@ func (p *pair) forges(t testing.TB, packet []byte) {
 		t.Fatalf("not counted: %v", err)
 	}
 	if !p.untouched() {
-		t.Fatal("a forged packet has changed what is believed")
+		t.Fatal("a forged packet changed the session state")
 	}
 }
 
-// genuine gives packets that b has taken: they are replays from here on.
+// genuine returns packets that b has already accepted, so that they are now replays.
 func (p *pair) genuine(t testing.TB) [][]byte {
 	t.Helper()
 	out := [][]byte{seal(t, p.a, 0, "body"), helloOf(t, p.a, 2)}
@@ -103,7 +105,7 @@ func (p *pair) genuine(t testing.TB) [][]byte {
 	return out
 }
 
-// FuzzOpen: nothing that does not come from the other guard is ever taken.
+// FuzzOpen checks that only packets from the other guard are accepted.
 func FuzzOpen(f *testing.F) {
 	p := newPair(f)
 	for _, packet := range p.genuine(f) {
@@ -117,8 +119,8 @@ func TestOpenHammered(t *testing.T) {
 	hammer.Run(t, "FuzzOpen", func(packet []byte) { p.forges(t, packet) }, p.genuine(t)...)
 }
 
-// says lets a member that has the key say anything: its packets open to what it
-// sealed, or are refused, and no two with the same number are taken.
+// says has a member that holds the key send arbitrary packets. Each must either be
+// rejected or open to the original content, and none may be accepted twice.
 func (p *pair) says(t testing.TB, data []byte) {
 	t.Helper()
 	p.back()
@@ -142,7 +144,7 @@ func (p *pair) says(t testing.TB, data []byte) {
 			t.Fatalf("%x of kind %d to %d opens to %+v", body, kind, to, o)
 		}
 		if _, err := open(p.b, packet); err == nil {
-			t.Fatalf("packet %d is taken twice", binary.LittleEndian.Uint64(packet[20:]))
+			t.Fatalf("packet %d was accepted twice", binary.LittleEndian.Uint64(packet[20:]))
 		}
 	}
 }
@@ -153,7 +155,7 @@ func saidSeeds(p *pair) [][]byte {
 	return [][]byte{hello, {byte(Data), 0, 0, 1, 'x', byte(Token), 2, 200, 0}, append(bytes.Clone(hello), hello...)}
 }
 
-// FuzzSealed tries what lies behind the seal: kinds, numbers and hellos.
+// FuzzSealed fuzzes the kinds, counters and hellos of correctly sealed packets.
 func FuzzSealed(f *testing.F) {
 	p := newPair(f)
 	for _, s := range saidSeeds(p) {
@@ -167,8 +169,8 @@ func TestSealedHammered(t *testing.T) {
 	hammer.Run(t, "FuzzSealed", func(data []byte) { p.says(t, data) }, saidSeeds(p)...)
 }
 
-// FuzzKey makes keys of what may stand in the file: their length alone decides,
-// and the name of the cluster tells two apart.
+// FuzzKey derives keys from arbitrary file contents. Only the length determines
+// validity, and different cluster names must yield different keys.
 func FuzzKey(f *testing.F) {
 	f.Add(bytes.Repeat([]byte{7}, MinKey), "c")
 	f.Add([]byte("short"), "")

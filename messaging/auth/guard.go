@@ -20,26 +20,26 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// A Kind says what a packet carries. It stands in the clear header, sealed
-// against change.
+// A Kind is the type of a packet's content. It is in the cleartext header, which is
+// authenticated.
 type Kind uint8
 
 // The kinds of packets.
 const (
-	Data  Kind = 1 // a packet of the protocol
-	Token Kind = 2 // a token of the protocol
+	Data  Kind = 1 // a ring protocol packet
+	Token Kind = 2 // a ring protocol token
 	Beat  Kind = 3 // a heartbeat
-	Hello Kind = 4 // challenge and answer; accepted from unknown boots
-	Part  Kind = 5 // a part of a packet that is too large for a path
+	Hello Kind = 4 // challenge and response; accepted from unknown boots
+	Part  Kind = 5 // a fragment of a packet that exceeds the path MTU
 )
 
-// Layout of the clear header, little-endian:
+// Layout of the cleartext header, little-endian:
 //
 //	0 magic u16 · 2 version u8 · 3 kind u8 · 4 cluster u64 · 12 from u32 ·
 //	16 to u32 · 20 counter u64 · 28 boot [16]
 //
-// Like the hello, it is understood before a version of the protocol is agreed, so
-// its own version is another matter, and had better never change.
+// Like the hello, the header must be readable before a protocol version is negotiated.
+// Its version is therefore independent of the protocol version and should never change.
 const (
 	headerLen = 44
 	tagLen    = 16
@@ -50,27 +50,27 @@ const (
 	Overhead = headerLen + tagLen
 )
 
-// Bounds of what is kept and done for others.
+// Limits on the memory and work spent on other nodes.
 const (
 	maxPeers      = 384
-	derivePerSec  = 64 // keys derived per peer and second for unproven boots
+	derivePerSec  = 64 // key derivations per peer and second
 	maxPacketSize = 1<<16 - 1
 )
 
-// A Config says who this node is and whom it believes.
+// A Config identifies this node and the senders that it accepts.
 type Config struct {
 	Self messaging.NodeID
 	Key  Key
 	Rand io.Reader
-	// Known reports whether a packet of from may come from that address. Nil
-	// believes any address, of up to maxPeers nodes.
+	// Known reports whether node from may send from address src. If Known is nil, any
+	// address is accepted, for up to maxPeers nodes.
 	Known func(from messaging.NodeID, src netip.Addr) bool
-	// Speaks is the range of protocol versions that hellos tell; nothing stands for
-	// that of this release.
+	// Speaks is the range of protocol versions advertised in hellos. The zero value
+	// selects the range of this release.
 	Speaks protocol.Range
 }
 
-// A Guard seals and opens the packets of one start of one node. It is safe for
+// A Guard seals and opens packets for one run of one node's daemon. It is safe for
 // concurrent use.
 type Guard struct {
 	cfg  Config
@@ -79,42 +79,44 @@ type Guard struct {
 	sealMu  sync.Mutex
 	counter uint64      // guarded by sealMu
 	sealer  cipher.AEAD // guarded by sealMu
-	sends   Key         // guarded by sealMu; the key that sealer comes from
+	sends   Key         // guarded by sealMu; the key that sealer is derived from
 
 	mu      sync.Mutex
-	keys    []Key                      // guarded by mu; those that are accepted, see rotate.go
+	keys    []Key                      // guarded by mu; the accepted keys, see rotate.go
 	peers   map[messaging.NodeID]*peer // guarded by mu
 	refused map[Reason]uint64          // guarded by mu
 }
 
-// A peer is what a guard knows of one other node.
+// A peer is a guard's state for one other node.
 type peer struct {
 	proven    *session
-	unproven  *session // the newest other boot that sealed a hello
+	unproven  *session // the latest unverified boot that sent a hello
 	challenge [challengeLen]byte
-	echo      [challengeLen]byte // the peer's newest challenge to us
+	echo      [challengeLen]byte // the peer's latest challenge to us
 	derived   int                // keys derived in this second
 	second    time.Duration      // when this second began
 }
 
-// A session is one boot of one sender, as a receiver sees it.
+// A session is the receiver's state for one boot of one sender.
 type session struct {
 	boot  BootID
 	win   window
 	slots [maxKeys]slot
 	epoch uint32
-	// speaks is what its newest hello said; foreign that we speak none of it.
+	// speaks is the version range in the session's latest hello. foreign is true if
+	// this node supports none of those versions.
 	speaks  protocol.Range
 	foreign bool
 }
 
-// A slot holds what one key gives for one boot of one sender.
+// A slot holds the ciphers derived from one cluster key for one session.
 type slot struct {
 	cluster uint64
-	aeads   [2]cipher.AEAD // of the session's epoch and the one after it
+	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// slot finds the slot of a key; that of a key no longer accepted is taken over.
+// slot returns the slot for a cluster key. If there is none, it reuses the slot of a
+// key that is no longer accepted.
 func (s *session) slot(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
@@ -132,19 +134,19 @@ func (s *session) slot(cluster uint64, keys []Key) *slot {
 	return free
 }
 
-// A Refusal says why a packet was not taken.
+// A Refusal is the error for a rejected packet.
 type Refusal struct {
 	Reason  Reason
-	From    messaging.NodeID // as the header claims; 0 where unknown
-	Cluster uint64           // of the header, where the reason is OtherCluster
+	From    messaging.NodeID // the sender claimed in the header, or 0 if unknown
+	Cluster uint64           // the header's cluster ID, if Reason is OtherCluster
 }
 
-// Error gives the reason in words.
+// Error implements the error interface.
 func (r *Refusal) Error() string {
 	return fmt.Sprintf("auth: packet refused: %s", r.Reason)
 }
 
-// A Reason is the class of a refusal, as metrics show it.
+// A Reason classifies a refusal. It is used as a metric label.
 type Reason string
 
 // The reasons.
@@ -154,20 +156,20 @@ const (
 	OtherCluster Reason = "other_cluster" // wrong key or cluster name
 	NotForUs     Reason = "not_for_us"
 	OwnPacket    Reason = "own_packet"
-	OwnID        Reason = "duplicate_node_id" // our id from another machine
+	OwnID        Reason = "duplicate_node_id" // another machine uses our node ID
 	UnknownNode  Reason = "unknown_node"      // sender or its address is not listed
-	WrongLink    Reason = "wrong_link"        // from an address of the sender that belongs to another link
+	WrongLink    Reason = "wrong_link"        // the source address belongs to another link of the sender
 	Replay       Reason = "replay"
 	BadSeal      Reason = "bad_seal"
-	UnknownBoot  Reason = "unknown_boot" // no hello was answered yet
-	NoProtocol   Reason = "protocol"     // it speaks no version of the protocol that we speak
+	UnknownBoot  Reason = "unknown_boot" // the sender has not answered a challenge yet
+	NoProtocol   Reason = "protocol"     // no protocol version in common
 	RateLimited  Reason = "rate_limited"
 )
 
 // Reasons lists all reasons, for metrics.
 var Reasons = []Reason{Malformed, BadVersion, OtherCluster, NotForUs, OwnPacket, OwnID, UnknownNode, WrongLink, Replay, BadSeal, UnknownBoot, NoProtocol, RateLimited}
 
-// NewGuard draws a boot id and is ready to seal.
+// NewGuard creates a Guard with a random boot ID.
 func NewGuard(cfg Config) (*Guard, error) {
 	if cfg.Self == 0 || cfg.Rand == nil || len(cfg.Key.root) == 0 {
 		return nil, errors.New("auth: guard needs a node id, a key and a source of randomness")
@@ -176,15 +178,15 @@ func NewGuard(cfg Config) (*Guard, error) {
 		cfg.Speaks = protocol.Spoken()
 	}
 	sends, accepts := cfg.Key.clone(), cfg.Key.clone()
-	cfg.Key = Key{} // each use has its own copy, to be wiped when it ends
+	cfg.Key = Key{} // keep only the clones, which are wiped when no longer used
 	g := &Guard{cfg: cfg, sends: sends, keys: []Key{accepts}, peers: map[messaging.NodeID]*peer{}, refused: map[Reason]uint64{}}
 	if _, err := io.ReadFull(cfg.Rand, g.boot[:]); err != nil {
-		return nil, fmt.Errorf("auth: draw a boot id: %w", err)
+		return nil, fmt.Errorf("auth: generate a boot ID: %w", err)
 	}
 	return g, g.nextEpochLocked(0)
 }
 
-// Boot is the id of this start.
+// Boot returns the boot ID of this run.
 func (g *Guard) Boot() BootID { return g.boot }
 
 func (g *Guard) nextEpochLocked(epoch uint32) (err error) {
@@ -205,7 +207,8 @@ func newAEAD(k Key, from messaging.NodeID, boot BootID, epoch uint32) (cipher.AE
 	return cipher.NewGCM(block)
 }
 
-// Seal appends the sealed packet to dst. to 0 means all nodes.
+// Seal appends the sealed packet to dst. If to is 0, the packet is addressed to all
+// nodes.
 func (g *Guard) Seal(dst []byte, kind Kind, to messaging.NodeID, plain []byte) ([]byte, error) {
 	g.sealMu.Lock()
 	defer g.sealMu.Unlock()
@@ -232,7 +235,7 @@ func nonceOf(counter uint64) (n [12]byte) {
 	return n
 }
 
-// A header is the clear part of a packet.
+// A header is the cleartext part of a packet.
 type header struct {
 	kind     Kind
 	from, to messaging.NodeID
@@ -242,26 +245,26 @@ type header struct {
 	key      *Key
 }
 
-// An Opened packet passed all checks.
+// Opened is a packet that passed all checks.
 type Opened struct {
 	From  messaging.NodeID
 	Kind  Kind
 	Plain []byte
-	// Proven tells that the sender's present boot is believed: the packet is a
-	// sign of its life. It is false for hellos that prove nothing (yet).
+	// Proven is true if the sender's boot has been verified, so that the packet is a
+	// sign of life. It is false for hellos that have not completed the handshake.
 	Proven bool
-	// Believed tells that the sender of this hello believes our present boot: what
-	// we send it will be taken.
+	// Believed is true if the sender of this hello has verified our boot and will
+	// accept our packets.
 	Believed bool
-	// NewBoot tells that this hello proved a boot not known before: the peer
-	// (re)started or was met for the first time.
+	// NewBoot is true if this hello verified a new boot: the peer has restarted or is
+	// seen for the first time.
 	NewBoot bool
-	// Reply tells that the peer waits for a hello of ours.
+	// Reply is true if the peer is waiting for a hello from us.
 	Reply bool
 }
 
-// Open checks a packet and opens its seal: what it appends to dst is the plain
-// content. now is monotonic time. The error is a *[Refusal].
+// Open verifies and decrypts a packet, appending the plaintext to dst. now is monotonic
+// time. Any error is a *[Refusal].
 func (g *Guard) Open(dst []byte, now time.Duration, src netip.Addr, packet []byte) (Opened, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -367,7 +370,8 @@ func (g *Guard) sessionLocked(p *peer, h header) (*session, Reason) {
 	if p.unproven != nil && p.unproven.boot == h.boot {
 		return p.unproven, ""
 	}
-	// Not stored until the seal opens: a forger must not push a true boot out.
+	// The session is stored only after authentication, so that a forged packet cannot
+	// displace a genuine boot.
 	return &session{boot: h.boot}, ""
 }
 
@@ -390,12 +394,12 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 	return plain[len(dst):], ""
 }
 
-// aead gives the key of the packet's epoch: the session's present one, the next
-// one, or any where the session is new. Derivations are rate limited, since a
-// forger can ask for them.
+// aead returns the cipher for the packet's epoch, which must be the session's current
+// or next epoch unless the session is new. Key derivation is rate limited, because
+// forged packets can trigger it.
 func (g *Guard) aead(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
-	if s.win.top == 0 { // nothing of this boot was opened yet
+	if s.win.top == 0 { // no packet of this boot has been opened yet
 		s.epoch = epoch
 	}
 	i := epoch - s.epoch

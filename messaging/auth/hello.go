@@ -12,21 +12,20 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// Layout of a hello's sealed content:
+// Layout of a hello's plaintext:
 //
 //	0 challenge [16] · 16 answer [16] · 32 believes [16] · 48 oldest u8 · 49 newest u8
 //
-// A newer node may say more behind that, which is skipped.
+// A newer node may append fields, which are ignored.
 const (
 	challengeLen = 16
 	speaksAt     = 2*challengeLen + BootLen
 	helloLen     = speaksAt + 2
 )
 
-// A hello carries the sender's challenge to the receiver, the answer to the
-// receiver's newest challenge (zero where none is known), the receiver's boot as
-// the sender believes it (zero where none is proven), and the versions of the
-// protocol that the sender speaks.
+// A hello carries the sender's challenge, its answer to the receiver's latest challenge
+// (zero if it has seen none), the receiver's boot ID as verified by the sender (zero if
+// none is verified), and the protocol versions that the sender supports.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	believes          BootID
@@ -41,8 +40,8 @@ func parseHello(b []byte) (h hello) {
 	return h
 }
 
-// Hello seals a hello for one node; to 0 announces this node to everybody
-// (multicast, where the others are not known yet).
+// Hello appends a sealed hello for node to. If to is 0, the hello announces this node
+// to all nodes, which is used with multicast when the peers are not known yet.
 func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	var plain [helloLen]byte
 	plain[speaksAt], plain[speaksAt+1] = byte(g.cfg.Speaks.Oldest), byte(g.cfg.Speaks.Newest)
@@ -63,8 +62,8 @@ func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	return g.Seal(dst, Hello, to, plain[:])
 }
 
-// Proven tells whether the node's present boot answered a challenge: only then
-// are its packets taken.
+// Proven reports whether the node has answered a challenge. Its packets are accepted
+// only after that.
 func (g *Guard) Proven(id messaging.NodeID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -72,8 +71,8 @@ func (g *Guard) Proven(id messaging.NodeID) bool {
 	return p != nil && p.proven != nil
 }
 
-// Speaks gives the versions of the protocol that the node's present boot speaks;
-// nothing where none is proven.
+// Speaks returns the protocol versions that a node supports, or the zero Range if the
+// node has not been verified.
 func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 	if id == g.cfg.Self {
 		return g.cfg.Speaks
@@ -86,11 +85,11 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 	return protocol.Range{}
 }
 
-// helloLocked takes in an opened hello. An answer to our challenge proves the
-// sender's boot, and the boot before it is never believed again: the challenge
-// is drawn anew at each proof, so a recorded answer proves nothing. A reply is
-// due while the sender does not believe our boot, and once to tell it that we
-// believe its own; four hellos end it.
+// helloLocked processes an authenticated hello. A correct answer to our challenge
+// verifies the sender's boot and invalidates its previous boot for good. A new
+// challenge is generated after each success, so a replayed answer is useless. A reply
+// is needed as long as the sender has not verified our boot, and once more to tell it
+// that we have verified its boot. The handshake takes four hellos.
 func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.speaks, s.foreign = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()
@@ -106,23 +105,22 @@ func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) 
 		return false, reply
 	}
 	if newBoot = s != p.proven; newBoot {
-		// What the sender sealed before it answered may be a recording from the
-		// time before this node started.
+		// Reject all packets sealed before this answer. They could be replays from
+		// before this node started.
 		s.win.close()
 	}
 	p.proven, p.unproven = s, nil
 	return newBoot, reply || newBoot
 }
 
-// Refused counts the packets refused, by reason.
+// Refused returns the number of rejected packets by reason.
 func (g *Guard) Refused() map[Reason]uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return maps.Clone(g.refused)
 }
 
-// Refuse counts a packet that passed the seal and is not taken for a reason that
-// the guard does not know of.
+// Refuse counts an authenticated packet that the caller rejects for its own reason.
 func (g *Guard) Refuse(r Reason, from messaging.NodeID) *Refusal {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -17,31 +17,30 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of the key file, in bytes, as corosync-keygen's.
+// Size limits of the key file, in bytes. They match corosync-keygen.
 const (
 	MinKey     = 128
 	MaxKey     = 4096
 	DefaultKey = 256
 )
 
-// ErrKey tells that the key cannot be used.
+// ErrKey indicates that a key cannot be used.
 var ErrKey = errors.New("auth: unusable key")
 
 // BootLen is the length of a boot id, in bytes.
 const BootLen = 16
 
-// A BootID names one start of a node's daemon.
+// A BootID identifies one run of a node's daemon.
 type BootID [BootLen]byte
 
-// A Key is the cluster's secret in a usable form.
+// A Key is the key material derived from the cluster's secret.
 type Key struct {
 	root    []byte
 	cluster uint64
 }
 
-// LoadKey reads the key file. It is refused unless it is a regular file of a
-// good length that belongs to root or to the caller and that nobody else may
-// read.
+// LoadKey reads the key file. It must be a regular file of a valid length, owned by
+// root or the current user, and inaccessible to all other users.
 func LoadKey(path, clusterName string) (Key, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -73,8 +72,8 @@ func LoadKey(path, clusterName string) (Key, error) {
 	return k, nil
 }
 
-// NewKey makes a key from a secret and the cluster's name: two clusters that
-// share a key file by mistake still do not understand each other.
+// NewKey derives a key from a secret and the cluster name. Two clusters that
+// accidentally share a key file therefore still reject each other's packets.
 func NewKey(secret []byte, clusterName string) (Key, error) {
 	if len(secret) < MinKey || len(secret) > MaxKey {
 		return Key{}, fmt.Errorf("%w: it has %d bytes, %d to %d are needed; make one with corosync-keygen", ErrKey, len(secret), MinKey, MaxKey)
@@ -90,13 +89,13 @@ func NewKey(secret []byte, clusterName string) (Key, error) {
 	return Key{root: root, cluster: binary.LittleEndian.Uint64(id)}, nil
 }
 
-// ID is the number in clear packets that tells keys apart; it tells nothing else
-// about the key.
+// ID returns the number that identifies the key in packet headers. It reveals nothing
+// else about the key.
 func (k Key) ID() uint64 { return k.cluster }
 
 func (k Key) clone() Key { return Key{root: bytes.Clone(k.root), cluster: k.cluster} }
 
-// session derives the AES key of one sender, one boot, one epoch of its counter.
+// session derives the AES key for one sender, boot and counter epoch.
 func (k Key) session(from messaging.NodeID, boot BootID, epoch uint32) ([]byte, error) {
 	info := make([]byte, 0, 32+BootLen)
 	info = append(info, "packet"...)

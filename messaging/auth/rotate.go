@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// maxKeys is how many keys are accepted at a time while the key is changed.
+// maxKeys is the number of keys that are accepted during a key rotation.
 const maxKeys = 2
 
-// Stage accepts packets that are sealed with k beside those of the present key,
-// which goes on to seal what is sent. A key staged before is forgotten. It is the
-// first step of a change of the key: once all nodes have staged it each may
+// Stage starts accepting packets sealed with k in addition to the current key, which is
+// still used for sending. It discards any previously staged key. Stage is the first
+// step of a key rotation. Once all nodes have staged the key, each may call
 // [Guard.Switch].
 func (g *Guard) Stage(k Key) {
 	g.sealMu.Lock()
@@ -27,15 +27,15 @@ func (g *Guard) Stage(k Key) {
 	}
 }
 
-// Switch seals with k from here on, and still accepts the key before. k must be
-// the one staged, or the present one.
+// Switch starts sealing with k, and keeps accepting the previous key. k must be the
+// staged key or the current key.
 func (g *Guard) Switch(k Key) error {
 	g.sealMu.Lock()
 	defer g.sealMu.Unlock()
 	if g.sends.cluster == k.cluster {
 		return nil
 	}
-	// The counter goes on, so that the receivers' windows hold for both keys.
+	// The counter is not reset, so the receivers' replay windows cover both keys.
 	k = k.clone()
 	sealer, err := newAEAD(k, g.cfg.Self, g.boot, uint32(g.counter>>32))
 	if err != nil {
@@ -46,7 +46,7 @@ func (g *Guard) Switch(k Key) error {
 	return nil
 }
 
-// Retire accepts only the key that seals, and wipes the others.
+// Retire wipes and stops accepting all keys except the one used for sending.
 func (g *Guard) Retire() {
 	g.sealMu.Lock()
 	present := g.sends.cluster
@@ -78,7 +78,8 @@ func (g *Guard) dropLocked(gone func(Key) bool) {
 	}
 }
 
-// Accepts tells how many keys are accepted now: 2 while the key is changed.
+// Accepts returns the number of keys currently accepted, which is 2 during a key
+// rotation.
 func (g *Guard) Accepts() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -20,7 +20,7 @@ func keyOf(t testing.TB, fill byte) Key {
 	return k
 }
 
-func TestKeyIsChangedWithoutAPacketRefused(t *testing.T) {
+func TestKeyRotationRejectsNoPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	shake(t, a, b)
 	next := keyOf(t, 2)
@@ -51,7 +51,7 @@ func TestKeyIsChangedWithoutAPacketRefused(t *testing.T) {
 	}
 	both("both switched")
 	if o, err := open(b, late); err != nil || string(o.Plain) != "late" {
-		t.Errorf("a packet of before the switch, late: %v, %v", o, err)
+		t.Errorf("delayed packet from before the switch: %v, %v", o, err)
 	}
 	_, err := open(b, before)
 	wantReason(t, err, Replay)
@@ -84,15 +84,15 @@ func TestStagedKeyIsForgotten(t *testing.T) {
 	if _, err := open(b, seal(t, a, 2, "m")); err != nil {
 		t.Error(err)
 	}
-	b.Stage(keyOf(t, 1)) // the present one: nothing to do
+	b.Stage(keyOf(t, 1)) // staging the current key adds nothing
 	if b.Accepts() != 1 {
 		t.Errorf("%d keys are accepted, want 1", b.Accepts())
 	}
 }
 
-// TestNoNonceTwiceUnderAKey: in any order of changes, back and forth, no packet
-// repeats key, epoch and counter of another.
-func TestNoNonceTwiceUnderAKey(t *testing.T) {
+// No sequence of key rotations may make two packets share the same key, epoch and
+// counter.
+func TestNonceIsNeverReused(t *testing.T) {
 	keys := []Key{keyOf(t, 1), keyOf(t, 2), keyOf(t, 3)}
 	rapid.Check(t, func(rt *rapid.T) {
 		g := newGuard(t, 1, 1, "c")
@@ -114,7 +114,7 @@ func TestNoNonceTwiceUnderAKey(t *testing.T) {
 				copy(id[:8], p[4:12])
 				copy(id[8:], p[20:28])
 				if seen[id] {
-					rt.Fatal("a nonce came twice")
+					rt.Fatal("a nonce was reused")
 				}
 				seen[id] = true
 				if n := g.Accepts(); n < 1 || n > maxKeys {

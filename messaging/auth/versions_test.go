@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// speaking makes a guard of another release.
+// speaking creates a guard that supports the given protocol versions.
 func speaking(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version) *Guard {
 	t.Helper()
 	g, err := NewGuard(Config{Self: id, Key: keyOf(t, 7), Rand: rand.Reader, Speaks: protocol.Range{Oldest: oldest, Newest: newest}})
@@ -21,13 +21,13 @@ func speaking(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version
 	return g
 }
 
-// meet lets two nodes exchange hellos until nobody wants to answer, each with
-// more at its end if there is more to say. It gives what the last two came to.
+// meet runs the handshake between two nodes, appending more to each hello. It returns
+// the number of hellos and the errors from opening the last two.
 func meet(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
 	t.Helper()
 	for from, to := a, b; ; from, to = to, from {
 		if hellos++; hellos > 20 {
-			t.Fatal("hellos do not end")
+			t.Fatal("the handshake does not terminate")
 		}
 		packet := helloOf(t, from, to.cfg.Self)
 		if more != "" {
@@ -51,7 +51,7 @@ func meet(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
 	}
 }
 
-func TestAHelloOfANewerNodeMaySayMore(t *testing.T) {
+func TestHelloAllowsTrailingFields(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	if n, last := meet(t, a, b, "fields of a later release"); n != 4 || last != [2]error{} {
 		t.Errorf("%d hellos, the last: %v", n, last)
@@ -69,9 +69,9 @@ func TestAHelloOfANewerNodeMaySayMore(t *testing.T) {
 	wantReason(t, err, Malformed)
 }
 
-// Nodes tell each other what they speak, also where that keeps them apart: then
-// both know why, and nothing else is taken until one of them is upgraded.
-func TestNodesWithoutACommonVersionKeepApart(t *testing.T) {
+// Nodes exchange their supported versions even if they have none in common. Both then
+// know the reason, and they reject each other's packets until one is upgraded.
+func TestNodesWithoutCommonVersionRejectEachOther(t *testing.T) {
 	a, b := speaking(t, 1, 1, 2), speaking(t, 2, 3, 4)
 	_, last := meet(t, a, b, "")
 	for _, err := range last {

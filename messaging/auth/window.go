@@ -3,24 +3,24 @@
 
 package auth
 
-// windowBits is how far behind the newest counter a packet may come and still
-// be taken.
+// windowBits is how far a packet's counter may lag behind the highest one seen and
+// still be accepted.
 const windowBits = 4096
 
 const windowWords = windowBits/64 + 1
 
-// A window remembers which of the last counters were seen. The zero value has
-// seen nothing; counters begin with 1.
+// A window records which recent counter values have been seen. The zero value is empty.
+// Counters start at 1.
 type window struct {
 	top   uint64
-	floor uint64 // nothing up to here is fresh any more
+	floor uint64 // counters up to here are rejected
 	bits  [windowWords]uint64
 }
 
-// close makes all that is older than the newest stale.
+// close rejects all counters up to the highest one seen so far.
 func (w *window) close() { w.floor = w.top }
 
-// fresh tells whether counter n was not seen and is not too old.
+// fresh reports whether counter n was not seen and is not too old.
 func (w *window) fresh(n uint64) bool {
 	switch {
 	case n == 0 || n <= w.floor:
@@ -33,7 +33,7 @@ func (w *window) fresh(n uint64) bool {
 	return w.bits[n/64%windowWords]&(1<<(n%64)) == 0
 }
 
-// mark notes that n was seen; n must be fresh.
+// mark records n as seen. n must be fresh.
 func (w *window) mark(n uint64) {
 	if n > w.top {
 		from, to := w.top/64, n/64

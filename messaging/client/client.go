@@ -26,7 +26,7 @@ type Bus struct {
 	conn Conn
 	rpc  pb.BusClient
 	errs ipc.ErrorTable
-	// reuse makes groups use the memory of messages again.
+	// reuse makes groups reuse message buffers.
 	reuse bool
 
 	mu     sync.Mutex
@@ -40,8 +40,8 @@ type Conn interface {
 	io.Closer
 }
 
-// Dial returns a bus over the socket at path. It does not wait for the daemon:
-// calls fail with ipc.ErrUnavailable while that is away.
+// Dial returns a bus that uses the socket at path. It does not wait for the daemon;
+// calls fail with ipc.ErrUnavailable while the daemon is not running.
 func Dial(path string, options ...ipc.DialOption) (*Bus, error) {
 	conn, err := ipc.DialDirect(path, options...)
 	if err != nil {
@@ -50,15 +50,15 @@ func Dial(path string, options ...ipc.DialOption) (*Bus, error) {
 	return New(conn), nil
 }
 
-// New makes a bus of a connection, which it owns from here on.
+// New creates a bus that uses conn and takes ownership of it.
 func New(conn Conn) *Bus {
 	return &Bus{conn: conn, rpc: pb.NewBusClient(conn), errs: wire.Errors(), groups: map[*group]bool{}}
 }
 
-// ReuseMemory makes groups that are joined from here on use the memory of messages
-// again: the body of one is valid until the next call of Next, as it is until the end
-// of a callback in libcpg. It spares clients of bulk data a lot of garbage. It must
-// not be called while a group is joined.
+// ReuseMemory makes groups that are joined later reuse message buffers. A message's
+// body is then valid only until the next call to Next, just as libcpg's is valid only
+// during the callback. This greatly reduces garbage for clients that receive bulk data.
+// ReuseMemory must not be called while a group is joined.
 func (b *Bus) ReuseMemory() { b.reuse = true }
 
 func (b *Bus) err(err error) error {
@@ -108,38 +108,38 @@ func (b *Bus) Groups(ctx context.Context) ([]messaging.GroupInfo, error) {
 	return wire.ToGroups(r), b.err(err)
 }
 
-// Reload makes all nodes change to what their files say, or none.
+// Reload reloads the configuration on all nodes or on none.
 func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	r, err := b.rpc.Reload(ctx, &pb.ReloadRequest{})
 	return messaging.ReloadReport{Changed: r.GetChanged(), Kept: r.GetKept()}, b.err(err)
 }
 
-// ClearStats begins counters anew.
+// ClearStats resets counters.
 func (b *Bus) ClearStats(ctx context.Context, part string) error {
 	_, err := b.rpc.ClearStats(ctx, &pb.ClearStatsRequest{Part: part})
 	return b.err(err)
 }
 
-// KillNode makes another node's daemon end.
+// KillNode makes another node's daemon exit.
 func (b *Bus) KillNode(ctx context.Context, node messaging.NodeID) error {
 	_, err := b.rpc.KillNode(ctx, &pb.KillNodeRequest{Node: uint32(node)})
 	return b.err(err)
 }
 
-// ReopenLogs opens log files anew.
+// ReopenLogs reopens the log files.
 func (b *Bus) ReopenLogs(ctx context.Context) error {
 	_, err := b.rpc.ReopenLogs(ctx, &pb.ReopenLogsRequest{})
 	return b.err(err)
 }
 
-// Dump writes what the daemon recorded and tells where.
+// Dump writes the flight recorder's data to a file and returns its path.
 func (b *Bus) Dump(ctx context.Context) (string, error) {
 	r, err := b.rpc.Dump(ctx, &pb.DumpRequest{})
 	return r.GetPath(), b.err(err)
 }
 
-// WatchCmap gives keys and their changes. The stream itself is the queue: a
-// reader that does not read is cut off by the daemon.
+// WatchCmap watches keys for changes. Changes are buffered only in the stream, and the
+// daemon disconnects a watcher that does not read.
 func (b *Bus) WatchCmap(ctx context.Context, prefix string) (messaging.CmapWatch, error) {
 	wctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stream, err := b.rpc.WatchCmap(wctx, &pb.WatchCmapRequest{Prefix: prefix})
@@ -180,7 +180,7 @@ func (w *cmapWatch) run(ctx context.Context, b *Bus, stream grpc.ServerStreaming
 	}
 }
 
-// Next returns the changes that came, waiting for some.
+// Next returns the pending changes, waiting until there are some.
 func (w *cmapWatch) Next(ctx context.Context) ([]messaging.CmapChange, error) {
 	select {
 	case cs := <-w.changes:
@@ -205,7 +205,7 @@ func (b *Bus) Shutdown(ctx context.Context) error {
 	return b.err(err)
 }
 
-// WatchQuorum gives the view and its changes.
+// WatchQuorum watches the quorum view.
 func (b *Bus) WatchQuorum(ctx context.Context) (messaging.QuorumWatch, error) {
 	wctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stream, err := b.rpc.WatchQuorum(wctx, &pb.WatchQuorumRequest{})
@@ -220,12 +220,12 @@ func (b *Bus) WatchQuorum(ctx context.Context) (messaging.QuorumWatch, error) {
 
 type watch struct {
 	cancel context.CancelFunc
-	views  chan messaging.QuorumView // the newest one that was not read
+	views  chan messaging.QuorumView // holds the latest unread view
 	ended  chan struct{}
 	err    error // set before ended is closed
 }
 
-// run keeps the newest view: one that nobody read makes room for the next.
+// run receives views, replacing any unread view with the newer one.
 func (w *watch) run(b *Bus, stream grpc.ServerStreamingClient[pb.WatchQuorumResponse]) {
 	defer close(w.ended)
 	for {
@@ -242,7 +242,7 @@ func (w *watch) run(b *Bus, stream grpc.ServerStreamingClient[pb.WatchQuorumResp
 	}
 }
 
-// Next returns the newest view that was not returned yet, waiting for one.
+// Next returns the latest view, waiting if it has already been returned.
 func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	select {
 	case v := <-w.views:

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/messaging/server"
 )
 
-// serve offers an engine at a socket until stop is called.
+// serve serves an engine on a socket until stop is called.
 func serve(t testing.TB, e *engine.Engine, path string) (stop func()) {
 	t.Helper()
 	lis, err := ipc.Listen(path)
@@ -41,7 +41,7 @@ func serve(t testing.TB, e *engine.Engine, path string) (stop func()) {
 	}
 }
 
-// serveOne starts a ring of one node and offers it at a socket.
+// serveOne starts a single-node ring and serves it on a socket.
 func serveOne(t *testing.T) (l *conformance.Lab, path string) {
 	t.Helper()
 	l = conformance.NewLab(t, 1)
@@ -73,8 +73,8 @@ func TestBusConformsWhereMemoryIsReused(t *testing.T) {
 	})
 }
 
-// Messages of all sizes stay whole until the next one is asked for, however far
-// ahead the client has received.
+// A message of any size must stay intact until the next call to Next, however far the
+// client has read ahead.
 func TestReusedMemoryIsNotWrittenWhileItIsRead(t *testing.T) {
 	_, path := serveOne(t)
 	b := dial(t, path)
@@ -88,7 +88,7 @@ func TestReusedMemoryIsNotWrittenWhileItIsRead(t *testing.T) {
 	go func() {
 		for i := range count {
 			if err := g.Multicast(t.Context(), body(i)); err != nil {
-				return // the reader learns why
+				return // the reader reports the error
 			}
 		}
 	}()
@@ -99,7 +99,7 @@ func TestReusedMemoryIsNotWrittenWhileItIsRead(t *testing.T) {
 		}
 		if m, ok := ev.(*messaging.Message); ok {
 			if i%50 == 0 {
-				runtime.Gosched() // others may receive meanwhile
+				runtime.Gosched() // let the receiving goroutine run
 			}
 			if !bytes.Equal(m.Body, body(i)) {
 				t.Fatalf("message %d of %d bytes differs from what was sent", i, len(m.Body))
@@ -167,12 +167,12 @@ func TestDaemonGoneEndsGroupsAndComesBack(t *testing.T) {
 		}
 	}
 	if _, err := b.Join(t.Context(), "g"); err != nil {
-		t.Errorf("join anew: %v", err)
+		t.Errorf("join again: %v", err)
 	}
 }
 
-// TestClientThatDoesNotReadIsCutOff: its process stops reading from the socket.
-// The daemon takes it out of the group; the others go on meanwhile.
+// When a client stops reading from its socket, the daemon must remove it from the group
+// without blocking the other members.
 func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 	l, path := serveOne(t)
 	join := func(b messaging.Bus) messaging.Group {
@@ -185,9 +185,9 @@ func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 	sender := join(l.Nodes[1].Bus)
 	reader, sleeper := join(dial(t, path)), join(dial(t, path))
 	conformance.Read(t, sender, func(ev messaging.Event) bool { return conformance.Members(ev) == 3 })
-	ahead := make(chan struct{}, 10_000) // the sender does not outrun the reader
+	ahead := make(chan struct{}, 10_000) // keeps the sender from outrunning the reader
 	done := make(chan struct{})
-	go func() { // until the sleeper is gone
+	go func() { // read until the sleeper has been removed
 		defer close(done)
 		gone := func(ev messaging.Event) bool {
 			cc, ok := ev.(*messaging.ConfigChange)
@@ -220,13 +220,14 @@ func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 		}
 		break
 	}
-	// What had left the daemon before is still to be read, then it ends.
+	// The sleeper first reads the events that the daemon had already sent, and then
+	// gets the error.
 	var err error
 	for err == nil {
 		_, err = sleeper.Next(t.Context())
 	}
 	if !errors.Is(err, messaging.ErrCutOff) {
-		t.Errorf("the sleeper wakes with %v", err)
+		t.Errorf("the sleeper's Next returned %v", err)
 	}
 }
 
@@ -268,8 +269,8 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// The generated client must not come to gRPC by an option that it sets. The group is
-// one for which the server has to know its caller.
+// No call option of the generated client may force the stream onto gRPC. The test uses
+// a group for which the server checks the caller's credentials.
 func TestGroupsHaveDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

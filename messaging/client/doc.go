@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package client is the messaging layer over the daemon's socket: the same
-// [messaging.Bus] that the engine has in process.
+// Package client implements [messaging.Bus] over the daemon's socket. It behaves like
+// the engine's in-process bus.
 //
-// The connection is made at the first call and again after the daemon was away.
-// A group does not survive that: its calls end with [messaging.ErrClosed], and
-// the caller joins anew.
+// The connection is established on the first call, and again after the daemon has
+// restarted. Group memberships do not survive a restart: their calls fail with
+// [messaging.ErrClosed], and the caller must join again.
 package client

@@ -5,7 +5,7 @@ package client
 
 import "github.com/quorate/quorate/messaging"
 
-// Direct tells whether the stream of a group has a connection of its own.
+// Direct reports whether a group's stream has its own connection.
 func Direct(g messaging.Group) bool {
 	own, ok := g.(*group)
 	return ok && own.direct != nil

@@ -10,14 +10,14 @@ import (
 	"github.com/quorate/quorate/messaging/server/wire"
 )
 
-// A frame has the memory that the bodies of some messages lie in. It is given back
-// when all its users are done: the receiver, and the readers of the messages.
+// A frame is a reference-counted buffer that holds the bodies of several messages. It
+// is freed when the receiving goroutine and the readers of all its messages are done.
 type frame struct {
 	ipc.Memory
 	users atomic.Int32
 }
 
-// A lent is a set of events that is received into the memory of a frame.
+// A lent is a batch of events that is received into a frame's buffer.
 type lent struct {
 	*wire.Deliveries
 	*frame
@@ -25,14 +25,14 @@ type lent struct {
 
 var _ ipc.Lender = lent{}
 
-// newFrame gives a frame with one user.
+// newFrame returns a frame with one user.
 func newFrame() *frame {
 	f := &frame{}
 	f.users.Store(1)
 	return f
 }
 
-// done says that a user is done with the bodies. Without a frame it does nothing.
+// done releases one reference. It does nothing if f is nil.
 func (f *frame) done() {
 	if f != nil && f.users.Add(-1) == 0 {
 		f.Free()

@@ -18,19 +18,19 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// eventsAhead bounds the events read ahead of the caller; what is behind waits in
-// the daemon, which cuts off a reader that does not read.
+// eventsAhead limits how many events are read ahead of the caller. Further events wait
+// in the daemon, which disconnects a reader that falls too far behind.
 const eventsAhead = 256
 
 type joinStream = grpc.BidiStreamingClient[pb.JoinRequest, pb.JoinResponse]
 
-// A group is one membership over a stream. One goroutine receives; where the
-// stream is not direct, another sends.
+// A group is one membership over a stream. One goroutine receives events. Unless the
+// stream is direct, another sends messages.
 type group struct {
 	bus     *Bus
 	stream  joinStream
 	direct  *ipc.DirectStream // nil over gRPC
-	sending chan struct{}     // has room for the one whose parts go out on a direct stream
+	sending chan struct{}     // semaphore held while a message is sent on a direct stream
 	cancel  context.CancelFunc
 	self    messaging.MemberID
 	out     chan request
@@ -38,18 +38,18 @@ type group struct {
 	ended   chan struct{}
 	err     error // set before ended is closed
 
-	reuse bool   // of the memory of messages
-	read  *frame // has what Next gave last; nil where memory is not reused
+	reuse bool   // reuse message buffers
+	read  *frame // buffer of the last event returned by Next, or nil
 }
 
-// An event is on its way to the caller. Where memory is reused, frame has that of a
-// message.
+// An event is queued for the caller. If buffers are reused, frame holds the message's
+// body.
 type event struct {
 	messaging.Event
 	frame *frame
 }
 
-// A request is a message to send, or the wish to leave.
+// A request is a message to send or a request to leave.
 type request struct {
 	body  []byte
 	leave bool
@@ -58,7 +58,7 @@ type request struct {
 // Join makes the caller a member of a group.
 func (b *Bus) Join(ctx context.Context, name string) (messaging.Group, error) {
 	sctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, cancel) // until the first answer
+	stop := context.AfterFunc(ctx, cancel) // ctx applies only until the first response
 	g := &group{bus: b, cancel: cancel, out: make(chan request), sending: make(chan struct{}, 1), events: make(chan event, eventsAhead), ended: make(chan struct{}), reuse: b.reuse}
 	err := g.open(sctx, name)
 	if err == nil && !stop() {
@@ -114,14 +114,14 @@ func (b *Bus) forget(g *group) {
 	delete(b.groups, g)
 }
 
-// receive hands events on and puts the parts of large messages together.
+// receive queues events for the caller and reassembles large messages.
 func (g *group) receive() {
 	defer g.cancel()
 	defer g.bus.forget(g)
 	defer close(g.ended)
 	var parts []byte
 	var ds wire.Deliveries
-	var f *frame // nil where memory is not reused
+	var f *frame // nil unless buffers are reused
 	for {
 		if f.done(); g.reuse {
 			f = newFrame()
@@ -161,12 +161,12 @@ func (g *group) receive() {
 				return
 			}
 		}
-		clear(ds) // nothing is kept for the memory of these
+		clear(ds) // do not keep the bodies reachable
 	}
 }
 
-// deliveries receives events, into a frame if there is one; it may use the memory of
-// the last ones.
+// deliveries receives a batch of events, into f if it is not nil. It may reuse the
+// storage of last.
 func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
 	if g.direct == nil {
 		r, err := g.stream.Recv()
@@ -180,7 +180,7 @@ func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, err
 	return last, err
 }
 
-// closedBy says that a group or watch is over, and why.
+// closedBy returns the error for a group or watch that ended because of err.
 func closedBy(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return messaging.ErrClosed
@@ -191,7 +191,7 @@ func closedBy(err error) error {
 	return fmt.Errorf("%w: %w", messaging.ErrClosed, err)
 }
 
-// send transmits what Multicast handed over, in parts.
+// send transmits the messages queued by Multicast, splitting them into parts.
 func (g *group) send() {
 	for {
 		select {
@@ -205,7 +205,7 @@ func (g *group) send() {
 			for body := r.body; ; {
 				req, rest := nextPart(body)
 				if err := g.stream.Send(&pb.JoinRequest{Step: &pb.JoinRequest_Multicast{Multicast: &pb.Multicast{Body: req.Body, More: req.More}}}); err != nil {
-					return // the receiver learns why
+					return // the receiving goroutine reports the error
 				}
 				if body = rest; len(body) == 0 {
 					break
@@ -215,15 +215,15 @@ func (g *group) send() {
 	}
 }
 
-// nextPart gives the request for the first part of a body, and what is left.
+// nextPart returns the request for the first part of body, and the remainder.
 func nextPart(body []byte) (req *wire.Request, rest []byte) {
 	part := body[:min(len(body), wire.MaxPart)]
 	rest = body[len(part):]
 	return &wire.Request{Body: part, More: len(rest) > 0}, rest
 }
 
-// sendDirect sends a message in the caller's goroutine. Once its first part is
-// sent the others follow, whatever becomes of ctx.
+// sendDirect sends a message from the caller's goroutine. Once the first part has been
+// sent, it sends the rest even if ctx is canceled.
 func (g *group) sendDirect(ctx context.Context, body []byte) error {
 	select {
 	case g.sending <- struct{}{}:
@@ -235,7 +235,7 @@ func (g *group) sendDirect(ctx context.Context, body []byte) error {
 		req, rest := nextPart(body)
 		err := g.direct.SendContext(ctx, req)
 		if errors.Is(err, io.EOF) {
-			<-g.ended // the receiver learns why
+			<-g.ended // the receiving goroutine sets the error
 			return g.err
 		}
 		if body = rest; err != nil || len(body) == 0 {
@@ -248,7 +248,7 @@ func (g *group) sendDirect(ctx context.Context, body []byte) error {
 // Self is the id of this membership.
 func (g *group) Self() messaging.MemberID { return g.self }
 
-// Multicast hands body to the daemon; it waits while the stream is full.
+// Multicast passes body to the daemon. It blocks while the stream is full.
 func (g *group) Multicast(ctx context.Context, body []byte) error {
 	if len(body) > messaging.MaxMessage {
 		return fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
@@ -262,7 +262,7 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 	return g.sendDirect(ctx, body)
 }
 
-// over tells why the membership has ended, or nil.
+// over returns the reason why the membership ended, or nil if it has not.
 func (g *group) over() error {
 	select {
 	case <-g.ended:
@@ -273,7 +273,7 @@ func (g *group) over() error {
 }
 
 func (g *group) hand(ctx context.Context, r request) error {
-	if err := g.over(); err != nil { // rather than a sender that has not noticed
+	if err := g.over(); err != nil { // the sending goroutine may not have noticed the end yet
 		return err
 	}
 	select {
@@ -299,7 +299,7 @@ func (g *group) Next(ctx context.Context) (messaging.Event, error) {
 	case ev := <-g.events:
 		return g.give(ev), nil
 	case <-g.ended:
-		// What was received before the end is still to be read.
+		// Return the events received before the end first.
 		select {
 		case ev := <-g.events:
 			return g.give(ev), nil
@@ -311,7 +311,7 @@ func (g *group) Next(ctx context.Context) (messaging.Event, error) {
 	}
 }
 
-// give keeps the memory of an event until the next one is asked for.
+// give returns an event and keeps its buffer until the next call to Next.
 func (g *group) give(ev event) messaging.Event {
 	g.read = ev.frame
 	return ev.Event
@@ -320,7 +320,7 @@ func (g *group) give(ev event) messaging.Event {
 // Leave ends the membership.
 func (g *group) Leave(ctx context.Context) error {
 	defer g.cancel()
-	if err := g.wish(ctx); err != nil {
+	if err := g.requestLeave(ctx); err != nil {
 		if errors.Is(err, messaging.ErrClosed) {
 			return nil
 		}
@@ -330,15 +330,15 @@ func (g *group) Leave(ctx context.Context) error {
 		select {
 		case <-g.ended:
 			return nil
-		case <-g.events: // nobody reads them any more
+		case <-g.events: // discard the remaining events
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
-// wish tells the daemon that this member leaves.
-func (g *group) wish(ctx context.Context) error {
+// requestLeave tells the daemon that this member is leaving.
+func (g *group) requestLeave(ctx context.Context) error {
 	if g.direct == nil {
 		return g.hand(ctx, request{leave: true})
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of a key, as in corosync's map.
+// Limits on the length of a key, as in corosync.
 const (
 	MinKeyLen = 3
 	MaxKeyLen = 255
@@ -25,12 +25,12 @@ const maxEntries = 1 << 16
 
 // Errors of the map.
 var (
-	// ErrKey: a key is too short, too long or holds a character that keys may
-	// not have.
+	// ErrKey indicates that a key is too short or too long, or contains an invalid
+	// character.
 	ErrKey = fmt.Errorf("%w: cmap key", messaging.ErrInvalid)
-	// ErrType: a type is unknown, or the value does not fit it.
+	// ErrType indicates that a type is unknown or that a value is invalid for its type.
 	ErrType = fmt.Errorf("%w: cmap type or value", messaging.ErrInvalid)
-	// ErrFull: the map holds as many keys as it may.
+	// ErrFull indicates that the map has reached its limit of keys or watches.
 	ErrFull = fmt.Errorf("%w: too many keys in cmap", messaging.ErrInvalid)
 )
 
@@ -41,10 +41,10 @@ type Map struct {
 	watches []*Watch                       // guarded by mu
 }
 
-// New gives an empty map.
+// New returns an empty map.
 func New() *Map { return &Map{entries: map[string]messaging.CmapEntry{}} }
 
-// Set stores a key, replacing one of the same name whatever its type.
+// Set stores an entry, replacing any entry with the same key, even one of another type.
 func (m *Map) Set(e messaging.CmapEntry) error {
 	if err := check(e); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (m *Map) deleteLocked(key string) {
 	}
 }
 
-// SetAll stores several keys; the first bad one ends it.
+// SetAll stores several entries. It stops at the first error.
 func (m *Map) SetAll(es []messaging.CmapEntry) error {
 	for _, e := range es {
 		if err := m.Set(e); err != nil {
@@ -124,7 +124,7 @@ func (m *Map) prefixLocked(prefix string) []messaging.CmapEntry {
 	return out
 }
 
-// Delete removes one key; it tells whether it was there.
+// Delete removes one key and reports whether it existed.
 func (m *Map) Delete(key string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -133,7 +133,7 @@ func (m *Map) Delete(key string) bool {
 	return ok
 }
 
-// DeletePrefix removes all keys that begin with prefix and tells how many.
+// DeletePrefix removes all keys that begin with prefix and returns their number.
 func (m *Map) DeletePrefix(prefix string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -144,7 +144,7 @@ func (m *Map) DeletePrefix(prefix string) int {
 	return len(gone)
 }
 
-// CheckKey tells whether key may name an entry.
+// CheckKey returns an error if key is not a valid key.
 func CheckKey(key string) error {
 	if len(key) < MinKeyLen || len(key) > MaxKeyLen {
 		return fmt.Errorf("%w: %q has %d characters, %d to %d are allowed", ErrKey, key, len(key), MinKeyLen, MaxKeyLen)
@@ -152,13 +152,13 @@ func CheckKey(key string) error {
 	for _, r := range key {
 		ok := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-/:", r)
 		if !ok {
-			return fmt.Errorf("%w: %q holds the character %q", ErrKey, key, r)
+			return fmt.Errorf("%w: %q contains the invalid character %q", ErrKey, key, r)
 		}
 	}
 	return nil
 }
 
-// CheckValue tells whether value fits the type.
+// CheckValue returns an error if value is not valid for the type.
 func CheckValue(typ, value string) error {
 	var err error
 	switch typ {
@@ -179,17 +179,17 @@ func CheckValue(typ, value string) error {
 		return fmt.Errorf("%w: unknown type %q", ErrType, typ)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %q is no %s", ErrType, value, typ)
+		return fmt.Errorf("%w: %q is not a valid %s", ErrType, value, typ)
 	}
 	return nil
 }
 
-// Str makes an entry of type str.
+// Str returns an entry of type str.
 func Str(key, value string) messaging.CmapEntry {
 	return messaging.CmapEntry{Key: key, Type: "str", Value: value}
 }
 
-// Uint makes an entry of an unsigned type of the given width in bits.
+// Uint returns an entry of the unsigned type with the given width in bits.
 func Uint(key string, bits int, value uint64) messaging.CmapEntry {
 	return messaging.CmapEntry{Key: key, Type: "u" + strconv.Itoa(bits), Value: strconv.FormatUint(value, 10)}
 }

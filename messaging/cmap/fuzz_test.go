@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// FuzzSet: a key is stored as it was given, or refused with a reason and no trace.
+// FuzzSet checks that an entry is either stored unchanged or rejected with an error and
+// not stored.
 func FuzzSet(f *testing.F) {
 	f.Add("totem.token", "u32", "1000")
 	f.Add("a-b/c:d_e", "bin", "00ff")

@@ -12,26 +12,26 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of watches.
+// Limits on watches.
 const (
 	maxWatches = 1024
-	// maxPending is how many changes may wait for one reader beside those that it
-	// began with; one that falls behind further is cut off.
+	// maxPending is how many changes may be queued for a watcher in addition to its
+	// initial keys. A watcher that falls further behind is disconnected.
 	maxPending = maxEntries
 )
 
-// A Watch is a running watch of keys. It gives the keys as they are, each as one
-// that was added, then each change, in the order in which they happened.
+// A Watch follows changes to keys. It first reports the existing keys as added, and
+// then every change in order.
 type Watch struct {
 	m       *Map
 	prefix  string
 	mu      sync.Mutex
 	pending []messaging.CmapChange // guarded by mu
-	err     error                  // guarded by mu; why it ended
-	signal  chan struct{}          // has room for one
+	err     error                  // guarded by mu; why the watch ended
+	signal  chan struct{}          // has capacity 1
 }
 
-// Watch begins a watch of the keys that begin with prefix.
+// Watch starts watching the keys that begin with prefix.
 func (m *Map) Watch(prefix string) (*Watch, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -47,8 +47,8 @@ func (m *Map) Watch(prefix string) (*Watch, error) {
 	return w, nil
 }
 
-// tellLocked hands a change to those who watch the key. The caller holds m.mu,
-// so that all watches see the changes in one order.
+// tellLocked queues a change for the watches that match its key. The caller holds m.mu,
+// so that all watches see changes in the same order.
 func (m *Map) tellLocked(ev messaging.CmapEvent, e messaging.CmapEntry) {
 	for _, w := range m.watches {
 		if strings.HasPrefix(e.Key, w.prefix) {
@@ -78,8 +78,8 @@ func (w *Watch) wakeLocked() {
 	}
 }
 
-// Next gives what happened since the last call, waiting for it. The first call
-// gives the present keys, without waiting, even if there are none.
+// Next returns the changes since the last call, waiting until there are some. The first
+// call returns the existing keys immediately, even if there are none.
 func (w *Watch) Next(ctx context.Context) ([]messaging.CmapChange, error) {
 	select {
 	case <-ctx.Done():
@@ -89,7 +89,7 @@ func (w *Watch) Next(ctx context.Context) ([]messaging.CmapChange, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err != nil {
-		w.wakeLocked() // for the next call
+		w.wakeLocked() // so that the next call returns the error too
 		return nil, w.err
 	}
 	out := w.pending
@@ -97,8 +97,7 @@ func (w *Watch) Next(ctx context.Context) ([]messaging.CmapChange, error) {
 	return out, nil
 }
 
-// Close ends the watch; a call of Next that waits ends with
-// [messaging.ErrClosed].
+// Close ends the watch. A blocked call to Next returns [messaging.ErrClosed].
 func (w *Watch) Close() error {
 	w.m.mu.Lock()
 	w.m.watches = slices.DeleteFunc(w.m.watches, func(x *Watch) bool { return x == w })
@@ -112,8 +111,8 @@ func (w *Watch) Close() error {
 	return nil
 }
 
-// Replace makes the keys below the prefixes be these: a key that stays as it is
-// counts as no change.
+// Replace replaces all keys under the prefixes with es. Entries that stay the same are
+// not reported as changes.
 func (m *Map) Replace(prefixes []string, es []messaging.CmapEntry) error {
 	for _, e := range es {
 		if err := check(e); err != nil {

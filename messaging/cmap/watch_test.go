@@ -33,7 +33,7 @@ func set(t testing.TB, m *Map, kv ...string) {
 	}
 }
 
-func TestWatchGivesThePresentThenEachChange(t *testing.T) {
+func TestWatchReturnsExistingKeysThenChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New()
 		set(t, m, "a.one", "1", "b.one", "1")
@@ -73,11 +73,11 @@ func TestWatchGivesThePresentThenEachChange(t *testing.T) {
 		if err := <-ended; !errors.Is(err, messaging.ErrClosed) {
 			t.Errorf("a waiting reader ends with %v", err)
 		}
-		set(t, m, "a.late", "1") // nobody watches any more
+		set(t, m, "a.late", "1") // must not affect the closed watch
 	})
 }
 
-func TestWatchOfNothingTellsSoAtOnce(t *testing.T) {
+func TestWatchWithoutKeysReturnsImmediately(t *testing.T) {
 	w, err := New().Watch("none.")
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestWatchThatIsNotReadIsCutOff(t *testing.T) {
 	}
 }
 
-// TestReplayOfAWatchIsTheMap: who applies all changes has the map.
+// Applying all changes from a watch must reproduce the map.
 func TestReplayOfAWatchIsTheMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := New()
@@ -148,7 +148,7 @@ func TestReplayOfAWatchIsTheMap(t *testing.T) {
 		for _, c := range cs {
 			_, there := have.Get(c.Entry.Key)
 			if there != (c.Event != messaging.CmapAdded) {
-				t.Fatalf("%v of a key that is there: %v", c, there)
+				t.Fatalf("got %v, but key exists = %v", c, there)
 			}
 			if c.Event == messaging.CmapDeleted {
 				have.Delete(c.Entry.Key)

@@ -18,32 +18,31 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// DefaultThreshold is the least length of a body that is packed, in bytes, unless
-// another is set.
+// DefaultThreshold is the default minimum size of a body to be compressed, in bytes.
 const DefaultThreshold = 100
 
-// ErrMalformed tells that a body cannot be unpacked.
+// ErrMalformed indicates that a body cannot be decompressed.
 var ErrMalformed = errors.New("compress: malformed body")
 
-// The formats of packed bodies; their numbers stand on the wire.
+// The compression formats. These numbers are part of the wire format.
 const (
 	formatZlib = 1
 	formatLZ4  = 2
 	formatZstd = 7
 )
 
-// A Packer packs bodies in one way. It is safe for concurrent use.
+// A Packer compresses bodies with one model. It is safe for concurrent use.
 type Packer struct {
 	format    byte
 	threshold int
-	// pack appends to dst, which has room for less than src; ok is false where that
-	// does not suffice.
+	// pack appends the compressed src to dst, which has less spare capacity than
+	// len(src). ok is false if the result does not fit.
 	pack func(dst, src []byte) (out []byte, ok bool)
 }
 
-// New makes the packer of a model: zlib, lz4, lz4hc or zstd. Level 0 is the model's
-// default, one above its greatest counts as that; lz4 has none. Threshold 0 is
-// [DefaultThreshold].
+// New creates a Packer for the model zlib, lz4, lz4hc or zstd. Level 0 selects the
+// model's default, and levels above its maximum select the maximum. lz4 has no levels.
+// Threshold 0 selects [DefaultThreshold].
 func New(model string, level, threshold int) (*Packer, error) {
 	p := &Packer{threshold: threshold}
 	if threshold == 0 {
@@ -68,7 +67,7 @@ func New(model string, level, threshold int) (*Packer, error) {
 		}
 		p.format, p.pack = formatZstd, func(dst, src []byte) ([]byte, bool) { return w.EncodeAll(src, dst), true }
 	default:
-		return nil, fmt.Errorf("compress: no model %q: use zlib, lz4, lz4hc or zstd", model)
+		return nil, fmt.Errorf("compress: unknown model %q: use zlib, lz4, lz4hc or zstd", model)
 	}
 	return p, nil
 }
@@ -102,7 +101,7 @@ func zlibPacker(level int) func(dst, src []byte) ([]byte, bool) {
 		if ok {
 			w.Reset(b)
 		} else {
-			w, _ = zlib.NewWriterLevel(b, level) // the level is one
+			w, _ = zlib.NewWriterLevel(b, level) // level is valid
 		}
 		defer pool.Put(w)
 		_, err := w.Write(src)
@@ -111,10 +110,11 @@ func zlibPacker(level int) func(dst, src []byte) ([]byte, bool) {
 	}
 }
 
-// Pack gives a packed body, or nil where it is too short, or would be no shorter.
-// No packer packs nothing.
+// Pack returns the compressed body. It returns nil if body is below the threshold, if
+// compression does not make it shorter, or if p is nil.
 //
-// Layout: format u8 · length of the body uvarint · what the format makes of it.
+// The layout is the format (one byte), the original length (a uvarint), and the
+// compressed data.
 func (p *Packer) Pack(body []byte) []byte {
 	if p == nil || len(body) < p.threshold || len(body) < 2 {
 		return nil
@@ -128,7 +128,8 @@ func (p *Packer) Pack(body []byte) []byte {
 	return out
 }
 
-// Size is how long a packed body is unpacked, as it states; 0 where that cannot be.
+// Size returns the original length that a compressed body states, or 0 if that is
+// invalid.
 func Size(packed []byte) int {
 	_, size, _ := split(packed)
 	return size
@@ -145,12 +146,12 @@ func split(packed []byte) (format byte, size int, data []byte) {
 	return packed[0], int(n), packed[1+used:]
 }
 
-// unzstd reads without more memory than the body has.
+// unzstd returns a decoder that never writes beyond the capacity of its output buffer.
 var unzstd = sync.OnceValues(func() (*zstd.Decoder, error) {
 	return zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(messaging.MaxMessage), zstd.WithDecoderLowmem(true))
 })
 
-// Unpack gives the body.
+// Unpack decompresses a body.
 func Unpack(packed []byte) ([]byte, error) {
 	format, size, data := split(packed)
 	if size == 0 {
@@ -174,7 +175,7 @@ func Unpack(packed []byte) ([]byte, error) {
 		err = fmt.Errorf("format %d", format)
 	}
 	if err == nil && n != size {
-		err = errors.New("it ends early")
+		err = errors.New("the data is shorter than stated")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %d of %d bytes: %w", ErrMalformed, n, size, err)
@@ -182,7 +183,8 @@ func Unpack(packed []byte) ([]byte, error) {
 	return out, nil
 }
 
-// unzlib fills out; there must be nothing more, and the checksum must fit.
+// unzlib decompresses data into out. The data must fill out exactly and have a valid
+// checksum.
 func unzlib(out, data []byte) (int, error) {
 	r, err := zlib.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -193,7 +195,7 @@ func unzlib(out, data []byte) (int, error) {
 		return n, err
 	}
 	if more, err := r.Read(make([]byte, 1)); more > 0 || err != io.EOF {
-		return n + more, errors.Join(errors.New("it does not end there"), err)
+		return n + more, errors.Join(errors.New("the data does not end at the stated length"), err)
 	}
 	return n, nil
 }

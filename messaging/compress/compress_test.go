@@ -35,7 +35,7 @@ func noise(n int) []byte {
 	return b
 }
 
-func TestBodiesComeBackAsTheyWere(t *testing.T) {
+func TestCompressionRoundTrip(t *testing.T) {
 	text := bytes.Repeat([]byte("<nvpair id=\"a\" name=\"b\"/>"), 2000)
 	for _, model := range models {
 		for _, level := range []int{0, 1, 5, 9, 99} {
@@ -43,7 +43,7 @@ func TestBodiesComeBackAsTheyWere(t *testing.T) {
 			for _, body := range [][]byte{text[:2*DefaultThreshold], text, make([]byte, 1<<20)} {
 				packed := p.Pack(body)
 				if packed == nil || len(packed) >= len(body) || Size(packed) != len(body) {
-					t.Fatalf("%s %d: %d bytes of %d, which state %d", model, level, len(packed), len(body), Size(packed))
+					t.Fatalf("%s %d: compressed to %d bytes from %d, stated size %d", model, level, len(packed), len(body), Size(packed))
 				}
 				if got, err := Unpack(packed); err != nil || !bytes.Equal(got, body) {
 					t.Fatalf("%s %d: %d of %d bytes, %v", model, level, len(got), len(body), err)
@@ -53,7 +53,7 @@ func TestBodiesComeBackAsTheyWere(t *testing.T) {
 	}
 }
 
-func TestWhatWouldNotBeShorterIsNotPacked(t *testing.T) {
+func TestIncompressibleBodiesAreNotPacked(t *testing.T) {
 	for _, model := range models {
 		p := packer(t, model, 0, 0)
 		for name, body := range map[string][]byte{"empty": nil, "short": make([]byte, DefaultThreshold-1), "noise": noise(10000)} {
@@ -69,16 +69,16 @@ func TestWhatWouldNotBeShorterIsNotPacked(t *testing.T) {
 		}
 	}
 	if got := (*Packer)(nil).Pack(make([]byte, 1000)); got != nil {
-		t.Errorf("no packer made %d bytes", len(got))
+		t.Errorf("a nil Packer returned %d bytes", len(got))
 	}
 	if _, err := New("lzo2", 0, 0); err == nil {
-		t.Error("lzo2 is a model")
+		t.Error("the model lzo2 was accepted")
 	}
 }
 
-// A body that is longer than it says is refused, and does not cost the memory that
-// it would take.
-func TestBombsAreRefusedUnread(t *testing.T) {
+// A body that is longer than it states must be rejected without allocating its real
+// size.
+func TestDecompressionBombsAreRejected(t *testing.T) {
 	zeros := make([]byte, messaging.MaxMessage)
 	for _, model := range []string{"zlib", "lz4", "zstd"} {
 		packed := packer(t, model, 0, 0).Pack(zeros)
@@ -94,7 +94,7 @@ func TestBombsAreRefusedUnread(t *testing.T) {
 	}
 	huge := binary.AppendUvarint([]byte{formatZstd}, messaging.MaxMessage+1)
 	if _, err := Unpack(append(huge, 1, 2, 3)); !errors.Is(err, ErrMalformed) || Size(huge) != 0 {
-		t.Errorf("more than a message may have: %v", err)
+		t.Errorf("stated size above MaxMessage: %v", err)
 	}
 }
 
@@ -105,7 +105,8 @@ func seeds(t testing.TB) (out [][]byte) {
 	return out
 }
 
-// FuzzUnpack: no input panics or gives another length than it states.
+// FuzzUnpack checks that no input panics or decompresses to a length other than the
+// stated one.
 func FuzzUnpack(f *testing.F) {
 	for _, b := range seeds(f) {
 		f.Add(b)
@@ -116,10 +117,10 @@ func FuzzUnpack(f *testing.F) {
 func unpacks(t testing.TB, b []byte) {
 	t.Helper()
 	if Size(b) > 1<<20 {
-		return // is checked above, and slow
+		return // slow, and covered by the test above
 	}
 	if out, err := Unpack(b); err == nil && len(out) != Size(b) {
-		t.Fatalf("%d bytes, stated are %d", len(out), Size(b))
+		t.Fatalf("got %d bytes, stated size %d", len(out), Size(b))
 	}
 }
 

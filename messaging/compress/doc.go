@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package compress makes the bodies of messages smaller.
+// Package compress compresses message bodies.
 //
-// A packed body tells how it was made and how long it is unpacked, so that every
-// node reads what any other wrote, whatever their files say. It comes from a node
-// that may be broken: no more is allocated than the length that it states, which
-// is bounded, and no more is unpacked.
+// A compressed (packed) body records its format and its original length, so every node
+// can read it regardless of its own configuration. The sender may be faulty, so the
+// stated length is checked against a limit, and no more than that is allocated or
+// decompressed.
 package compress

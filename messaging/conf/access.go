@@ -12,14 +12,14 @@ import (
 	"strconv"
 )
 
-// accessDir stands beside corosync.conf; its files have uidgid sections.
+// accessDir is the directory next to corosync.conf whose files contain uidgid sections.
 const accessDir = "uidgid.d"
 
-// maxAccessFiles bounds the files that are read there.
+// maxAccessFiles limits the number of files in accessDir.
 const maxAccessFiles = 1024
 
-// readAccess reads the files of a folder, in the order of their names. There may
-// be no such folder.
+// readAccess reads the files in dir in name order. It is not an error if dir does not
+// exist.
 func readAccess(dir string) ([]Principal, error) {
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -29,7 +29,7 @@ func readAccess(dir string) ([]Principal, error) {
 		return nil, fmt.Errorf("conf: look for uidgid sections: %w", err)
 	}
 	if len(files) > maxAccessFiles {
-		return nil, fmt.Errorf("conf: %s has %d files, %d are read at most", dir, len(files), maxAccessFiles)
+		return nil, fmt.Errorf("conf: %s has %d files, the maximum is %d", dir, len(files), maxAccessFiles)
 	}
 	var out []Principal
 	for _, f := range files {
@@ -50,7 +50,7 @@ func readAccess(dir string) ([]Principal, error) {
 	return out, nil
 }
 
-// accessOf reads the uidgid sections of a file that has nothing else.
+// accessOf parses a file that may contain only uidgid sections.
 func accessOf(file string, text []byte) ([]Principal, error) {
 	root, err := Parse(file, text)
 	if err != nil {
@@ -74,7 +74,7 @@ func accessOf(file string, text []byte) ([]Principal, error) {
 	return b.cfg.Access, errors.Join(all...)
 }
 
-// subsystem takes a logger_subsys section.
+// subsystem handles a logger_subsys section.
 func (b *builder) subsystem(s *Section) {
 	state := func(name string) Switch {
 		switch v := value(s, name); {
@@ -91,8 +91,8 @@ func (b *builder) subsystem(s *Section) {
 	})
 }
 
-// The bounds of nice values, of which the least is the greatest priority, and of
-// the priorities of real-time threads.
+// The ranges of nice values and of real-time priorities. A lower nice value means a
+// higher priority.
 const (
 	MinNice     = -20
 	MaxNice     = 19
@@ -100,16 +100,15 @@ const (
 	MaxRealTime = 99
 )
 
-// An Urgency is how the threads of the daemon are scheduled.
+// An Urgency is the scheduling policy and priority of the daemon's threads.
 type Urgency struct {
-	// RealTime is the priority of the policy SCHED_RR, 0 for the ordinary one.
+	// RealTime is the SCHED_RR priority, or 0 for normal scheduling.
 	RealTime int
-	// Nice is the nice value where real-time scheduling is not wanted, or not to
-	// be had.
+	// Nice is the nice value, used if real-time scheduling is disabled or unavailable.
 	Nice int
 }
 
-// ReadUrgency is what system.sched_rr and system.priority ask for.
+// ReadUrgency interprets system.sched_rr and system.priority.
 func ReadUrgency(schedRR bool, priority string) (Urgency, error) {
 	u := Urgency{Nice: MinNice}
 	value, most, least, what := &u.Nice, MinNice, MaxNice, "a nice value"

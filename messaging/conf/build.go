@@ -51,7 +51,7 @@ func Read(file string, text []byte) (*Config, error) {
 	return c, err
 }
 
-// Build gives a parsed file its meaning. The error joins all faults found.
+// Build interprets a parsed file. The returned error joins all errors found.
 func Build(file string, root *Section) (*Config, error) {
 	b := builder{
 		lines: map[string]int{},
@@ -80,11 +80,11 @@ type builder struct {
 	ifaces  int            // interface sections seen
 	subsys  int            // unnamed logger_subsys sections seen
 	members int            // member sections seen
-	lines   map[string]int // of keys and sections, by their path in the schema
+	lines   map[string]int // line numbers of keys and sections, by schema path
 }
 
-// at is the line of the first of the keys or sections that the file has, or its
-// first line.
+// at returns the line of the first of the given keys or sections that is in the file,
+// or 1 if none is.
 func (b *builder) at(paths ...string) int {
 	for _, p := range paths {
 		if l, ok := b.lines[p]; ok {
@@ -102,8 +102,8 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// section builds one section; path is its path in the schema, prefix that in
-// cmap (they differ where sections are numbered).
+// section interprets one section. path is its path in the schema, and prefix is its
+// path in cmap. They differ for numbered sections.
 func (b *builder) section(s *Section, path, prefix string) {
 	seen := map[string]string{}
 	for _, k := range s.Keys {
@@ -149,7 +149,7 @@ func join(path, name string) string {
 	return path + "." + name
 }
 
-// cmapPrefix is the place of a section in cmap; repeated sections are numbered.
+// cmapPrefix returns the cmap path of a section. Repeated sections are numbered.
 func (b *builder) cmapPrefix(s *Section, path, prefix string) string {
 	base := join(prefix, s.Name)
 	switch path {
@@ -170,7 +170,8 @@ func (b *builder) cmapPrefix(s *Section, path, prefix string) string {
 	return base
 }
 
-// linkNumber is what the section says, or its place among its like.
+// linkNumber returns the link number set in an interface section, or else the section's
+// position among the interface sections.
 func (b *builder) linkNumber(s *Section) int { return linkNumber(s, b.ifaces) }
 
 func linkNumber(s *Section, place int) int {
@@ -200,7 +201,7 @@ func (b *builder) key(k Key, path, prefix string) {
 		b.fault(k.Line, "uidgid: Only uid and gid are allowed items")
 		return
 	case path == "uidgid" && k.Value == "":
-		b.fault(k.Line, "uidgid: %s names nobody", k.Name)
+		b.fault(k.Line, "uidgid: %s has no value", k.Name)
 		return
 	case path == "totem.interface.member" && !known:
 		b.fault(k.Line, "Only memberaddr is allowed in member section")
@@ -220,12 +221,12 @@ func (b *builder) key(k Key, path, prefix string) {
 	}
 	if path == "uidgid" {
 		b.cfg.Access = append(b.cfg.Access, Principal{Group: k.Name == "gid", Name: k.Value, File: b.cfg.File, Line: k.Line})
-		return // the map has the numbers
+		return // cmap gets the numeric IDs later
 	}
 	e := messaging.CmapEntry{Key: join(prefix, k.Name), Type: typ, Value: k.Value}
 	if err := cmap.CheckKey(e.Key); err != nil {
 		if len(e.Key) >= cmap.MinKeyLen {
-			b.warn(k.Line, "key %q cannot be shown in the map: it holds characters that keys may not have", k.Name)
+			b.warn(k.Line, "key %q cannot be stored in cmap because it contains invalid characters", k.Name)
 		}
 	} else if err := cmap.CheckValue(e.Type, e.Value); err == nil {
 		b.cfg.Entries = append(b.cfg.Entries, e)
@@ -233,7 +234,7 @@ func (b *builder) key(k Key, path, prefix string) {
 	b.assign(k, path)
 }
 
-// assign puts a value that passed its rule into the typed configuration.
+// assign stores a validated value in the typed configuration.
 func (b *builder) assign(k Key, path string) {
 	c := b.cfg
 	if path == "totem" {
@@ -281,7 +282,7 @@ func (b *builder) assignTotem(k Key) {
 	case "link_mode":
 		c.LinkMode = k.Value
 	case "rrp_mode":
-		b.warn(k.Line, "rrp_mode is historical: links are used as link_mode says")
+		b.warn(k.Line, "rrp_mode is obsolete and has no effect: use link_mode")
 	case "keyfile":
 		c.Keyfile = k.Value
 	case "key":
@@ -302,7 +303,7 @@ func (b *builder) assignTotem(k Key) {
 	case "knet_mtu":
 		c.KnetMTU = int(num(k.Value).Value)
 		if c.KnetMTU != 0 && (c.KnetMTU < MinMTU || c.KnetMTU > MaxMTU) {
-			b.fault(k.Line, "knet_mtu is %d: give 0, which finds the size out, or %d to %d", c.KnetMTU, MinMTU, MaxMTU)
+			b.fault(k.Line, "knet_mtu is %d: use 0 for automatic discovery, or a value from %d to %d", c.KnetMTU, MinMTU, MaxMTU)
 		}
 	case "knet_pmtud_interval":
 		c.ProbeEvery = num(k.Value)
@@ -322,20 +323,20 @@ func (b *builder) assignTotem(k Key) {
 		c.DSCP = dscpValue(k.Value)
 	case "secauth":
 		if !yes(k.Value) {
-			b.warn(k.Line, "secauth: %s has no effect: packets are always sealed", k.Value)
+			b.warn(k.Line, "secauth: %s has no effect: packets are always encrypted", k.Value)
 		}
 	case "crypto_cipher", "crypto_hash":
 		if k.Value == "none" {
-			b.warn(k.Line, "%s: none has no effect: packets are always sealed by AES-256-GCM", k.Name)
+			b.warn(k.Line, "%s: none has no effect: packets are always encrypted with AES-256-GCM", k.Name)
 		}
 	}
 }
 
-// instead are the models of compression that serve for those of knet that are not
-// to be had: as strong, or as fast.
+// instead maps knet's unsupported compression models to substitutes of similar strength
+// or speed.
 var instead = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
 
-// timerField finds the field of a numeric key of totem, or nil.
+// timerField returns the field for a numeric key of the totem section, or nil.
 func timerField(t *Timers, name string) *Number {
 	return map[string]*Number{
 		"token": &t.Token, "token_coefficient": &t.TokenCoefficient, "token_warning": &t.TokenWarning,
@@ -359,7 +360,7 @@ func (b *builder) iface(s *Section) {
 	f := Interface{Link: b.linkNumber(s), TTL: 1}
 	b.ifaces++
 	if f.Link >= MaxLinks {
-		b.fault(s.Line, "interface section %d exceeds the %d links that are possible", f.Link, MaxLinks)
+		b.fault(s.Line, "interface section %d exceeds the maximum of %d links", f.Link, MaxLinks)
 		return
 	}
 	for _, k := range s.Keys {
@@ -390,7 +391,7 @@ func (b *builder) iface(s *Section) {
 			f.PongCount = num(k.Value)
 		case "knet_transport":
 			if k.Value != "udp" {
-				b.fault(k.Line, "knet_transport %s is not supported: links are carried by udp", k.Value)
+				b.fault(k.Line, "knet_transport %s is not supported: use udp", k.Value)
 			}
 		}
 	}

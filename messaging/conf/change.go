@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// fixed lists the keys that count at the start only, by the path of their
-// section; "*" means all of the section. A reload keeps the value that runs.
+// fixed reports whether a key is read only at startup. path is the path of its section.
+// A reload keeps the running value of such a key.
 func fixed(path, name string) bool {
 	switch path {
 	case "totem":
@@ -36,14 +36,14 @@ func fixed(path, name string) bool {
 	return false
 }
 
-// Reloadable tells whether a change of the key takes effect by a reload.
+// Reloadable reports whether a reload applies a change to the key.
 func Reloadable(section, name string) bool { return !fixed(section, name) }
 
-// A Change is one key that differs between two files. Old or New is "" where
-// the key is not there.
+// A Change is one key that differs between two files. Old or New is "" if the key is
+// absent.
 type Change struct{ Key, Old, New string }
 
-// String tells the change, in the words of an administrator.
+// String describes the change for an administrator.
 func (c Change) String() string {
 	if c.Key == "totem.key" {
 		return c.Key + ": changed"
@@ -78,9 +78,9 @@ func changes(from, to []messaging.CmapEntry) []Change {
 	return out
 }
 
-// Amend gives the configuration that a reload of fresh brings to a node that
-// runs c: fresh, but with c's values of all keys that count at the start only.
-// kept are those that fresh would have changed.
+// Amend returns the configuration that results from reloading fresh on a node that runs
+// c. It is fresh, except that keys that are read only at startup keep their values from
+// c. kept lists the changes that were therefore not applied.
 func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error) {
 	root := fresh.root.clone()
 	keepFixed(root, c.root, "")
@@ -88,21 +88,21 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 		if old := findInterface(c.root, n); old != nil {
 			now := findInterface(root, n)
 			if now == nil {
-				continue // the link goes
+				continue // the link is being removed
 			}
 			keepKeys(now, old, "totem.interface")
 		}
 	}
 	merged, err = Build(fresh.File, root)
 	if err != nil {
-		return nil, nil, fmt.Errorf("together with what cannot change at run time: %w", err)
+		return nil, nil, fmt.Errorf("the file conflicts with settings that cannot change at run time: %w", err)
 	}
 	merged.Access = fresh.Access
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepFixed copies the fixed keys of old into s, section by section. Sections
-// that may come several times are not its business.
+// keepFixed copies the startup-only keys of old into s, recursively. It does not handle
+// repeatable sections.
 func keepFixed(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
@@ -125,7 +125,7 @@ func keepFixed(s, old *Section, path string) {
 	}
 }
 
-// keepKeys takes the fixed keys of s from old.
+// keepKeys replaces the startup-only keys of s with those of old.
 func keepKeys(s, old *Section, path string) {
 	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return fixed(path, k.Name) })
 	for _, k := range old.Keys {
@@ -135,8 +135,8 @@ func keepKeys(s, old *Section, path string) {
 	}
 }
 
-// mergedSub makes one section of all of that name within s, which is how they
-// count; nil where there is none.
+// mergedSub merges all subsections of s that have the given name, which is how they are
+// interpreted, and returns the result. It returns nil if there is none.
 func mergedSub(s *Section, name string) *Section {
 	var first *Section
 	s.Subs = slices.DeleteFunc(s.Subs, func(sub *Section) bool {
@@ -182,9 +182,9 @@ func (s *Section) clone() *Section {
 	return out
 }
 
-// Shared lists what the file says about the whole cluster, sorted by key: what
-// all nodes must agree on. Logging, access rights and paths are each node's own
-// business, and so is the key, which is compared otherwise.
+// Shared returns the cluster-wide settings, on which all nodes must agree, sorted by
+// key. Logging, access rights and paths may differ between nodes. The secret key is
+// left out, because it is compared by its ID.
 func (c *Config) Shared() []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for _, e := range c.Entries {
@@ -198,16 +198,16 @@ func (c *Config) Shared() []messaging.CmapEntry {
 			out = append(out, e)
 		}
 	}
-	// Of a key that stands twice the last counts.
+	// If a key appears twice, the last value wins.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b messaging.CmapEntry) int { return cmp.Compare(a.Key, b.Key) })
 	return slices.CompactFunc(out, func(a, b messaging.CmapEntry) bool { return a.Key == b.Key })
 }
 
-// Digest stands for entries: equal digests, equal entries.
+// Digest returns a hash of entries.
 func Digest(entries []messaging.CmapEntry) [32]byte { return sha256.Sum256(Text(entries)) }
 
-// Text writes entries as lines; [ParseText] reads them.
+// Text formats entries as lines, which [ParseText] parses.
 func Text(entries []messaging.CmapEntry) []byte {
 	var b []byte
 	for _, e := range entries {
@@ -219,8 +219,7 @@ func Text(entries []messaging.CmapEntry) []byte {
 	return b
 }
 
-// ParseText reads what [Text] wrote; lines that it cannot have written are left
-// out.
+// ParseText parses the output of [Text], skipping malformed lines.
 func ParseText(text []byte) []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for line := range strings.Lines(string(text)) {
@@ -232,8 +231,8 @@ func ParseText(text []byte) []messaging.CmapEntry {
 	return out
 }
 
-// Disagreements names where the own file differs from another node's, at most
-// limit of them.
+// Disagreements describes up to limit differences between this node's settings and
+// another node's.
 func Disagreements(own, theirs []messaging.CmapEntry, node messaging.NodeID, limit int) []string {
 	var out []string
 	for _, c := range changes(theirs, own) {

@@ -12,9 +12,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestChanges runs testdata/change: "amend" reads two files, parted by a line of
-// equal signs, and tells what a reload of the second changes on a node that runs
-// the first; "compare" tells what two nodes would say of each other's files.
+// TestChanges runs testdata/change. Each case has two files, separated by a line of
+// equal signs. "amend" prints what reloading the second file changes on a node that
+// runs the first. "compare" prints the differences that two nodes would report.
 func TestChanges(t *testing.T) {
 	datadriven.RunTest(t, "testdata/change", func(t *testing.T, d *datadriven.TestData) string {
 		first, second, ok := strings.Cut(d.Input, "\n====\n")
@@ -42,7 +42,7 @@ func TestChanges(t *testing.T) {
 			for _, c := range kept {
 				fmt.Fprintf(&out, "kept    %s\n", c)
 			}
-			// Nothing is left to change or to keep the second time.
+			// Amending the result with itself must change nothing.
 			again, rest, err := m.Amend(m)
 			if err != nil || len(rest) > 0 || len(Changes(m, again)) > 0 {
 				t.Errorf("amending is not stable: %v, %v, %v", err, rest, Changes(m, again))

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// TestConfig runs the files of testdata. Commands: "cmap" prints the entries,
-// "config" the typed values, "local" the own node; all print warnings first.
+// TestConfig runs the files in testdata/text. "cmap" prints the entries, "config" the
+// typed values, and "local" the local node. Each prints the warnings first.
 func TestConfig(t *testing.T) {
 	datadriven.Walk(t, "testdata/text", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -91,7 +91,7 @@ func TestBindAddrTakesExactAddressBeforeNet(t *testing.T) {
 		}
 	}
 	if a, err := BindAddr("203.0.113.0", ps); err == nil {
-		t.Errorf("BindAddr found %s in a net that this machine is not in", a)
+		t.Errorf("BindAddr returned %s for a network that this machine is not in", a)
 	}
 }
 
@@ -102,10 +102,10 @@ func TestLongLineIsRefusedWithItsNumber(t *testing.T) {
 	}
 }
 
-// located finds file and line in each line of an error.
+// located matches an error message that starts with a file and line.
 var located = regexp.MustCompile(`^parser error: f:\d+: .`)
 
-// seeds has files that are right and one that is not.
+// seeds returns two valid files and an invalid one.
 func seeds() [][]byte {
 	return [][]byte{
 		[]byte("totem {\n version: 2\n interface {\n ringnumber: 0\n bindnetaddr: 192.0.2.0\n }\n}\n"),
@@ -114,9 +114,9 @@ func seeds() [][]byte {
 	}
 }
 
-// FuzzRead: no input panics; every fault and remark has its line; whatever loads
-// gives entries that cmap takes, and means the same after it was written down
-// anew.
+// FuzzRead checks that no input panics and that every error and warning has a line
+// number. A file that loads must yield valid cmap entries and have the same meaning
+// after it is written out again.
 func FuzzRead(f *testing.F) {
 	for _, b := range seeds() {
 		f.Add(b)
@@ -150,7 +150,7 @@ func reads(t testing.TB, text []byte) {
 		t.Fatalf("%v of\n%s", err, b.String())
 	}
 	if d := cmp.Diff(cfg.Entries, again.Entries); d != "" {
-		t.Fatalf("another meaning of\n%s%s", b.String(), d)
+		t.Fatalf("the rewritten file has a different meaning:\n%s%s", b.String(), d)
 	}
 	if merged, kept, err := cfg.Amend(again); err != nil || len(kept)+len(Changes(cfg, merged)) > 0 {
 		t.Fatalf("a reload of the same changes %v, keeps %v, %v", Changes(cfg, merged), kept, err)
@@ -162,7 +162,7 @@ func faultsHaveLines(t testing.TB, err error, lines int) {
 	for fault := range strings.SplitSeq(err.Error(), "\n") {
 		var line int
 		if !located.MatchString(fault) {
-			t.Fatalf("fault without a line: %q", fault)
+			t.Fatalf("error without a line number: %q", fault)
 		}
 		if _, err := fmt.Sscanf(fault, "parser error: f:%d:", &line); err != nil || line < 1 || line > lines {
 			t.Fatalf("line %d of %d: %q", line, lines, fault)
@@ -170,8 +170,8 @@ func faultsHaveLines(t testing.TB, err error, lines int) {
 	}
 }
 
-// FuzzAccess reads files of uidgid.d: who is let in has a name, and each fault its
-// line.
+// FuzzAccess fuzzes the files in uidgid.d. Every principal must have a name, and every
+// error a line number.
 func FuzzAccess(f *testing.F) {
 	f.Add([]byte("uidgid {\n uid: 1000\n gid: users\n}\n"))
 	f.Add([]byte("totem {\n}\nuidgid {\n uid:\n}\n"))
@@ -193,7 +193,7 @@ func TestReadHammered(t *testing.T) {
 	hammer.Run(t, "FuzzRead", func(b []byte) { reads(t, b) }, seeds()...)
 }
 
-// write writes a section's content down.
+// write formats the content of a section.
 func write(b *strings.Builder, s *Section) {
 	for _, k := range s.Keys {
 		fmt.Fprintf(b, "%s: %s\n", k.Name, k.Value)

@@ -11,44 +11,43 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds and defaults of corosync.conf.
+// Limits and defaults of corosync.conf.
 const (
 	MaxLinks = 8
 	MaxNodes = 384
 
-	// DefaultPort is the port of link 0; link n uses the n-th port after it.
+	// DefaultPort is the port of link 0. Link n uses DefaultPort+n.
 	DefaultPort = 5405
-	// DefaultMTU is the size of the packets on the wire, with all headers.
+	// DefaultMTU is the default packet size on the wire, including all headers.
 	DefaultMTU = 1500
-	// MinMTU and MaxMTU bound the sizes that can be set.
+	// MinMTU and MaxMTU are the limits of the configurable packet sizes.
 	MinMTU = 576
 	MaxMTU = 65536
-	// DefaultToken is the time until a lost token is noticed, for up to two
-	// nodes, and DefaultTokenCoefficient what each further node adds. corosync's
-	// own 3000 and 650 date from when it had no other detector; ours is the
-	// links' silence.
+	// DefaultToken is the token timeout for up to two nodes, and
+	// DefaultTokenCoefficient is added for each further node. corosync's defaults of
+	// 3000 and 650 ms date from when the token was its only failure detector. Quorate
+	// also monitors its links.
 	DefaultToken            = 800 * time.Millisecond
 	DefaultTokenCoefficient = 100 * time.Millisecond
 )
 
-// A Transport is the way packets travel.
+// A Transport is a value of totem.transport.
 type Transport string
 
-// The transports. Knet is what files mean that name none; it is carried by
-// unicast for now.
+// The transports. Knet is the default, and is implemented with unicast UDP.
 const (
 	Knet Transport = "knet"
 	UDPU Transport = "udpu"
 	UDP  Transport = "udp"
 )
 
-// A Number is a value that the file may leave open.
+// A Number is an optional numeric setting.
 type Number struct {
 	Value uint64
 	Set   bool
 }
 
-// Or returns the value, or def where the file gives none.
+// Or returns the value, or def if it is not set.
 func (n Number) Or(def uint64) uint64 {
 	if n.Set {
 		return n.Value
@@ -56,7 +55,7 @@ func (n Number) Or(def uint64) uint64 {
 	return def
 }
 
-// Millis returns the value as a duration, or def where the file gives none.
+// Millis returns the value as a number of milliseconds, or def if it is not set.
 func (n Number) Millis(def time.Duration) time.Duration {
 	if n.Set {
 		return time.Duration(n.Value) * time.Millisecond
@@ -64,15 +63,15 @@ func (n Number) Millis(def time.Duration) time.Duration {
 	return def
 }
 
-// A Config is what one corosync.conf says.
+// A Config is the interpreted content of a corosync.conf.
 type Config struct {
 	File          string
 	ClusterName   string
 	ConfigVersion uint64
 	Transport     Transport
 	LinkMode      string // passive, active, rr
-	// IPVersion says which addresses names stand for: ipv4, ipv6, or both with
-	// the preferred one first, ipv4-6, ipv6-4; "" is the transport's default.
+	// IPVersion selects the address family that names resolve to: ipv4, ipv6, or both
+	// in order of preference, ipv4-6 or ipv6-4. "" selects the transport's default.
 	IPVersion     string
 	Keyfile       string // "" is the default path
 	Key           string // inline key, "" for none
@@ -80,12 +79,12 @@ type Config struct {
 	BlockUnlisted bool
 	ClearHighBit  bool
 	NetMTU        int
-	// KnetMTU is a size of packets that is not to be searched for, 0 for none;
-	// ProbeEvery the time between two searches in seconds.
+	// KnetMTU is a fixed packet size that disables path MTU discovery, or 0. ProbeEvery
+	// is the discovery interval in seconds.
 	KnetMTU     int
 	ProbeEvery  Number
 	Compression Compression
-	// DSCP marks the packets for the network's queues.
+	// DSCP is the differentiated services code point of outgoing packets.
 	DSCP       int
 	Timers     Timers
 	Interfaces map[int]Interface // by link number
@@ -94,8 +93,8 @@ type Config struct {
 	Logging    Logging
 	StateDir   string // "" is the default path
 	SchedRR    bool
-	Priority   string      // system.priority: a nice value, min or max; "" is max
-	Access     []Principal // who may use the daemon besides root and the operators
+	Priority   string      // system.priority: a number, min or max; "" means max
+	Access     []Principal // additional users and groups that may use the daemon
 
 	Entries  []messaging.CmapEntry // for cmap, in the order of the file
 	Warnings []Warning
@@ -103,8 +102,8 @@ type Config struct {
 	root *Section
 }
 
-// Timers are the protocol's timers and counts as the file gives them. A zero
-// Number leaves the choice to the protocol.
+// Timers holds the protocol timers and counts that the file sets. An unset Number
+// selects the protocol's default.
 type Timers struct {
 	Token, TokenCoefficient, TokenWarning, TokenRetransmit, Retransmits Number
 	Hold, Join, SendJoin, Consensus, Merge, Downcheck                   Number
@@ -117,17 +116,17 @@ type Timers struct {
 type Interface struct {
 	Link      int
 	BindNet   string
-	McastAddr netip.Addr // invalid where none is set
+	McastAddr netip.Addr // invalid if not set
 	Broadcast bool
-	Port      int // 0 where none is set
+	Port      int // 0 if not set
 	TTL       int
 	Priority  Number
-	// How the link is watched; 0 says nothing.
+	// Link monitoring settings. 0 selects the default.
 	PingInterval, PingTimeout, PingPrecision, PongCount Number
 	Members                                             []string
 }
 
-// A Compression says how the bodies of messages are made shorter.
+// A Compression holds the settings for compressing message bodies.
 type Compression struct {
 	Model            string // none, zlib, lz4, lz4hc, zstd
 	Level, Threshold int    // 0 is the default
@@ -136,7 +135,7 @@ type Compression struct {
 // A NodeConf is one node of the nodelist.
 type NodeConf struct {
 	Pos   int
-	ID    messaging.NodeID // 0 where the file gives none
+	ID    messaging.NodeID // 0 if not set
 	Name  string
 	Addrs map[int]string // by link number
 	Votes uint32
@@ -146,17 +145,17 @@ type NodeConf struct {
 // A Principal is a user or a group of a uidgid section.
 type Principal struct {
 	Group bool
-	Name  string // or number
+	Name  string // a name or a numeric ID
 	File  string
 	Line  int
 }
 
-// Subsys is a logger_subsys section: what it says differs from what is said for
-// all subsystems.
+// Subsys is a logger_subsys section, which overrides the logging settings for one
+// subsystem.
 type Subsys struct {
 	Name                            string
 	ToLogfile, ToSyslog, ToStderr   Switch
-	LogfilePriority, SyslogPriority string // "" says nothing
+	LogfilePriority, SyslogPriority string // "" if not set
 	Debug                           Switch
 }
 
@@ -170,7 +169,7 @@ const (
 	Off   Switch = -1
 )
 
-// Or is the switch as it is set, or else def.
+// Or returns the value of the switch, or def if it is not set.
 func (s Switch) Or(def bool) bool { return s == On || s == Unset && def }
 
 // Logging is the logging section.
@@ -178,32 +177,32 @@ type Logging struct {
 	ToStderr, ToLogfile bool
 	ToSyslog            Switch
 	Logfile             string
-	// LogfilePriority is the least severe level that goes into the file: alert,
-	// crit, debug, emerg, err, info, notice, warning; "" is info. SyslogPriority is
-	// that of the system's log, SyslogFacility the number of its facility.
+	// LogfilePriority is the lowest severity written to the file: alert, crit, debug,
+	// emerg, err, info, notice or warning. "" means info. SyslogPriority is the same
+	// for syslog, and SyslogFacility is the facility number.
 	LogfilePriority, SyslogPriority string
 	SyslogFacility                  int
 	Debug                           bool
-	// FileLine and FunctionName tell where in the program a sentence comes from.
+	// FileLine and FunctionName add the source location to each message.
 	FileLine, FunctionName bool
 	// Timestamp is on, off or hires.
 	Timestamp string
 	Subsys    []Subsys
-	Blackbox  bool // keep a recording
+	Blackbox  bool // enable the flight recorder
 }
 
-// A Warning is a remark about one line.
+// A Warning is a warning about one line of the file.
 type Warning struct {
 	File string
 	Line int
 	Text string
 }
 
-// String gives the remark with file and line.
+// String formats the warning with its file and line.
 func (w Warning) String() string { return fmt.Sprintf("%s:%d: %s", w.File, w.Line, w.Text) }
 
-// Token is the token timeout that counts: the base plus the coefficient for
-// each node over two of a nodelist.
+// Token returns the effective token timeout: the base value plus the coefficient for
+// each node in the nodelist above two.
 func (c *Config) Token() time.Duration {
 	t := c.Timers.Token.Millis(DefaultToken)
 	if n := len(c.Nodes); n > 2 {
@@ -235,7 +234,7 @@ func (c *Config) Links() []int {
 	return out
 }
 
-// Families tells which versions of IP addresses may be, the preferred one first.
+// Families returns the allowed IP versions, in order of preference.
 func (c *Config) Families() []int {
 	v := c.IPVersion
 	if v == "" {
@@ -255,12 +254,12 @@ func (c *Config) Families() []int {
 	return []int{6, 4}
 }
 
-// broadcast reaches all machines of the network that an interface is in.
+// broadcast is the IPv4 limited broadcast address.
 var broadcast = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 
-// MulticastAddr is where packets to all go on a link: the broadcast address, if the
-// file wants that, the group that is set, or one made from the cluster's name as
-// corosync makes it.
+// MulticastAddr returns the destination of multicast packets on a link. It is the
+// broadcast address if broadcast is enabled, or else the configured group, or else a
+// group derived from the cluster name as in corosync.
 func (c *Config) MulticastAddr(link int, v6 bool) netip.Addr {
 	if c.Interfaces[link].Broadcast {
 		return broadcast

@@ -3,13 +3,12 @@
 
 // Package conf reads corosync.conf.
 //
-// [Parse] is the grammar: lines, sections, keys, each fault with file and line.
-// [Build] gives the text a meaning: a typed [Config], the entries for cmap, and
-// warnings about keys that nobody knows (which are kept as text, as corosync
-// keeps them, so that old and foreign files load). [Config.FindLocal] tells which
-// node of the nodelist this machine is.
+// [Parse] checks the syntax and reports each error with its file and line. [Build]
+// interprets the result and produces a typed [Config], the entries for cmap, and
+// warnings. As in corosync, unknown keys are kept as text, so that files written for
+// other versions load. [Config.FindLocal] determines which node of the nodelist this
+// machine is.
 //
-// A value that the file sets always wins over a default. The package opens no
-// socket and resolves no name: addresses of this machine and a resolver are
-// passed in.
+// A value in the file always overrides a default. The package opens no sockets and
+// resolves no names; the caller passes in the machine's addresses and a resolver.
 package conf

@@ -12,12 +12,12 @@ import (
 	"testing"
 )
 
-// row finds the key and the last column of a row of the page's tables.
+// row matches a table row of the page and captures its key and last column.
 var row = regexp.MustCompile("^\\| `([A-Za-z0-9_.]+)`.* \\| (yes|no) \\|$")
 
-// TestPageListsEveryKeyAsItIs: the page of the administrators has each key that
-// the file may have, with whether a reload changes it as the code has it.
-func TestPageListsEveryKeyAsItIs(t *testing.T) {
+// The reference page must list every known key and say correctly whether a reload
+// changes it.
+func TestReferencePageMatchesSchema(t *testing.T) {
 	b, err := os.ReadFile("../../docs/operations/corosync.conf.md")
 	if err != nil {
 		t.Fatal(err)

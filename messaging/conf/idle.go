@@ -3,16 +3,17 @@
 
 package conf
 
-// What somebody may count on and does not get here is told when the file is read.
-// Other keys without effect would change nothing that can be noticed.
+// These sections and keys have no effect although an administrator might rely on them,
+// so they produce a warning. Ignoring the other unused keys makes no visible
+// difference.
 var (
 	idleSections = map[string]string{
-		"nozzle":            "no network device is made of the ring",
-		"resources.system":  "memory and load of the machine are not watched",
-		"resources.process": "processes are not watched",
+		"nozzle":            "Quorate does not provide a network device on top of the ring",
+		"resources.system":  "the machine's memory and load are not monitored",
+		"resources.process": "processes are not monitored",
 	}
 	idleKeys = map[string]string{
-		"resources.watchdog_device":  "this daemon feeds no watchdog; systemd does, with RuntimeWatchdogSec=, and restarts a daemon that hangs",
-		"system.move_to_root_cgroup": "the daemon stays in the group of its unit",
+		"resources.watchdog_device":  "this daemon does not use a watchdog device; systemd does with RuntimeWatchdogSec=, and it restarts a daemon that hangs",
+		"system.move_to_root_cgroup": "the daemon stays in the cgroup of its systemd unit",
 	}
 )

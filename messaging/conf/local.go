@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// ErrNotListed tells that this machine is no node of the nodelist.
-var ErrNotListed = errors.New("conf: this machine is no node of the nodelist")
+// ErrNotListed indicates that this machine is not in the nodelist.
+var ErrNotListed = errors.New("conf: this machine is not in the nodelist")
 
-// A Machine is what the search for the own node may know of this machine.
+// A Machine holds the information used to find this machine in the nodelist.
 type Machine struct {
 	Hostname string
-	Prefixes []netip.Prefix // addresses of all interfaces with their nets
-	// Resolve turns a name of the nodelist into addresses.
+	Prefixes []netip.Prefix // addresses of all interfaces, with their prefix lengths
+	// Resolve resolves a host name from the nodelist.
 	Resolve func(name string) ([]netip.Addr, error)
-	// NodeName, where not empty, names the own node outright (several nodes on
-	// one machine, where every address is local).
+	// NodeName, if not empty, is the name of the local node. It is needed when several
+	// nodes run on one machine, where all of their addresses are local.
 	NodeName string
 }
 
@@ -43,14 +43,14 @@ func (m *Machine) Addresses(addr string) ([]netip.Addr, error) {
 		return []netip.Addr{a.Unmap()}, nil
 	}
 	if m.Resolve == nil {
-		return nil, fmt.Errorf("conf: address %q is no IP address", addr)
+		return nil, fmt.Errorf("conf: address %q is not an IP address", addr)
 	}
 	return m.Resolve(addr)
 }
 
-// FindLocal finds the own node in the nodelist: by totem.nodeid, by the node
-// name given, by an address that only one node claims and this machine has, by
-// the host's name.
+// FindLocal finds the local node in the nodelist. It tries totem.nodeid, then
+// m.NodeName, then a local address that belongs to exactly one node, and finally the
+// host name.
 func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 	if c.NodeID != 0 {
 		for i := range c.Nodes {
@@ -114,12 +114,12 @@ func (c *Config) byName(name string) *NodeConf {
 	return nil
 }
 
-// BindAddr finds the address of this machine that bindnetaddr means: the
-// address itself, or the first in its net.
+// BindAddr returns the local address that bindnetaddr refers to: that address itself,
+// or the first local address in that network.
 func BindAddr(bindnet string, prefixes []netip.Prefix) (netip.Addr, error) {
 	want, err := netip.ParseAddr(bindnet)
 	if err != nil {
-		return netip.Addr{}, fmt.Errorf("conf: bindnetaddr %q is no IP address", bindnet)
+		return netip.Addr{}, fmt.Errorf("conf: bindnetaddr %q is not an IP address", bindnet)
 	}
 	for _, p := range prefixes {
 		if p.Addr().Unmap() == want {
@@ -134,8 +134,8 @@ func BindAddr(bindnet string, prefixes []netip.Prefix) (netip.Addr, error) {
 	return netip.Addr{}, fmt.Errorf("conf: no interface of this machine is in bindnetaddr %s", bindnet)
 }
 
-// LocalID is the node id where there is no nodelist: totem.nodeid, or one made
-// from the bound address.
+// LocalID returns the node ID for a file without a nodelist: totem.nodeid, or an ID
+// derived from the bound address.
 func (c *Config) LocalID(bound netip.Addr) messaging.NodeID {
 	if c.NodeID != 0 {
 		return c.NodeID

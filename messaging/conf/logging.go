@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// FacilityDaemon is the facility of syslog that daemons have.
+// FacilityDaemon is the number of syslog's daemon facility.
 const FacilityDaemon = 3
 
-// facilities are the numbers of syslog's facilities.
+// facilities maps the names of syslog facilities to their numbers.
 var facilities = map[string]int{
 	"kern": 0, "user": 1, "mail": 2, "daemon": FacilityDaemon, "auth": 4, "syslog": 5, "lpr": 6, "news": 7, "uucp": 8, "cron": 9, "authpriv": 10, "ftp": 11,
 	"local0": 16, "local1": 17, "local2": 18, "local3": 19, "local4": 20, "local5": 21, "local6": 22, "local7": 23,
@@ -28,7 +28,7 @@ var (
 	}
 )
 
-// assign takes over a key of the logging section.
+// assign stores a key of the logging section.
 func (l *Logging) assign(k Key) {
 	switch k.Name {
 	case "to_stderr":

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/savedtext"
 )
 
-// Bounds of the file.
+// Limits on the file.
 const (
 	maxFileSize = 4 << 20 // bytes
 	maxLine     = 511     // bytes of one line
@@ -20,19 +20,19 @@ const (
 	maxKeyPath  = 255     // characters of section path and key
 )
 
-// A SyntaxError is a fault at one line.
+// A SyntaxError is an error on one line of the file.
 type SyntaxError struct {
 	File string
 	Line int
 	Text string
 }
 
-// Error gives the fault as corosync prints it.
+// Error formats the error as corosync does.
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("parser error: %s:%d: %s", e.File, e.Line, e.Text)
 }
 
-// A Section is one brace block, or the file itself.
+// A Section is one block in braces, or the whole file.
 type Section struct {
 	Name string
 	Line int
@@ -46,9 +46,9 @@ type Key struct {
 	Line        int
 }
 
-// Parse reads the text of a file. It checks the grammar alone: what the keys
-// mean is for [Build]. Unlike [Read] it refuses UTF-16, because its callers edit the
-// text by the line numbers.
+// Parse parses the text of a file. It checks only the syntax; [Build] interprets the
+// keys. Unlike [Read], it rejects UTF-16, because its callers edit the text by line
+// number.
 func Parse(file string, text []byte) (*Section, error) {
 	if len(text) > maxFileSize {
 		return nil, &SyntaxError{file, 1, "File too long"}
@@ -92,8 +92,9 @@ type parser struct {
 
 func (p *parser) fault(text string) error { return &SyntaxError{p.file, p.line, text} }
 
-// trim removes what corosync takes for blanks, the Latin-1 no-break space among
-// them: it comes from copied tutorials, as does its UTF-8 form.
+// trim removes leading and trailing whitespace as corosync does. That includes the
+// no-break space in Latin-1 and UTF-8, which often appears in text copied from
+// tutorials.
 func trim(b []byte) string {
 	for len(b) > 0 {
 		r, n := utf8.DecodeRune(b)

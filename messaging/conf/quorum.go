@@ -28,12 +28,12 @@ type Quorum struct {
 	TieBreakerNodes  string
 	AllowDownscale   bool
 	ExpectedTracking bool
-	// Lease is quorum.lease: the longest time that a node may take itself for
-	// quorate after the last token, 0 for no bound.
+	// Lease is quorum.lease: how long a node may consider itself quorate after its last
+	// token. 0 disables the limit.
 	Lease  Number
 	Device Device
 
-	lines map[string]int // of the keys that the file gives, below "quorum."
+	lines map[string]int // line numbers of the keys, without the "quorum." prefix
 }
 
 // The models of arbitration devices.
@@ -42,7 +42,7 @@ const (
 	ModelDisk = "disk"
 )
 
-// A Device is the quorum.device section. Its model is "" where there is none.
+// A Device is the quorum.device section. Model is "" if there is no device.
 type Device struct {
 	Model       string
 	Votes       Number
@@ -70,13 +70,13 @@ type DeviceNet struct {
 // DeviceDisk is the shared file or block device of model disk.
 type DeviceDisk struct {
 	Path string
-	// Interval is the time between two writes of a node's slot, Misses how many
-	// of the others' may fail to come before a node counts as gone.
+	// Interval is the time between writes of a node's slot. Misses is the number of
+	// missed writes after which a node counts as gone.
 	Interval Number
 	Misses   Number
 }
 
-// Heuristics are the checks that tell how well a node is placed.
+// Heuristics are the checks that determine whether a node is healthy.
 type Heuristics struct {
 	Mode        string // off, sync, on; "" is off
 	Timeout     Number
@@ -98,7 +98,7 @@ const (
 	DefaultDeviceSyncTimeout = 30 * time.Second
 )
 
-// assignQuorum takes a key of the quorum section or of one within it.
+// assignQuorum stores a key of the quorum section or of one of its subsections.
 func (b *builder) assignQuorum(k Key, path string) {
 	q := &b.cfg.Quorum
 	name, _ := strings.CutPrefix(join(path, k.Name), "quorum.")
@@ -138,7 +138,7 @@ func (b *builder) assignQuorum(k Key, path string) {
 	}
 }
 
-// assignDevice takes a key of the device; ok is false for others.
+// assignDevice stores a key of the device section. ok is false for other keys.
 func assignDevice(d *Device, name, value string) (ok bool) {
 	texts := map[string]*string{
 		"device.model": &d.Model, "device.net.host": &d.Net.Host, "device.net.tls": &d.Net.TLS, "device.net.algorithm": &d.Net.Algorithm,
@@ -181,7 +181,7 @@ func (b *builder) assignHeuristic(k Key, path string) (ok bool) {
 		}
 		for w := range strings.FieldsSeq(k.Value) {
 			if _, err := netip.ParseAddr(w); err != nil {
-				b.fault(k.Line, "%s: %q is no IP address: give the addresses of the ping nodes, separated by blanks", k.Name, w)
+				b.fault(k.Line, "%s: %q is not an IP address: list the addresses of the ping nodes, separated by spaces", k.Name, w)
 			}
 		}
 	}
@@ -190,14 +190,14 @@ func (b *builder) assignHeuristic(k Key, path string) (ok bool) {
 		return true
 	}
 	if len(h.Execs)+len(h.Pings) >= MaxHeuristics {
-		b.fault(k.Line, "%s: at most %d heuristics are possible", k.Name, MaxHeuristics)
+		b.fault(k.Line, "%s: at most %d heuristics are allowed", k.Name, MaxHeuristics)
 		return true
 	}
 	*list = append(*list, Heuristic{Name: name, Value: k.Value})
 	return true
 }
 
-// votes gives number and sum of the nodelist's votes.
+// votes returns the number of nodes in the nodelist and the sum of their votes.
 func (c *Config) votes() (nodes, sum uint32) {
 	for _, n := range c.Nodes {
 		sum += n.Votes
@@ -205,8 +205,8 @@ func (c *Config) votes() (nodes, sum uint32) {
 	return uint32(len(c.Nodes)), sum
 }
 
-// DeviceVotes is what the device votes: as the file says, or one less than the
-// nodes, so that one node and the device suffice.
+// DeviceVotes returns the votes of the device. The default is one less than the number
+// of nodes, so that one node and the device are quorate.
 func (c *Config) DeviceVotes() uint32 {
 	d := c.Quorum.Device
 	nodes, _ := c.votes()
@@ -219,10 +219,9 @@ func (c *Config) DeviceVotes() uint32 {
 	return max(nodes, 1) - 1
 }
 
-// ExpectedVotes is the number of votes that the file lets one expect, those of
-// the device among them. (corosync leaves an explicit device.votes out of the
-// sum until all nodes were seen once; until then two halves can both reach its
-// quorum.)
+// ExpectedVotes returns the configured expected votes, including those of the device.
+// corosync leaves an explicit device.votes out of the sum until it has seen all nodes,
+// and until then both halves of a split can be quorate.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)
@@ -231,8 +230,7 @@ func (c *Config) ExpectedVotes() uint32 {
 	return sum + c.DeviceVotes()
 }
 
-// quorumFault reports a fault at the line of the first of the keys that the
-// file has.
+// quorumFault reports an error on the line of the first of keys that is in the file.
 func (b *builder) quorumFault(format string, keys ...string) {
 	line := 1
 	for _, k := range keys {
@@ -270,15 +268,15 @@ func (b *builder) checkQuorum() {
 	}
 }
 
-// checkVotes finds options of the votes that cannot work together.
+// checkVotes reports conflicting vote options.
 func (b *builder) checkVotes() {
 	c, q := b.cfg, &b.cfg.Quorum
 	nodes, sum := c.votes()
 	if q.LastManStanding && sum != nodes {
-		b.warn(cmp.Or(q.lines["last_man_standing"], 1), "last_man_standing works only where all nodes have one vote: it will be off")
+		b.warn(cmp.Or(q.lines["last_man_standing"], 1), "last_man_standing is disabled because it requires all nodes to have one vote")
 	}
 	if q.TwoNode && nodes > 2 {
-		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has an effect only while there are at most two nodes, the nodelist has %d", nodes)
+		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has no effect with more than two nodes, and the nodelist has %d", nodes)
 	}
 	if q.TwoNode && q.AutoTieBreaker {
 		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node and auto_tie_breaker are both specified but are not compatible: two_node is off")
@@ -287,7 +285,7 @@ func (b *builder) checkVotes() {
 		b.warn(cmp.Or(q.lines["auto_tie_breaker_node"], 1), "auto_tie_breaker_node is meaningless if auto_tie_breaker is set to 0")
 	}
 	if q.Votes.Set && nodes > 0 {
-		b.warn(cmp.Or(q.lines["votes"], 1), "quorum.votes has no effect where there is a nodelist: give quorum_votes to the nodes")
+		b.warn(cmp.Or(q.lines["votes"], 1), "quorum.votes has no effect with a nodelist: set quorum_votes for each node")
 	}
 	waits := q.WaitForAll.Or(0) == 1 || !q.WaitForAll.Set && q.TwoNode
 	if q.AutoTieBreaker && c.ExpectedVotes()%2 == 1 && !waits && q.LastManStanding {
@@ -295,7 +293,7 @@ func (b *builder) checkVotes() {
 	}
 }
 
-// checkTieBreaker reads auto_tie_breaker_node.
+// checkTieBreaker validates auto_tie_breaker_node.
 func (b *builder) checkTieBreaker() {
 	q := &b.cfg.Quorum
 	if !q.AutoTieBreaker {
@@ -308,7 +306,7 @@ func (b *builder) checkTieBreaker() {
 	for w := range strings.FieldsSeq(q.TieBreakerNodes) {
 		id, err := strconv.ParseUint(w, 10, 32)
 		if err != nil || id == 0 {
-			b.quorumFault(fmt.Sprintf("auto_tie_breaker_node is not valid: %q is no node id. It must be 'lowest', 'highest' or a space-separated list of node IDs", w), "auto_tie_breaker_node")
+			b.quorumFault(fmt.Sprintf("auto_tie_breaker_node is not valid: %q is not a node ID. It must be 'lowest', 'highest' or a space-separated list of node IDs", w), "auto_tie_breaker_node")
 			return
 		}
 		if len(b.cfg.Nodes) > 0 && !slices.ContainsFunc(b.cfg.Nodes, func(n NodeConf) bool { return n.ID == messaging.NodeID(id) }) {
@@ -317,7 +315,7 @@ func (b *builder) checkTieBreaker() {
 	}
 }
 
-// checkDevice finds what a device cannot be combined with.
+// checkDevice reports options that conflict with a quorum device.
 func (b *builder) checkDevice() {
 	c, q := b.cfg, &b.cfg.Quorum
 	nodes, sum := c.votes()
@@ -355,10 +353,10 @@ func (b *builder) checkDevice() {
 func (b *builder) checkNet() {
 	c, d := b.cfg, &b.cfg.Quorum.Device
 	if d.Net.Host == "" {
-		b.quorumFault("quorum.device.net.host is missing: name the machine of the arbitration server", "device.model")
+		b.quorumFault("quorum.device.net.host is missing: set it to the host of the arbitration server", "device.model")
 	}
 	if c.ClusterName == "" {
-		b.quorumFault("totem.cluster_name is missing: the arbitration server knows clusters by it", "device.model")
+		b.quorumFault("totem.cluster_name is missing: the arbitration server identifies clusters by name", "device.model")
 	}
 	b.word("device.net.tls", d.Net.TLS, "on", "off", "required")
 	b.word("device.net.algorithm", d.Net.Algorithm, "ffsplit", "lms", "2nodelms", "test")
@@ -383,14 +381,14 @@ func (b *builder) checkNet() {
 	}
 }
 
-// word checks that a value, where given, is one of a list.
+// word checks that a value, if set, is one of allowed.
 func (b *builder) word(key, value string, allowed ...string) {
 	if value != "" && !slices.Contains(allowed, value) {
 		b.quorumFault(fmt.Sprintf("quorum.%s is %q: use one of %s", key, value, strings.Join(allowed, ", ")), key)
 	}
 }
 
-// leastTimer is the least value of the device's timers, in milliseconds.
+// leastTimer is the minimum value of the device's timers, in milliseconds.
 const leastTimer = 1000
 
 func (b *builder) checkHeuristics() {

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A rule says what a key's value may be and which type it has in cmap. max 0
-// means text; enum, where given, lists the words allowed and bad is corosync's
-// sentence about others.
+// A rule describes the valid values of a key and its type in cmap. A max of 0 means
+// that the value is text. enum, if set, lists the allowed values, and bad is corosync's
+// error message for any other value.
 type rule struct {
 	typ      string
 	min, max uint64
@@ -35,9 +35,9 @@ var (
 	millis = number("u32", 0, 1<<31-1)
 )
 
-// schema lists the keys that are known, by the path of their section. Keys of
-// old releases are known too: files from tutorials load without a warning. It is
-// made when it is first used: every tool links this package.
+// schema lists the known keys by section path. It includes the keys of old corosync
+// releases, so that files from tutorials load without warnings. It is built on first
+// use, because every tool links this package.
 var schema = sync.OnceValue(func() map[string]map[string]rule {
 	return map[string]map[string]rule{
 		"": {"compatibility": text},
@@ -128,7 +128,7 @@ func dscp() []string {
 	return out
 }
 
-// dscpValue is the code point of a value of ip_dscp.
+// dscpValue returns the code point for a value of ip_dscp.
 func dscpValue(s string) int {
 	n, err := strconv.Atoi(s)
 	switch {
@@ -142,7 +142,7 @@ func dscpValue(s string) int {
 	return int(s[2]-'0')*8 + int(s[3]-'0')*2
 }
 
-// lookup finds the rule of a key. ok is false where the key is unknown.
+// lookup returns the rule for a key. ok is false if the key is unknown.
 func lookup(section, key string) (r rule, ok bool) {
 	if section == "nodelist.node" && isRingAddr(key) {
 		return text, true
@@ -163,7 +163,7 @@ func isRingAddr(key string) bool {
 	return ok && len(n) == 1 && n[0] >= '0' && n[0] < '0'+MaxLinks
 }
 
-// check tells whether value obeys the rule; the text says why not.
+// check returns an error message if value violates the rule, and "" otherwise.
 func (r rule) check(key, value string) (fault string) {
 	if r.enum != nil {
 		if slices.Contains(r.enum, value) {
@@ -190,7 +190,7 @@ func keysOf(section string) []string {
 	return out
 }
 
-// subsections lists the known sections within one.
+// subsections lists the known subsections of a section.
 func subsections(section string) []string {
 	var out []string
 	for path := range schema() {
@@ -201,8 +201,8 @@ func subsections(section string) []string {
 	return out
 }
 
-// meant asks whether the candidate that is most like name was meant; it is empty
-// where none is like it.
+// meant returns a "did you mean" hint with the candidate closest to name, or "" if none
+// is close.
 func meant(name string, candidates []string) string {
 	best := nearest.Word(strings.ToLower(name), candidates)
 	if best == "" {

@@ -10,8 +10,9 @@ import (
 
 const ownLine = "a comment needs a line of its own"
 
-// slip names what an editor, or the habits of another file format, left in a value.
-// The value stays as corosync reads it, because a node's name must not change with an upgrade.
+// slip returns a hint if value contains something that an editor or the habits of
+// another file format probably put there. The value itself is not corrected. It must
+// stay as corosync reads it, so that a node's name does not change with an upgrade.
 func slip(value string) string {
 	for i := 1; i < len(value); i++ {
 		if value[i] == '#' && (value[i-1] == ' ' || value[i-1] == '\t') {
@@ -20,11 +21,11 @@ func slip(value string) string {
 	}
 	switch {
 	case strings.ContainsAny(value, "“”„‘’«»"):
-		return "the typographic quotes are part of the value: take them out"
+		return "the typographic quotes are part of the value: remove them"
 	case len(value) > 1 && (value[0] == '"' || value[0] == '\'') && value[len(value)-1] == value[0]:
-		return "the quotes are part of the value: take them out"
+		return "the quotes are part of the value: remove them"
 	case strings.HasSuffix(value, ";") || strings.HasSuffix(value, ","):
-		return "the \"" + value[len(value)-1:] + "\" at the end is part of the value: take it out"
+		return "the \"" + value[len(value)-1:] + "\" at the end is part of the value: remove it"
 	case strings.ContainsAny(value, "‐‑–—−"):
 		return "the value has a typographic dash: type - instead"
 	case strings.ContainsFunc(value, func(r rune) bool { return unicode.Is(unicode.Cf, r) }):
@@ -33,7 +34,7 @@ func slip(value string) string {
 	return ""
 }
 
-// lineSlip names the likely cause of a line that does not parse.
+// lineSlip returns the likely cause of a line that does not parse, or "".
 func lineSlip(line string) string {
 	switch {
 	case strings.ContainsRune(line, 0):
@@ -48,7 +49,7 @@ func lineSlip(line string) string {
 	return ""
 }
 
-// because adds a cause, if there is one, to corosync's sentence.
+// because appends a cause, if there is one, to corosync's error message.
 func because(fault, cause string) string {
 	if cause == "" {
 		return fault
@@ -56,16 +57,17 @@ func because(fault, cause string) string {
 	return fault + " (" + cause + ")"
 }
 
-// warnOfSlip remarks on a value that is taken but hardly meant. Secrets and command lines
-// may hold anything.
+// warnOfSlip warns about a value that is accepted but probably unintended. It skips
+// secrets and command lines, which may contain anything.
 func (b *builder) warnOfSlip(k Key, path string) {
 	if cause := slip(k.Value); cause != "" && k.Name != "key" && !strings.HasPrefix(k.Name, "exec_") {
 		b.warn(k.Line, "%s: %s", join(path, k.Name), cause)
 	}
 }
 
-// miscased reports whether an unknown section differs only in case from one that decides
-// who is a member. To ignore it would start a different cluster than the file describes.
+// miscased reports whether an unknown section differs only in case from one that
+// affects membership. Ignoring such a section would start a different cluster than the
+// file describes.
 func miscased(path string) bool {
 	lower := strings.ToLower(path)
 	top, _, _ := strings.Cut(lower, ".")

@@ -13,7 +13,7 @@ import (
 
 const tidy = "totem {\ncluster_name: mail\ntoken: 900\n}\nnodelist {\nnode {\nname: mx1\nring0_addr: 192.0.2.1\n}\n}\n"
 
-func TestFileMeansTheSameHoweverItWasSaved(t *testing.T) {
+func TestEncodingAndLineEndingsDoNotChangeMeaning(t *testing.T) {
 	want, err := Read("f", []byte(tidy))
 	if err != nil {
 		t.Fatal(err)
@@ -29,11 +29,11 @@ func TestFileMeansTheSameHoweverItWasSaved(t *testing.T) {
 		}
 	}
 	if _, err := Parse("f", []byte(wide)); err == nil || !strings.Contains(err.Error(), "UTF-16") {
-		t.Errorf("an editor of lines is given UTF-16: %v", err)
+		t.Errorf("Parse accepts UTF-16: %v", err)
 	}
 }
 
-func TestSlipsAreToldWithLineAndCause(t *testing.T) {
+func TestTyposAreReportedWithLineAndCause(t *testing.T) {
 	for _, c := range []struct{ old, typed, want string }{
 		{"totem", "Totem", `error: f:1: unknown section "Totem" (did you mean "totem"?)`},
 		{"nodelist", "NODELIST", `error: f:5: unknown section "NODELIST" (did you mean "nodelist"?)`},

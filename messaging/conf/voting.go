@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// Voting returns how a node counts votes, without the arbitration device.
+// Voting returns a node's quorum configuration, without the quorum device.
 func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	q := c.Quorum
 	out := quorum.Config{

@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// minTimer is the least value of most timers, in milliseconds.
+// minTimer is the minimum value of most timers, in milliseconds.
 const minTimer = 30
 
-// checkWhole finds the faults that no single line shows.
+// checkWhole reports errors that involve more than one line.
 func (b *builder) checkWhole() {
 	b.membersToNodes()
 	b.checkNodes()
@@ -29,8 +29,8 @@ func (b *builder) checkWhole() {
 		b.fault(b.at("totem.transport", "totem"), "transport udp needs totem.interface.bindnetaddr or a nodelist")
 	}
 	if c.Transport != UDP && len(c.Nodes) == 0 {
-		// A file of the tutorials names no transport and gives an interface
-		// section: in the corosync of its day that meant multicast.
+		// Old tutorials specify an interface section and no transport, which meant
+		// multicast in the corosync of that time.
 		if c.Interfaces[0].BindNet != "" {
 			c.Transport = UDP
 			c.Warnings = append(c.Warnings, Warning{c.File, b.at("totem.interface"), "no nodelist: transport udp (multicast) is used, as corosync 1 and 2 did"})
@@ -41,7 +41,7 @@ func (b *builder) checkWhole() {
 	b.checkBroadcast()
 }
 
-// checkBroadcast remarks on keys of an interface that do not go together.
+// checkBroadcast warns about interface keys that conflict with broadcast.
 func (b *builder) checkBroadcast() {
 	for _, l := range slices.Sorted(maps.Keys(b.cfg.Interfaces)) {
 		switch f := b.cfg.Interfaces[l]; {
@@ -73,7 +73,7 @@ func (b *builder) membersToNodes() {
 func (b *builder) checkNodes() {
 	c := b.cfg
 	if len(c.Nodes) > MaxNodes {
-		b.fault(c.Nodes[MaxNodes].Line, "nodelist has %d nodes, %d are possible", len(c.Nodes), MaxNodes)
+		b.fault(c.Nodes[MaxNodes].Line, "nodelist has %d nodes, the maximum is %d", len(c.Nodes), MaxNodes)
 		return
 	}
 	ids, names := map[messaging.NodeID]int{}, map[string]int{}
@@ -88,7 +88,7 @@ func (b *builder) checkNodes() {
 			n.ID = AutoID(n.Addrs[0], c.ClearHighBit)
 		}
 		if n.ID == 0 {
-			b.fault(n.Line, "node has no nodeid: it is needed where ring0_addr is no IPv4 address")
+			b.fault(n.Line, "node has no nodeid, which is required if ring0_addr is not an IPv4 address")
 		}
 		if at, ok := ids[n.ID]; ok && n.ID != 0 {
 			b.fault(n.Line, "nodeid %d is used by the node at line %d too", n.ID, at)
@@ -110,7 +110,8 @@ func (b *builder) checkNodes() {
 	}
 }
 
-// addressFault tells why an address cannot be a node's; a name is no fault.
+// addressFault returns the reason why addr cannot be a node's address, or "". Host
+// names are not checked.
 func (c *Config) addressFault(addr string) string {
 	a, err := netip.ParseAddr(addr)
 	if err != nil {
@@ -122,19 +123,19 @@ func (c *Config) addressFault(addr string) string {
 	}
 	switch {
 	case a.Zone() != "" || a.IsLinkLocalUnicast():
-		return "is link-local: it means another interface on each machine; give a global or unique local address (fd00::/8)"
+		return "is link-local, so its interface differs on each machine; use a global or unique local address (fd00::/8)"
 	case a.Is4In6():
-		return "is an IPv4 address in IPv6 clothes: give " + a.Unmap().String()
+		return "is an IPv4-mapped IPv6 address: use " + a.Unmap().String()
 	case a.IsUnspecified() || a.IsMulticast():
-		return "is no address of one machine"
+		return "is not a unicast address"
 	case !slices.Contains(c.Families(), version):
-		return fmt.Sprintf("is not of the ip_version that is set or is the default of transport %s", c.Transport)
+		return fmt.Sprintf("does not match ip_version, or its default for transport %s", c.Transport)
 	}
 	return ""
 }
 
-// AutoID makes a node id from an IPv4 address as corosync does on x86: the
-// bytes of the address, lowest first. It is 0 for anything else.
+// AutoID derives a node ID from an IPv4 address as corosync does on x86, by reading its
+// bytes in little-endian order. It returns 0 for any other address.
 func AutoID(addr string, clearHighBit bool) messaging.NodeID {
 	a, err := netip.ParseAddr(addr)
 	if err != nil || !a.Unmap().Is4() {

@@ -30,7 +30,7 @@ import (
 	"github.com/quorate/quorate/messaging/transport/memnet"
 )
 
-// memRing is a ring store in memory, which outlives an engine.
+// memRing stores the ring number in memory. It survives restarts of an engine.
 type memRing struct {
 	mu  sync.Mutex
 	seq uint64
@@ -49,7 +49,7 @@ func (m *memRing) Save(seq uint64) error {
 	return nil
 }
 
-// A Lab runs engines on a network within the process.
+// A Lab runs engines on an in-process network.
 type Lab struct {
 	t     testing.TB
 	Hub   *memnet.Hub
@@ -71,10 +71,10 @@ type Node struct {
 	Bus    *engine.Bus
 }
 
-// TwoLinks gives each node a second address on the network.
+// TwoLinks returns each node a second address on the network.
 func (l *Lab) TwoLinks(addr func(messaging.NodeID) netip.Addr) { l.second = addr }
 
-// NewLab makes a lab of count nodes, none of which runs.
+// NewLab creates a lab of count nodes without starting them.
 func NewLab(t testing.TB, count int) *Lab {
 	return &Lab{t: t, Hub: memnet.NewHub(), rings: map[messaging.NodeID]*memRing{}, Nodes: map[messaging.NodeID]*Node{}, Count: count, Log: slog.New(slog.DiscardHandler)}
 }
@@ -82,7 +82,7 @@ func NewLab(t testing.TB, count int) *Lab {
 // AddrOf is the address of a node of the lab.
 func AddrOf(id messaging.NodeID) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 9, byte(id)}) }
 
-// TestKey makes a key from one byte.
+// TestKey creates a key from a repeated byte.
 func TestKey(t testing.TB, fill byte) auth.Key {
 	t.Helper()
 	k, err := auth.NewKey(bytes.Repeat([]byte{fill}, auth.DefaultKey), "lab")
@@ -143,13 +143,13 @@ func (l *Lab) StartAll() {
 	}
 }
 
-// replay plays what a node has recorded: whatever a test made its cores do, they
-// must do again.
+// replay replays a node's recording and checks that the cores behave as they did during
+// the test.
 func (l *Lab) replay(n *Node) {
 	l.t.Helper()
 	file, err := n.Bus.Recording(context.Background())
 	if errors.Is(err, messaging.ErrInvalid) || errors.Is(err, messaging.ErrClosed) {
-		return // it keeps none, or has ended
+		return // recording is disabled, or the engine has stopped
 	}
 	rec, err := recorder.Parse(file)
 	if err == nil {
@@ -160,7 +160,7 @@ func (l *Lab) replay(n *Node) {
 	}
 }
 
-// Stop ends a node in order and waits for it.
+// Stop shuts a node down cleanly and waits for it.
 func (l *Lab) Stop(id messaging.NodeID) {
 	l.t.Helper()
 	n := l.Nodes[id]
@@ -172,7 +172,7 @@ func (l *Lab) Stop(id messaging.NodeID) {
 	delete(l.Nodes, id)
 }
 
-// StopAll ends all nodes in order.
+// StopAll shuts all nodes down cleanly.
 func (l *Lab) StopAll() {
 	for id := messaging.NodeID(1); id <= messaging.NodeID(l.Count); id++ {
 		if l.Nodes[id] != nil {
@@ -181,15 +181,16 @@ func (l *Lab) StopAll() {
 	}
 }
 
-// Kill makes a node silent, as a power loss would, and ends it unheard.
+// Kill simulates a power loss. It drops all of a node's packets and then stops the
+// node.
 func (l *Lab) Kill(id messaging.NodeID) {
 	dead := AddrOf(id)
 	l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src == dead || dst == dead })
 	l.Stop(id)
 }
 
-// Await waits until a node's view has these members and that quorum; it tells
-// how long it took.
+// Await waits until a node's view has the given members and quorum state, and returns
+// how long that took.
 func (l *Lab) Await(id messaging.NodeID, quorate bool, members ...messaging.NodeID) time.Duration {
 	l.t.Helper()
 	begin := time.Now()
@@ -226,7 +227,7 @@ func (l *Lab) AwaitWhole() {
 	}
 }
 
-// Read takes events of a group until f is content.
+// Read reads a group's events until f returns true.
 func Read(t testing.TB, g messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
@@ -242,7 +243,8 @@ func Read(t testing.TB, g messaging.Group, f func(messaging.Event) bool) {
 	}
 }
 
-// Members is the number of members that a change tells, or -1.
+// Members returns the number of members in a configuration change, or -1 for other
+// events.
 func Members(ev messaging.Event) int {
 	if cc, ok := ev.(*messaging.ConfigChange); ok {
 		return len(cc.Members)

@@ -15,28 +15,28 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Bus is a bus with its administration.
+// A Bus is a bus and its administrative operations.
 type Bus interface {
 	messaging.Bus
 	messaging.Admin
 }
 
-// Run checks a form of the bus. open gives a new client of node 1 or 2 of a
-// quorate cluster of these two.
+// Run tests an implementation of the bus. open must return a new client of node 1 or 2
+// of a quorate two-node cluster.
 func Run(t *testing.T, open func(t *testing.T, node messaging.NodeID) Bus) {
 	for _, c := range []struct {
 		name string
 		run  func(*testing.T, func(*testing.T, messaging.NodeID) Bus)
 	}{
 		{"first event is the change that contains the caller", firstEvent},
-		{"messages and changes are one order at all members", oneOrder},
-		{"a message of the largest size passes", largest},
-		{"leave and close have their reasons", reasons},
+		{"all members see messages and changes in the same order", oneOrder},
+		{"a message of the largest size is delivered", largest},
+		{"leave and close report their reasons", reasons},
 		{"bad arguments are refused", badArguments},
-		{"quorum watch gives the present view first", watchQuorum},
+		{"quorum watch returns the current view first", watchQuorum},
 		{"expected votes change on all nodes", expectedVotes},
 		{"status and map describe the node", status},
-		{"contexts end calls", contexts},
+		{"calls return when their context is canceled", contexts},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, open) })
 	}
@@ -128,13 +128,13 @@ func largest(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 		Read(t, g, func(ev messaging.Event) bool {
 			m, ok := ev.(*messaging.Message)
 			if ok && !bytes.Equal(m.Body, body) {
-				t.Fatalf("%d bytes came of %d", len(m.Body), len(body))
+				t.Fatalf("received %d of %d bytes", len(m.Body), len(body))
 			}
 			return ok
 		})
 	}
 	if err := a.Multicast(t.Context(), make([]byte, messaging.MaxMessage+1)); !errors.Is(err, messaging.ErrTooBig) {
-		t.Errorf("too big a message: %v", err)
+		t.Errorf("oversized message: %v", err)
 	}
 }
 
@@ -288,7 +288,7 @@ func contexts(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	if _, err := w.Next(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("watch: %v", err)
 	}
-	// The group is unharmed.
+	// The group must still work.
 	if err := g.Multicast(t.Context(), []byte("x")); err != nil {
 		t.Fatal(err)
 	}

@@ -12,26 +12,26 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of the groups.
+// Limits on groups.
 const (
-	// MaxName is the longest name of a group, in bytes.
+	// MaxName is the maximum length of a group name, in bytes.
 	MaxName = 128
-	// MaxLocal is the most members that one node may have in all groups.
+	// MaxLocal is the maximum number of members on one node, across all groups.
 	MaxLocal = 16384
 	// MaxExtra bounds the opaque part of a sync message and of a service
 	// message, in bytes.
 	MaxExtra = 64 << 10
-	// HeadLen is the most that a multicast's head adds to its body, in bytes.
+	// HeadLen is the maximum size of a multicast message's header, in bytes.
 	HeadLen = 1 + binary.MaxVarintLen64
 )
 
-// ErrMalformed tells that a message cannot be decoded.
+// ErrMalformed indicates that a message cannot be decoded.
 var ErrMalformed = errors.New("cpg: malformed message")
 
-// A Kind is what a message of the groups is.
+// A Kind is the type of a group message.
 type Kind byte
 
-// The kinds that others may want to tell apart; 0 is none of them.
+// The message kinds that other packages can distinguish.
 const (
 	KindJoin  Kind = kindJoin
 	KindLeave Kind = kindLeave
@@ -39,7 +39,8 @@ const (
 	KindSync  Kind = kindSync
 )
 
-// KindOf tells what a message is.
+// KindOf returns the kind of an encoded message, or 0 if it is none of the exported
+// kinds.
 func KindOf(b []byte) Kind {
 	switch {
 	case len(b) == 0 || b[0] == kindService || b[0] > kindPacked:
@@ -56,11 +57,11 @@ const (
 	kindLeave   = 2
 	kindMcast   = 3
 	kindSync    = 4
-	kindService = 5 // of the layer above, ordered with the rest
-	kindPacked  = 6 // a multicast whose body is packed
+	kindService = 5 // an ordered message of the layer above
+	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// A local is one local member as a sync message lists it.
+// A local is a group member as listed in its node's sync message.
 type local struct {
 	client uint64
 	pid    uint32
@@ -93,7 +94,7 @@ func encodeMcast(kind byte, client uint64, body []byte) []byte {
 	var head [HeadLen]byte
 	head[0] = kind
 	n := 1 + binary.PutUvarint(head[1:], client)
-	return bytes.Join([][]byte{head[:n], body}, nil) // which clears no memory first
+	return bytes.Join([][]byte{head[:n], body}, nil) // Join avoids zeroing the new buffer
 }
 
 func encodeSync(ring messaging.RingID, extra []byte, locals []local) []byte {
@@ -111,7 +112,8 @@ func encodeSync(ring messaging.RingID, extra []byte, locals []local) []byte {
 	return b
 }
 
-// A reader takes values from the front of a message and remembers a fault.
+// A reader consumes values from the front of a message and remembers whether decoding
+// failed.
 type reader struct {
 	b   []byte
 	bad bool
@@ -183,8 +185,8 @@ func decodeSync(r *reader, m *message) {
 	m.ring.Seq = binary.LittleEndian.Uint64(head[4:])
 	m.body = r.bytes(int(r.uvarint(MaxExtra)))
 	n := r.uvarint(MaxLocal)
-	// Each entry takes at least four bytes: a count that cannot be true
-	// allocates nothing.
+	// Each entry takes at least four bytes, so reject an impossible count before
+	// allocating.
 	if n > uint64(len(r.b))/4 {
 		r.bad = true
 		return

@@ -16,8 +16,8 @@ import (
 // *SyncDone, *Refused, *Protest.
 type Action interface{ action() }
 
-// Submit asks the ring to order a message. Sync marks those of the round after
-// a ring change.
+// Submit asks the shell to multicast a message in the total order. Sync marks the sync
+// message that follows a ring change.
 type Submit struct {
 	Body []byte
 	Sync bool
@@ -29,8 +29,8 @@ type Deliver struct {
 	Event  messaging.Event
 }
 
-// Synced tells that all members of the ring sent their sync message; Extras are
-// its opaque parts. It comes before the groups' changes.
+// Synced reports that the sync messages of all ring members have been delivered. Extras
+// holds their opaque data. It precedes the resulting group changes.
 type Synced struct {
 	Ring    messaging.RingID
 	Members []messaging.NodeID
@@ -43,19 +43,18 @@ type Service struct {
 	Body []byte
 }
 
-// SyncDone tells that the round is over.
+// SyncDone reports that the synchronization round has ended.
 type SyncDone struct{}
 
-// Refused tells that what a member said in place of its sync message is none. The
-// round does not end any more: the ring has to go on without the member. It comes
-// once for a member and round, at the same place everywhere, also at the member.
+// Refused reports that a node sent something other than a valid sync message. The round
+// can no longer end, so the node must be excluded from the ring. Refused is emitted
+// once per node and round, at the same point on all nodes, including the refused one.
 type Refused struct {
 	Node messaging.NodeID
 	Why  string
 }
 
-// Protest reports something that cannot happen while all nodes follow the
-// protocol; it is for the log.
+// Protest reports a protocol violation by another node, for logging.
 type Protest struct {
 	From messaging.NodeID
 	What string
@@ -77,25 +76,25 @@ type Member struct {
 
 type group struct {
 	pids  map[messaging.MemberID]uint32
-	order []messaging.MemberID // sorted; nil until it is asked for, never changed in place
+	order []messaging.MemberID // sorted members; computed on demand and never modified in place
 }
 
-// A Core holds the groups of one node's view. It is not safe for concurrent use.
+// A Core holds one node's view of the groups. It is not safe for concurrent use.
 type Core struct {
 	self    messaging.NodeID
 	ring    messaging.RingID
 	nodes   []messaging.NodeID // members of the ring
 	trans   map[messaging.NodeID]bool
-	known   map[messaging.NodeID]bool // nodes whose members stand in groups
+	known   map[messaging.NodeID]bool // nodes whose members are included in groups
 	syncing bool
 	got     map[messaging.NodeID]message // sync messages of the round
-	refused map[messaging.NodeID]bool    // in the round
+	refused map[messaging.NodeID]bool    // nodes refused in this round
 	groups  map[string]*group
 	where   map[messaging.MemberID]string
-	left    map[string][]messaging.MemberChange // not yet told to local members; the next change of the group does
+	left    map[string][]messaging.MemberChange // departures to report with each group's next change
 }
 
-// New makes a core that belongs to no ring yet.
+// New creates a core that belongs to no ring yet.
 func New(self messaging.NodeID) *Core {
 	return &Core{
 		self: self, known: map[messaging.NodeID]bool{self: true}, trans: map[messaging.NodeID]bool{self: true}, syncing: true,
@@ -103,25 +102,25 @@ func New(self messaging.NodeID) *Core {
 	}
 }
 
-// Syncing tells whether a round is under way: until it ends nothing that is
-// submitted gets through.
+// Syncing reports whether a synchronization round is in progress. Submitted messages
+// are held back until it ends.
 func (c *Core) Syncing() bool { return c.syncing }
 
-// Join makes the message by which a local client joins a group.
+// Join returns the message with which a local client joins a group.
 func (c *Core) Join(client uint64, pid uint32, name string) ([]byte, error) {
 	if !validName(name) {
-		return nil, fmt.Errorf("%w: a group's name has 1 to %d bytes, not %d", messaging.ErrInvalid, MaxName, len(name))
+		return nil, fmt.Errorf("%w: a group name must have 1 to %d bytes, not %d", messaging.ErrInvalid, MaxName, len(name))
 	}
 	return encodeJoin(client, pid, name), nil
 }
 
-// Leave makes the message by which a local client leaves its group.
+// Leave returns the message with which a local client leaves its group.
 func (c *Core) Leave(client uint64, reason messaging.Reason) []byte {
 	return encodeLeave(client, reason)
 }
 
-// Multicast makes the message that carries a body to a client's group. Members get
-// one that is packed as [Packed].
+// Multicast returns the message that carries body to a client's group. If packed is
+// set, body is compressed, and members receive it as [Packed].
 func (c *Core) Multicast(client uint64, body []byte, packed bool) ([]byte, error) {
 	if len(body) > messaging.MaxMessage {
 		return nil, fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
@@ -133,23 +132,24 @@ func (c *Core) Multicast(client uint64, body []byte, packed bool) ([]byte, error
 	return encodeMcast(kind, client, body), nil
 }
 
-// A Packed message is delivered with its body as it travels. Who reads it unpacks
-// it: what waits for readers takes less memory so, and the ring no time.
+// A Packed is a message whose body is still compressed. The reader decompresses it,
+// which keeps queues smaller and keeps the work out of the ring's goroutine.
 type Packed struct{ *messaging.Message }
 
-// ServiceMessage makes an ordered message of the layer above.
+// ServiceMessage wraps an ordered message of the layer above.
 func (c *Core) ServiceMessage(body []byte) []byte {
 	return append([]byte{kindService}, body...)
 }
 
-// Transitional notes which members come along to the next ring. What is
-// delivered from here on may have gaps, and nodes that do not come along may see
-// other messages. So members on those nodes are gone from here on:
+// Transitional records which nodes move on to the next ring. From this point,
+// deliveries may have gaps, and the other nodes may see different messages. The members
+// on those nodes are therefore removed immediately, which prevents this failure:
 //
-//  1. Nodes 2 and 3 part. A client of node 2 sends a message, then one of node 3
-//     joins its group. Node 3 lacks the message, and the join comes behind the gap.
-//  2. Both tell their clients of the join. If both views had the same members,
-//     the two sides would have seen other messages between the same two views.
+//  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, then a client
+//     on node 3 joins its group. Node 3 never receives the message and delivers the
+//     join after the gap.
+//  2. Both nodes report the join to their clients. If both views had the same members,
+//     the two sides would have seen different messages between the same two views.
 func (c *Core) Transitional(members []messaging.NodeID) {
 	c.trans = setOf(members)
 	if !c.syncing {
@@ -157,8 +157,8 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// part drops the members on nodes that do not come along; the next change of
-// their groups tells of it.
+// part removes the members on nodes that do not move on to the next ring. Their
+// departure is reported with the next change of their groups.
 func (c *Core) part() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
 	c.dropUnknown()
@@ -172,8 +172,8 @@ func setOf(ids []messaging.NodeID) map[messaging.NodeID]bool {
 	return s
 }
 
-// Regular begins a round: the ring has these members now. extra is this node's
-// opaque part.
+// Regular starts a synchronization round for a new ring. extra is the opaque data for
+// this node's sync message.
 func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra []byte) []Action {
 	c.part()
 	now := setOf(members)
@@ -185,8 +185,8 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word makes this node's sync message of the present round with another opaque
-// part: for callers that keep back the one of [Core.Regular].
+// Word returns this node's sync message for the current round, with new opaque data. It
+// is for callers that delay the message returned by [Core.Regular].
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
@@ -214,24 +214,24 @@ func (c *Core) locals(node messaging.NodeID) []local {
 	return out
 }
 
-// Deliver takes one ordered message.
+// Deliver handles one message in the total order.
 func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	m, err := decode(body)
 	switch {
 	case c.syncing:
-		return c.word(from, m, err)
+		return c.deliverDuringSync(from, m, err)
 	case err != nil:
 		return []Action{&Protest{From: from, What: err.Error()}}
 	case m.kind == kindSync:
-		return []Action{&Protest{From: from, What: "its state comes after the synchronisation"}}
+		return []Action{&Protest{From: from, What: "its sync message arrived after the synchronization had ended"}}
 	}
 	return c.process(nil, from, m)
 }
 
-// word takes what a member says while a round is under way. That is its sync
-// message and nothing else: whoever has more to say has seen the end of the round,
-// and so has each who hears it. So nothing ever waits here.
-func (c *Core) word(from messaging.NodeID, m message, err error) []Action {
+// deliverDuringSync handles a message that arrives during a synchronization round,
+// which must be the sender's sync message. A node sends other messages only after it
+// has seen the round end, and by the total order, so has every node that receives them.
+func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil
 	}
@@ -240,11 +240,11 @@ func (c *Core) word(from messaging.NodeID, m message, err error) []Action {
 	case err != nil:
 		why = err.Error()
 	case m.kind != kindSync:
-		why = fmt.Sprintf("a message of kind %d comes before the end of the synchronisation", m.kind)
+		why = fmt.Sprintf("a message of kind %d arrived before the synchronization had ended", m.kind)
 	case m.ring != c.ring:
-		why = fmt.Sprintf("its state is for ring %v, not for %v", m.ring, c.ring)
+		why = fmt.Sprintf("its sync message is for ring %v, not %v", m.ring, c.ring)
 	case again:
-		why = "it tells its state twice"
+		why = "it sent two sync messages"
 	default:
 		c.got[from] = m
 		if len(c.got) == len(c.nodes) {
@@ -294,14 +294,14 @@ func setOfNames(a, b map[string][]messaging.MemberChange) []string {
 	return slices.Compact(names)
 }
 
-// compare checks what a node that came along says of itself against what is
-// known of it. They cannot differ; if they do, its word counts, and the log
-// says so.
+// compare checks the member list in a known node's sync message against the local
+// records. They should be equal. If they are not, the sync message wins and a Protest
+// is emitted.
 func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Action {
 	if slices.Equal(c.locals(node), says) {
 		return out
 	}
-	out = append(out, &Protest{From: node, What: "its members differ from what was known of them"})
+	out = append(out, &Protest{From: node, What: "its group members differ from those on record"})
 	for _, l := range c.locals(node) {
 		if !slices.Contains(says, l) {
 			id := messaging.MemberID{Node: node, Client: l.client}
@@ -319,7 +319,7 @@ func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Acti
 	return out
 }
 
-// process lets one message take effect.
+// process applies one message.
 func (c *Core) process(out []Action, from messaging.NodeID, m message) []Action {
 	id := messaging.MemberID{Node: from, Client: m.client}
 	name, member := c.where[id]
@@ -330,7 +330,7 @@ func (c *Core) process(out []Action, from messaging.NodeID, m message) []Action 
 		c.add(id, m.pid, m.group)
 		return c.change(out, m.group, []messaging.MemberChange{{Member: id, Reason: messaging.ReasonJoin}}, nil)
 	case !member || m.kind == kindJoin:
-		return append(out, &Protest{From: from, What: fmt.Sprintf("message of kind %d from client %d out of place", m.kind, m.client)})
+		return append(out, &Protest{From: from, What: fmt.Sprintf("unexpected message of kind %d from client %d", m.kind, m.client)})
 	case m.kind == kindLeave:
 		c.remove(id, name)
 		return c.change(out, name, nil, []messaging.MemberChange{{Member: id, Reason: m.reason}})
@@ -367,8 +367,8 @@ func (c *Core) remove(id messaging.MemberID, name string) {
 	}
 }
 
-// sorted gives the members in order; the slice is never changed afterwards. A node
-// may bring or take thousands of members of a group: they are sorted once.
+// sorted returns a group's members in order. The slice is never modified afterward. It
+// is cached, because thousands of members can join or leave with one node.
 func (c *Core) sorted(name string) []messaging.MemberID {
 	g := c.groups[name]
 	if g == nil {
@@ -384,8 +384,8 @@ func compareMembers(a, b messaging.MemberID) int {
 	return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Client, b.Client))
 }
 
-// change tells the local members of a group about a change of it, and of those
-// who left it before without a word.
+// change notifies a group's local members of a change, including any earlier departures
+// that have not been reported yet.
 func (c *Core) change(out []Action, name string, joined, left []messaging.MemberChange) []Action {
 	if gone := c.left[name]; len(gone) > 0 {
 		left = append(gone, left...)
@@ -416,5 +416,5 @@ func (c *Core) Groups() map[string][]Member {
 	return out
 }
 
-// Count tells the numbers of groups and members, for metrics.
+// Count returns the number of groups and members, for metrics.
 func (c *Core) Count() (groups, members int) { return len(c.groups), len(c.where) }

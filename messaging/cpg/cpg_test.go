@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A world is a model of the ring below: partitions with a total order each. It
-// keeps the promises of extended virtual synchrony and nothing more.
+// A world is a model of the ring layer: a set of partitions, each with a total order.
+// It provides exactly the guarantees of extended virtual synchrony.
 type world struct {
 	nodes   map[messaging.NodeID]*wnode
 	nextSeq uint64
@@ -32,8 +32,8 @@ type wnode struct {
 	pos    int
 	next   uint64              // next client
 	seen   map[uint64][]string // events of each client, as text
-	spans  map[uint64][]string // the same, views named by ring and members
-	joined map[uint64]bool     // clients asked to join and not to leave
+	spans  map[uint64][]string // like seen, but views include their ring
+	joined map[uint64]bool     // clients that have requested to join and not to leave
 	last   map[uint64][]messaging.MemberID
 	fail   func(string, ...any)
 }
@@ -58,7 +58,7 @@ func newWorld(n int, fail func(string, ...any)) *world {
 }
 
 func (w *world) fresh(id messaging.NodeID, fail func(string, ...any)) *wnode {
-	// Client ids of a later start are higher, as the engine makes them.
+	// Client IDs are higher after a restart, as in the engine.
 	next := uint64(0)
 	if old := w.nodes[id]; old != nil {
 		next = old.next + 1000
@@ -87,7 +87,8 @@ func (n *wnode) run(as []Action) {
 	}
 }
 
-// check demands that left and joined explain the members.
+// check verifies that the member list follows from the previous one and from the joined
+// and left lists.
 func (n *wnode) check(client uint64, cc *messaging.ConfigChange) {
 	have := slices.Clone(n.last[client])
 	for _, l := range cc.Left {
@@ -102,7 +103,7 @@ func (n *wnode) check(client uint64, cc *messaging.ConfigChange) {
 			n.fail("node %d client %d: members %v do not follow from %v", n.id, client, cc.Members, n.last[client])
 		}
 	} else if !slices.Contains(cc.Members, messaging.MemberID{Node: n.id, Client: client}) {
-		n.fail("node %d client %d: the first change lacks itself", n.id, client)
+		n.fail("node %d client %d: the first change does not include the client", n.id, client)
 	}
 	n.last[client] = slices.Clone(cc.Members)
 }
@@ -125,8 +126,8 @@ func (w *world) deliver(n *wnode, upTo int) {
 	}
 }
 
-// change moves to new rings: parts lists their members. Members of one old ring
-// that go to the same new one deliver the same messages before.
+// change installs new rings with the members listed in parts. Nodes that move from the
+// same old ring to the same new ring first deliver the same messages.
 func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	type move struct {
 		n    *wnode
@@ -149,9 +150,9 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 				}
 				continue
 			}
-			// All deliver up to a message that none of them has; nobody has it
-			// only if its sender is not among them. After the transitional
-			// configuration come their own messages behind that gap.
+			// The nodes deliver up to a message that none of them has, which must come
+			// from a sender outside this set. After the transitional configuration,
+			// they deliver their own messages from beyond that gap.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -182,7 +183,7 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	}
 }
 
-// wholly leaves no gap.
+// wholly is a cut function that leaves no gap.
 func wholly(_, _ int) int { return 0 }
 
 func (n *wnode) join(group string) {
@@ -195,9 +196,9 @@ func (n *wnode) join(group string) {
 	n.ring.log = append(n.ring.log, wmsg{n.id, b})
 }
 
-// TestVirtualSynchrony: whatever happens, members that see the same two
-// consecutive views saw the same messages between them, views follow from each
-// other, and at rest all nodes of a ring have the same groups.
+// Members that see the same two consecutive views must see the same messages between
+// them. Each view must follow from the previous one, and in the end all nodes of a ring
+// must have the same groups.
 func TestVirtualSynchrony(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 4).Draw(t, "nodes")
@@ -207,13 +208,13 @@ func TestVirtualSynchrony(t *testing.T) {
 			ids[i] = messaging.NodeID(i + 1)
 			w.change([][]messaging.NodeID{{ids[i]}}, nil)
 		}
-		var past []*wnode // before their restart
+		var past []*wnode // nodes as they were before a restart
 		cut := func(lo, hi int) int { return rapid.IntRange(lo, hi).Draw(t, "cut") }
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			n := w.nodes[rapid.SampledFrom(ids).Draw(t, "node")]
 			what := rapid.IntRange(0, 11).Draw(t, "what")
 			if what <= 5 && n.core.Syncing() {
-				what = 6 // the ring holds back what clients say
+				what = 6 // the ring holds back client messages
 			}
 			switch what {
 			case 0, 1:
@@ -276,11 +277,11 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 	return slices.DeleteFunc(parts[:], func(p []messaging.NodeID) bool { return len(p) == 0 })
 }
 
-// compareIntervals compares what came between two views at all who saw both in
-// a row. Ring and members name the first: what left and joined differs between
-// the sides of a merge that led to it. All four name the second: nodes that part
-// and meet again before a round ends have the same members, but see each other
-// leave and join.
+// compareIntervals checks that all clients that saw the same two consecutive views saw
+// the same messages between them. The first view is identified by ring and members
+// only, because its joined and left lists differ between the sides of a merge. The
+// second is identified by all four, because nodes that separate and merge again before
+// a round ends have the same members but see each other leave and join.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}
@@ -304,7 +305,7 @@ func compareIntervals(t *rapid.T, nodes []*wnode) {
 	}
 }
 
-func TestJoinTakesEffectWhereItIsDelivered(t *testing.T) {
+func TestJoinTakesEffectOnDelivery(t *testing.T) {
 	w := newWorld(2, t.Fatalf)
 	ids := []messaging.NodeID{1, 2}
 	w.change([][]messaging.NodeID{{1}}, nil)
@@ -315,7 +316,7 @@ func TestJoinTakesEffectWhereItIsDelivered(t *testing.T) {
 	w.deliver(w.nodes[2], 9)
 	w.change([][]messaging.NodeID{ids}, wholly)
 	w.deliver(w.nodes[1], 9)
-	b, _ := w.nodes[1].core.Multicast(1, []byte("early"), false) // sent before the other has seen the round end
+	b, _ := w.nodes[1].core.Multicast(1, []byte("early"), false) // sent before node 2 has seen the round end
 	w.nodes[1].ring.log = append(w.nodes[1].ring.log, wmsg{1, b})
 	w.deliver(w.nodes[1], 9)
 	w.deliver(w.nodes[2], 9)
@@ -335,9 +336,9 @@ func TestJoinTakesEffectWhereItIsDelivered(t *testing.T) {
 	}
 }
 
-// What a member says in place of its state stalls nobody: all find at the same place
-// that there is none, the member too, and the ring goes on without it.
-func TestWhatIsNoStateIsRefusedOnceAndEverywhere(t *testing.T) {
+// An invalid sync message must not stall the ring. All nodes, including the sender,
+// refuse it at the same point, and the ring continues without the sender.
+func TestInvalidSyncMessageIsRefusedOnceOnEveryNode(t *testing.T) {
 	ring, other, ids := messaging.RingID{Rep: 1, Seq: 8}, messaging.RingID{Rep: 1, Seq: 4}, []messaging.NodeID{1, 2, 3}
 	good := func(id messaging.NodeID) []byte {
 		return encodeSync(ring, []byte{byte(id)}, []local{{uint64(id), 1, "g"}})
@@ -391,17 +392,17 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 	c := New(1)
 	for _, name := range []string{"", strings.Repeat("x", MaxName+1)} {
 		if _, err := c.Join(1, 1, name); err == nil {
-			t.Errorf("joined %d bytes", len(name))
+			t.Errorf("joined a group with a name of %d bytes", len(name))
 		}
 	}
 	if _, err := c.Multicast(1, make([]byte, messaging.MaxMessage+1), false); err == nil {
-		t.Error("too big a message was taken")
+		t.Error("an oversized message was accepted")
 	}
 }
 
-// A node that is not in its right mind may name a client twice: it would stay in the
-// first group for ever.
-func TestAClientIsInOneGroup(t *testing.T) {
+// A faulty node may list a client in two groups. The client must not be left behind in
+// one of them forever.
+func TestClientListedTwiceJoinsOneGroup(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)
@@ -413,7 +414,7 @@ func TestAClientIsInOneGroup(t *testing.T) {
 	}
 }
 
-// seeds has a message of each kind.
+// seeds returns a message of each kind.
 func seeds() [][]byte {
 	return [][]byte{
 		encodeJoin(7, 42, "crmd"), encodeLeave(7, messaging.ReasonLeave), encodeMcast(kindMcast, 7, []byte("x")), encodeMcast(kindPacked, 7, []byte("x")),
@@ -421,7 +422,8 @@ func seeds() [][]byte {
 	}
 }
 
-// FuzzDecode: no input panics, and what decodes encodes to itself.
+// FuzzDecode checks that no input panics and that decoded messages survive a round
+// trip.
 func FuzzDecode(f *testing.F) {
 	for _, b := range seeds() {
 		f.Add(b)

@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node may have all its clients in one group. When it comes or goes, that is one
-// change of the group, and no other node must miss its token over it.
-func TestANodeBringsAndTakesAllItsMembersAtOnce(t *testing.T) {
+// A node may have all of its clients in one group. When it joins or leaves, the group
+// gets a single change, which must be fast enough not to cause a token timeout.
+func TestNodeWithManyMembersCausesOneChange(t *testing.T) {
 	c := New(1)
-	word := func(as []Action) []byte { return as[len(as)-1].(*Submit).Body }
-	own := word(c.Regular(messaging.RingID{Rep: 1, Seq: 5}, []messaging.NodeID{1}, nil))
+	deliverDuringSync := func(as []Action) []byte { return as[len(as)-1].(*Submit).Body }
+	own := deliverDuringSync(c.Regular(messaging.RingID{Rep: 1, Seq: 5}, []messaging.NodeID{1}, nil))
 	c.Deliver(1, own)
 	join, err := c.Join(1, 10, "all")
 	if err != nil {
@@ -39,17 +39,17 @@ func TestANodeBringsAndTakesAllItsMembersAtOnce(t *testing.T) {
 	begin := testkit.Worked(t)
 	two := messaging.RingID{Rep: 1, Seq: 9}
 	c.Transitional([]messaging.NodeID{1})
-	own = word(c.Regular(two, []messaging.NodeID{1, 2}, nil))
+	own = deliverDuringSync(c.Regular(two, []messaging.NodeID{1, 2}, nil))
 	c.Deliver(1, own)
 	came := changes(c.Deliver(2, encodeSync(two, nil, locals)))
 	if len(came) != 1 || len(came[0].Joined) != MaxLocal || len(came[0].Members) != MaxLocal+1 {
-		t.Fatalf("%d changes when the node came", len(came))
+		t.Fatalf("%d changes when the node joined", len(came))
 	}
 	c.Transitional([]messaging.NodeID{1})
-	own = word(c.Regular(messaging.RingID{Rep: 1, Seq: 13}, []messaging.NodeID{1}, nil))
+	own = deliverDuringSync(c.Regular(messaging.RingID{Rep: 1, Seq: 13}, []messaging.NodeID{1}, nil))
 	went := changes(c.Deliver(1, own))
 	if len(went) != 1 || len(went[0].Left) != MaxLocal || fmt.Sprint(went[0].Members) != "[{1 1}]" {
-		t.Fatalf("%d changes when the node went", len(went))
+		t.Fatalf("%d changes when the node left", len(went))
 	}
 	if d := testkit.Worked(t) - begin; d > 500*time.Millisecond {
 		t.Errorf("it took %v", d)

@@ -1,38 +1,39 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cpg is the pure core of the process groups.
+// Package cpg implements closed process groups as a pure state machine.
 //
-// Everything that changes a group is an ordered message: a join takes effect when
-// it is delivered, at the same place of the total order at every node, and so do
-// a leave and the end of a process. [Core] turns the ring's deliveries and
-// configurations into [messaging.Event] values for the local members.
+// Every change to a group is an ordered message. A join, a leave or the exit of a
+// process takes effect when its message is delivered, at the same point in the total
+// order on every node. [Core] turns the ring's deliveries and configuration changes
+// into [messaging.Event] values for the local members.
 //
 // # Ring changes
 //
-// At each regular configuration every node sends one sync message: its ring, its
-// local members, and an opaque part of the layer above (votes). When the sync
-// messages of all members are delivered the round ends, at the same place
-// everywhere: members on nodes that did not come along go (NodeDown), members on
-// nodes that are new to this side come (NodeUp), in one change per group. A node
-// whose round did not end before the next configuration is not known: it counts as
-// gone and comes with the next round.
+// Each regular configuration starts a synchronization round, in which every node sends
+// one sync message. The message contains the ring ID, the node's local members and
+// opaque data from the layer above (the votes). The round ends when the sync messages
+// of all nodes have been delivered, which is at the same point on every node. Each
+// group then gets a single change in which the members on lost nodes leave (NodeDown)
+// and the members on new nodes join (NodeUp). If the next configuration arrives before
+// a round ends, the nodes that were new in that round remain unknown, and their members
+// join at the end of the next round.
 //
-// Until the round ends the ring holds back what else its members have to say
-// (totem.Config.HoldForSync), at each member until it has seen the end itself. So
-// nobody hears anything else before the end, and nothing has to wait here.
+// Each node's ring layer holds back all other messages until that node has seen the
+// round end (totem.Config.HoldForSync). So no other message is delivered during a
+// round, and this package never has to queue any.
 //
-// A member that says something else all the same, or whose sync message does not
-// decode, is refused ([Refused]): the bytes and their place are the same for all, so
-// all come to it by themselves. Its round never ends, and the layer above has to part
-// from it.
+// A node that sends something else anyway, or whose sync message cannot be decoded, is
+// [Refused]. All nodes see the same bytes at the same point, so they reach that
+// decision independently. The round then never ends, and the layer above must exclude
+// the node from the ring.
 //
-// So members that see the same two consecutive changes of their group, with the
-// same joined and left in the second, saw the same messages between them.
+// As a result, members that see the same two consecutive changes of their group, with
+// the same joined and left lists in the second, have seen the same messages in between.
 //
-// # Layout
+// # Message format
 //
-// Messages have a fixed small head instead of msgpack, since a head is parsed for
-// every message: kind, then client id as varint, then the body. All counts and
-// lengths are bounded before anything is allocated.
+// Messages use a small fixed header instead of msgpack, because the header is parsed
+// for every message. It consists of the kind and the client ID as a varint, and is
+// followed by the body. All counts and lengths are checked before memory is allocated.
 package cpg

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// hears lets node 1 of three hear ordered messages of which those of 2 and 3 may
-// be anything. An input is a list of them: sender, length, message.
+// hears delivers arbitrary messages from nodes 2 and 3 to node 1. The input is a
+// sequence of (sender, length, message) records.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	c := New(1)
@@ -44,10 +44,12 @@ func hears(t testing.TB, data []byte) {
 	}
 }
 
-// changeRing before a message lets the ring change, without node 3 coming along.
+// changeRing, as the sender byte, causes a ring change that node 3 rejoins as a new
+// node.
 const changeRing = 0xff
 
-// consistent checks that each member stands in one group, both ways.
+// consistent checks that each member is in exactly one group and that both indexes
+// agree.
 func consistent(t testing.TB, c *Core) {
 	t.Helper()
 	members := 0
@@ -55,7 +57,7 @@ func consistent(t testing.TB, c *Core) {
 		members += len(g.pids)
 		for id := range g.pids {
 			if c.where[id] != name || !slices.Contains(g.order, id) {
-				t.Fatalf("member %v of group %q is taken for one of %q", id, name, c.where[id])
+				t.Fatalf("member %v of group %q is indexed under %q", id, name, c.where[id])
 			}
 		}
 		if len(g.pids) != len(g.order) || len(g.pids) == 0 {
@@ -67,7 +69,8 @@ func consistent(t testing.TB, c *Core) {
 	}
 }
 
-// heardSeeds are a round after a change, and the life of a member.
+// heardSeeds returns inputs with a synchronization round, a member's join, message and
+// leave, and a ring change.
 func heardSeeds() (out [][]byte) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	put := func(b []byte, from byte, m []byte) []byte { return append(append(b, from, byte(len(m))), m...) }
@@ -81,7 +84,7 @@ func heardSeeds() (out [][]byte) {
 	return [][]byte{round, life, put(next, 0, encodeSync(ring, nil, []local{{3, 4, "g"}}))}
 }
 
-// FuzzDeliver tries what members with another mind may say in the total order.
+// FuzzDeliver fuzzes the ordered messages that faulty nodes could send.
 func FuzzDeliver(f *testing.F) {
 	for _, s := range heardSeeds() {
 		f.Add(s)

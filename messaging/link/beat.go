@@ -8,23 +8,23 @@ import "encoding/binary"
 // BeatLen is the length of a heartbeat's content without its padding.
 const BeatLen = 17
 
-// A Beat is what a heartbeat says about one link.
+// A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// Hears tells the receiver that it is heard on this link, Well that hardly
-	// any of its heartbeats are lost.
+	// Hears tells the receiver that the sender hears it on this link. Well tells it
+	// that almost none of its heartbeats are being lost.
 	Hears, Well bool
-	// Group tells the receiver that it is heard by the link's multicast group too.
+	// Group tells the receiver that its multicast packets on this link arrive too.
 	Group bool
-	// Probe asks for an answer at once.
+	// Probe requests an immediate reply.
 	Probe bool
-	// Seq numbers the heartbeats of a link, but for those of a size that may not
-	// pass, which have 0.
+	// Seq numbers the heartbeats on a link. It is 0 for probes that may exceed the path
+	// MTU.
 	Seq uint32
-	// Stamp is the sender's time in microseconds, Echo the stamp of the probe
-	// that this answers.
+	// Stamp is the sender's time in microseconds. Echo is the Stamp of the probe that
+	// this heartbeat answers.
 	Stamp, Echo uint32
-	// Size is the size of the packet that carries a probe, with all headers; Ack
-	// is the size of the probe that this answers, 0 for none.
+	// Size is the size of the probe packet, including all headers. Ack is the size of
+	// the probe that this heartbeat answers, or 0.
 	Size, Ack uint16
 }
 
@@ -60,8 +60,8 @@ func (b Beat) Append(dst []byte) []byte {
 	return binary.LittleEndian.AppendUint16(dst, b.Ack)
 }
 
-// ParseBeat decodes a heartbeat, which may be followed by padding. ok is false
-// where it is too short to be one.
+// ParseBeat decodes a heartbeat, which may be followed by padding. ok is false if src
+// is too short.
 func ParseBeat(src []byte) (b Beat, ok bool) {
 	if len(src) < BeatLen {
 		return Beat{}, false

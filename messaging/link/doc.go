@@ -1,19 +1,18 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package link judges whether the other nodes can be heard.
+// Package link is the failure detector for the links to other nodes.
 //
-// [Core] is a pure state machine over (peer, link) pairs. Any packet that passed
-// the seal counts as a sign of life; where nothing else was sent, the core asks
-// for a heartbeat. A peer whose links have all been silent for the limit is
-// reported down, which lets the ring exclude it at once instead of waiting for
-// its consensus timeout; a peer whose kernel keeps refusing our packets is
-// reported earlier.
+// [Core] is a pure state machine over (peer, link) pairs. Any authenticated packet
+// counts as a sign of life, and the core requests a heartbeat when nothing else has
+// been sent. A peer is reported down when all of its links have been silent for too
+// long, or when its kernel keeps answering "port unreachable". The ring can then
+// exclude the peer immediately instead of waiting for the consensus timeout.
 //
-// Silence is counted in ticks of this process, each worth at most its nominal
-// length. A process that was stopped, or not scheduled, for five seconds
-// therefore accuses nobody: its own delay extends its own patience and nothing
-// else. The core never judges a peer that it has not heard yet.
+// Silence is measured in ticks of this process, and a late tick counts for at most
+// twice its nominal length. A process that was stopped or not scheduled for five
+// seconds therefore does not declare its peers dead. A peer that has never been heard
+// is never reported down.
 //
-// The package knows no socket, no clock and no protocol above it.
+// The package uses no sockets or clocks and knows nothing about the protocols above it.
 package link

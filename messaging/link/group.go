@@ -9,23 +9,23 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A multicast group may reach a peer or not, whatever becomes of packets to the peer
-// alone:
+// Multicast to a peer can fail while unicast still works:
 //
-//  1. A switch looks into IGMP, and nobody in the network asks who is in which group.
-//  2. It learns of the members when they join, and forgets them some minutes later.
-//  3. From then on it forwards packets to the group to nobody. Tokens go on to go
-//     round, which are for one node each.
+//  1. A switch does IGMP snooping, but the network has no IGMP querier.
+//  2. The switch learns the group members when they join and forgets them a few minutes
+//     later.
+//  3. From then on it drops all packets to the group, while the token, which is
+//     unicast, keeps circulating.
 //
-// So each node sends a heartbeat to the group in each interval, and tells each peer,
-// in the heartbeats for that peer alone, whether it hears it by the group. Until then
-// a peer does not count as reached.
+// Each node therefore sends a heartbeat to the group in every interval, and uses its
+// unicast heartbeats to tell each peer whether it receives that peer's multicast. A
+// peer is not considered reachable by multicast until it has confirmed that.
 
 // SendGroup asks for an empty heartbeat to the multicast group of a link.
 type SendGroup struct{ Link int }
 
-// GroupChange reports that the multicast group of a link does not reach a peer that
-// hears this node, or reaches it again. Nothing is reported while it always does.
+// GroupChange reports that multicast on a link has stopped or resumed reaching a peer
+// that can hear this node by unicast. Nothing is reported as long as multicast works.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int
@@ -35,40 +35,41 @@ type GroupChange struct {
 func (*SendGroup) action()   {}
 func (*GroupChange) action() {}
 
-// A reach is what is known of a link's multicast between this node and a peer.
+// A reach is the multicast state between this node and a peer on one link.
 type reach struct {
-	heard   bool          // the peer is heard by the group
-	silence time.Duration // counted time without
-	hearsUs bool          // the peer says that it hears us by the group
-	told    bool          // what our last heartbeat said of hearing it
-	barred  bool          // it was reported that it does not
-	news    time.Duration // counted time for which that has not been so
+	heard   bool          // the peer's multicast is being received
+	silence time.Duration // time since the peer's last multicast packet
+	hearsUs bool          // the peer reports that it receives our multicast
+	told    bool          // the value of heard in our last heartbeat
+	barred  bool          // a multicast failure has been reported
+	news    time.Duration // how long barred has been out of date
 }
 
 const (
-	// groupIntervals is how many intervals a peer may be silent in the group.
+	// groupIntervals is the number of intervals without multicast from a peer after
+	// which it no longer counts as heard.
 	groupIntervals = 3
-	// changeIntervals is how many intervals a change lasts before it is reported.
-	// Some heartbeats in a row may be lost by chance.
+	// changeIntervals is the number of intervals for which a change must last before it
+	// is reported, since several heartbeats in a row can be lost by chance.
 	changeIntervals = 12
 )
 
-// HeardGroup notes a sealed packet of a peer that came by the multicast group of a
-// link.
+// HeardGroup records an authenticated multicast packet from a peer on a link.
 func (c *Core) HeardGroup(peer messaging.NodeID, link int) {
 	if p := c.path(peer, link); p != nil && c.cfg.Group[link] {
 		p.group.heard, p.group.silence = true, 0
 	}
 }
 
-// GroupSettled tells whether HeardGroup would change nothing: it was called since the
-// last tick.
+// GroupSettled reports whether calling HeardGroup would have no effect, because it has
+// already been called since the last tick.
 func (c *Core) GroupSettled(peer messaging.NodeID, link int) bool {
 	p := c.path(peer, link)
 	return p == nil || !c.cfg.Group[link] || p.group.heard && p.group.silence == 0
 }
 
-// Reached tells whether a multicast group reaches a peer for sure.
+// Reached reports whether the peer has confirmed that it receives this node's
+// multicast.
 func (c *Core) Reached(peer messaging.NodeID) bool {
 	ps := c.peers[peer]
 	if ps == nil {
@@ -82,7 +83,7 @@ func (c *Core) Reached(peer messaging.NodeID) bool {
 	return false
 }
 
-// tickGroups asks for the heartbeats to the groups.
+// tickGroups requests the multicast heartbeats that are due.
 func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
 	if c.silent += step; c.silent+c.cfg.Tick()/2 < c.cfg.Interval {
 		return out
@@ -96,7 +97,7 @@ func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
 	return out
 }
 
-// tickReach counts time for what is known of a group and a peer.
+// tickReach advances the multicast state of one path by step.
 func (c *Core) tickReach(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	g := &p.group
 	if !c.cfg.Group[p.link] {

@@ -13,41 +13,40 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Config sets the detector. Shorter limits find a dead node sooner and raise
-// more false alarms on busy machines.
+// Config configures the failure detector. Shorter limits detect a dead node sooner but
+// cause more false alarms on busy machines.
 type Config struct {
 	// Interval is the longest time between two packets to a peer on one link.
 	Interval time.Duration
 	// Limit is the silence after which a link counts as down while another link
 	// to the peer is heard.
 	Limit time.Duration
-	// NodeLimit is the silence of all links after which the peer counts as dead.
-	// No pause of a peer and no gap of the network that the token survives is to
-	// pass for a death, so it is about the token timeout.
+	// NodeLimit is how long all links must be silent before the peer counts as dead. It
+	// is close to the token timeout, so that a pause or network outage that the token
+	// would survive is not mistaken for a dead node.
 	NodeLimit time.Duration
-	// Refusals is how many answers "port unreachable" in a row, with no packet
-	// of the peer among them, count as death.
+	// Refusals is the number of consecutive "port unreachable" errors, with no packet
+	// from the peer in between, that indicate a dead daemon.
 	Refusals int
-	// RefusedSilence is the silence that is needed beside the refusals. A refusal
-	// proves that the daemon is gone, not the machine: its resources still run
-	// there, and its unit is about to start it again. So the silence has to be
-	// longer than such a restart takes; it also makes forged answers harmless
-	// against a peer that is heard.
+	// RefusedSilence is how long a peer must also be silent before refusals take it
+	// down. A refusal shows that the daemon is gone but the machine is up: its
+	// resources are still running, and systemd is about to restart the daemon. The
+	// value must therefore be longer than a restart takes. It also prevents forged ICMP
+	// errors from taking down a peer that is being heard.
 	RefusedSilence time.Duration
 
-	// Mode says how several links to a peer are used, Priority which of equally
-	// good ones is preferred in the passive mode: the highest.
+	// Mode selects how multiple links to a peer are used. In passive mode, the link
+	// with the highest Priority is preferred among equally good links.
 	Mode     Mode
 	Priority [MaxLinks]uint8
-	// Group tells on which links packets to all go to a multicast group.
+	// Group marks the links that use multicast for packets to all nodes.
 	Group [MaxLinks]bool
-	// Tuned says what is otherwise on one link; what is 0 is as on all.
+	// Tuned holds per-link overrides. Zero fields use the common setting.
 	Tuned [MaxLinks]Tuning
-	// MTU is the size of the largest packets that are tried, with all headers;
-	// 0: sizes are not looked after. Probes cost a packet of the present size in
-	// four intervals.
+	// MTU is the largest packet size to probe, including all headers. 0 disables path
+	// MTU discovery. Probing periodically sends a packet of the current path MTU.
 	MTU int
-	// ProbeEvery is the time after which larger packets are tried again.
+	// ProbeEvery is the interval between attempts to raise the path MTU.
 	ProbeEvery time.Duration
 }
 
@@ -55,32 +54,33 @@ type Config struct {
 const (
 	DefaultInterval = 120 * time.Millisecond
 	DefaultRefusals = 3
-	// RestartGrace is the default of RefusedSilence: what a killed daemon is
-	// given to be started again.
+	// RestartGrace is the default for RefusedSilence: the time allowed for restarting a
+	// killed daemon.
 	RestartGrace = 1100 * time.Millisecond
-	// MinIntervals is the least number of intervals in the limit.
+	// MinIntervals is the minimum ratio of Limit to Interval.
 	MinIntervals = 3
-	// limitShare is the part of the token timeout, in percent, that is the
-	// default limit of a link; silence of nodeShare is forgiven to a node.
+	// limitShare is the default Limit, and nodeShare is the silence tolerated from a
+	// node, both in percent of the token timeout.
 	limitShare = 60
 	nodeShare  = 90
-	// intervalShare is the default interval where that is less than
-	// DefaultInterval; leastInterval is the least.
+	// intervalShare is the default Interval in percent of the token timeout. The result
+	// is clamped between leastInterval and DefaultInterval.
 	intervalShare = 12
 	leastInterval = 10 * time.Millisecond
-	// loneShare is the interval where there is one link, up to maxLone. What may have
-	// passed unheard before a silence is added to the limit of a node.
+	// loneShare is the default Interval with a single link, in percent of the token
+	// timeout and capped at maxLone. One interval is added to NodeLimit, because a peer
+	// may have been idle for that long before an outage begins.
 	loneShare = 10
 	maxLone   = 250 * time.Millisecond
 )
 
-// LoneInterval is the default of the interval where there is only one link. With
-// several they choose between those, and go out more often.
+// LoneInterval returns the default heartbeat interval for a single link. With multiple
+// links, heartbeats are also used to choose a link and are sent more often.
 func LoneInterval(token time.Duration) time.Duration {
 	return max(min(token*loneShare/100, maxLone), leastInterval)
 }
 
-// DefaultConfig fits a token timeout.
+// DefaultConfig returns the default configuration for a token timeout.
 func DefaultConfig(token time.Duration) Config {
 	c := Config{Interval: min(DefaultInterval, max(token*intervalShare/100, leastInterval)), Refusals: DefaultRefusals}
 	c.Limit = max(token*limitShare/100, MinIntervals*c.Interval)
@@ -93,16 +93,17 @@ func DefaultConfig(token time.Duration) Config {
 	return c
 }
 
-// NodeLimit is the default of that limit for a token timeout. When a peer falls
-// silent its last packet may be an interval and half a tick old, and it is heard
-// again at its next packet; silence is counted in ticks.
+// NodeLimit returns the default Config.NodeLimit for a token timeout. It adds an
+// interval and two ticks, because a peer's last packet may be an interval and half a
+// tick old when an outage begins, the peer is heard again only with its next packet,
+// and silence is measured in whole ticks.
 func NodeLimit(token time.Duration, c Config) time.Duration {
 	return max(token*nodeShare/100+c.longest()+2*c.Tick(), c.Limit)
 }
 
 func (c *Config) validate() error {
 	if c.NodeLimit < c.Limit {
-		return fmt.Errorf("link: the limit of a node is %s, that of a link %s: it must not be less", c.NodeLimit, c.Limit)
+		return fmt.Errorf("link: the node timeout (%s) must not be less than the link timeout (%s)", c.NodeLimit, c.Limit)
 	}
 	if c.Interval <= 0 || c.Limit < MinIntervals*c.Interval || c.Refusals < 1 || c.RefusedSilence < 0 {
 		return fmt.Errorf("link: interval %s, limit %s, refusals %d: the limit must be at least %d intervals", c.Interval, c.Limit, c.Refusals, MinIntervals)
@@ -111,7 +112,7 @@ func (c *Config) validate() error {
 		return err
 	}
 	if c.MTU != 0 && (c.MTU < FloorMTU || c.MTU > MaxMTU || c.ProbeEvery <= 0) {
-		return fmt.Errorf("link: packets of %d bytes, larger ones tried every %s: the range is %d to %d", c.MTU, c.ProbeEvery, FloorMTU, MaxMTU)
+		return fmt.Errorf("link: MTU %d, probe interval %s: the MTU must be between %d and %d and the interval must be positive", c.MTU, c.ProbeEvery, FloorMTU, MaxMTU)
 	}
 	return nil
 }
@@ -120,8 +121,8 @@ func (c *Config) validate() error {
 // *LinkChange, *SendGroup, *GroupChange.
 type Action interface{ action() }
 
-// SendBeat asks for a heartbeat to a peer on one link. Where Size is set the
-// packet is to be padded to that size, with all headers.
+// SendBeat requests a heartbeat to a peer on one link. If Size is set, the packet must
+// be padded to that size, including all headers.
 type SendBeat struct {
 	Peer messaging.NodeID
 	Link int
@@ -149,17 +150,17 @@ func (*PeerDown) action()   {}
 func (*PeerUp) action()     {}
 func (*LinkChange) action() {}
 
-// State is what is known of one link to one peer.
+// State describes one link to one peer.
 type State struct {
 	Peer    messaging.NodeID
 	Link    int
 	Up      bool // the peer is heard
-	Heard   bool // the peer says that it hears us
-	Well    bool // hardly any heartbeats are lost in either direction
-	Used    bool // packets go this way
-	Barred  bool // the link's multicast group does not reach the peer
+	Heard   bool // the peer reports that it hears us
+	Well    bool // almost no heartbeats are lost in either direction
+	Used    bool // the link is used for sending
+	Barred  bool // multicast on the link does not reach the peer
 	Silence time.Duration
-	MTU     int // the largest packets that pass, 0: not looked after
+	MTU     int // path MTU, or 0 if discovery is disabled
 	Latency Latency
 }
 
@@ -167,12 +168,12 @@ type path struct {
 	link     int
 	up       bool
 	hearsUs  bool
-	wellUs   bool          // the peer says that it loses hardly any of our heartbeats
-	told     bool          // what our last heartbeat said of hearing it
-	silence  time.Duration // counted time without a packet
-	idle     time.Duration // counted time without sending
+	wellUs   bool          // the peer reports that it loses almost none of our heartbeats
+	told     bool          // the value of Hears in our last heartbeat
+	silence  time.Duration // time since the last packet received
+	idle     time.Duration // time since the last packet sent
 	refusals int
-	seq      uint32 // of our heartbeats
+	seq      uint32 // sequence number of our last heartbeat
 	in       quality
 	mtu      pmtu
 	latency  Latency
@@ -183,30 +184,31 @@ type peerState struct {
 	links []int // ascending
 	paths [MaxLinks]*path
 	up    bool
-	// route are the links that packets go on, alive those that are heard.
+	// route lists the links used for sending, and alive lists the links on which the
+	// peer is heard.
 	route, alive []int
-	sure         bool // all links are
-	single       bool // a packet goes on one link of route, in turn
-	turn         int  `image:"-"` // decides nothing else, and is not recorded
+	sure         bool // no link shows any problem
+	single       bool // each packet uses only one link of route
+	turn         int  `image:"-"` // round-robin counter; not recorded
 }
 
-// A Core judges all peers. It is not safe for concurrent use.
+// A Core monitors the links to all peers. It is not safe for concurrent use.
 type Core struct {
 	cfg   Config
 	sizes []int
 	peers map[messaging.NodeID]*peerState
 	order []messaging.NodeID
-	now   time.Duration // of the last tick
+	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// returned is what is left of the time in which the others are waited for,
-	// since a peer was heard after a silence that is nearly a death.
+	// returned is the remaining grace period for the other peers. It starts when one
+	// peer is heard again after being silent for almost NodeLimit.
 	returned time.Duration
-	// silent is the counted time without a heartbeat to the groups.
+	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
 }
 
-// New makes a core without peers.
+// New creates a core without peers.
 func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -214,7 +216,7 @@ func New(cfg Config) (*Core, error) {
 	return &Core{cfg: cfg, sizes: sizes(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}, nil
 }
 
-// Add makes a link of a peer known; its number is less than MaxLinks.
+// Add registers a link to a peer. The link number must be less than MaxLinks.
 func (c *Core) Add(peer messaging.NodeID, link int) {
 	p := c.peers[peer]
 	if p == nil {
@@ -235,7 +237,7 @@ func (c *Core) newPath(link int) *path {
 	return &path{link: link, idle: c.cfg.interval(link), mtu: pmtu{size: min(baseMTU, c.cfg.MTU)}}
 }
 
-// path finds what is known of a link, or nil.
+// path returns the state of a link to a peer, or nil if it is unknown.
 func (c *Core) path(peer messaging.NodeID, link int) *path {
 	ps := c.peers[peer]
 	if ps == nil || link < 0 || link >= MaxLinks {
@@ -244,7 +246,7 @@ func (c *Core) path(peer messaging.NodeID, link int) *path {
 	return ps.paths[link]
 }
 
-// Heard notes a sealed packet of a peer on a link.
+// Heard records an authenticated packet from a peer on a link.
 func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -272,7 +274,7 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	return out
 }
 
-// Beat notes what a peer's heartbeat says, and answers it if it is a probe.
+// Beat processes a peer's heartbeat and replies if it is a probe.
 func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) []Action {
 	p := c.path(peer, link)
 	if p == nil {
@@ -296,13 +298,13 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 	return []Action{answer}
 }
 
-// stamp is the time as heartbeats carry it.
+// stamp converts a time to a heartbeat timestamp.
 func stamp(now time.Duration) uint32 { return uint32(now / time.Microsecond) }
 
-// beat makes a heartbeat; one with a size asks for an answer.
+// beat creates a heartbeat. A nonzero size makes it a probe.
 func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
 	b := Beat{Hears: c.hears(id, p), Well: p.in.good}
-	if size <= p.mtu.size { // a larger one may be lost for its size
+	if size <= p.mtu.size { // losing a larger probe says nothing about link quality
 		p.seq++
 		b.Seq = p.seq
 	}
@@ -314,8 +316,8 @@ func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// hears tells whether a peer is heard on a link; where there is another link
-// the peer learns of silence before the link is down.
+// hears reports whether to tell a peer that it is heard on a link. If there are other
+// links, the peer is told about silence before the link is declared down.
 func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
@@ -323,17 +325,18 @@ func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	return c.fresh(p)
 }
 
-// Sent notes that a packet went to a peer on a link: no heartbeat is due. Where
-// there are several links the heartbeats go on, which tell how good each is, and
-// where there is a multicast group, which tell whether it reaches the peer.
+// Sent records that a packet was sent to a peer on a link, which postpones the next
+// heartbeat. Heartbeats are not postponed if there are multiple links, where they
+// measure link quality, or on a multicast link, where they report whether multicast
+// works.
 func (c *Core) Sent(peer messaging.NodeID, link int) {
 	if ps := c.peers[peer]; ps != nil && len(ps.links) == 1 && ps.paths[link] != nil && !c.cfg.Group[link] {
 		ps.paths[link].idle = 0
 	}
 }
 
-// Settled tells whether Heard, and Sent, would change nothing: they were called
-// since the last tick.
+// Settled reports whether calling Heard and Sent, respectively, would have no effect,
+// because they have already been called since the last tick.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -342,8 +345,8 @@ func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	return p.silence == 0 && p.refusals == 0 && p.up && ps.up, p.idle == 0 || len(ps.links) != 1 || c.cfg.Group[link]
 }
 
-// Refused notes that a peer's kernel answered "port unreachable". The answer is
-// a beat at once, to learn soon whether the next one is refused as well.
+// Refused records a "port unreachable" error from a peer's kernel. The next tick sends
+// a heartbeat, to find out quickly whether that is refused too.
 func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 	p := c.path(peer, link)
 	if p == nil || !p.up {
@@ -353,15 +356,15 @@ func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 	return c.judge(peer, nil)
 }
 
-// Tick counts time. It is to be called each cfg.Tick(), after the packets that
-// are already here have been handed in.
+// Tick advances time. Call it every cfg.Tick(), after passing in all packets that have
+// already arrived.
 func (c *Core) Tick(now time.Duration) []Action {
 	step := c.cfg.Tick()
 	if c.begun {
 		elapsed := now - c.now
 		c.late = max(0, elapsed-step)
-		// Time in which this process did not run is not the peers' silence: at
-		// most two steps count, whatever has passed.
+		// Time for which this process was paused must not count as silence of the
+		// peers, so count at most two steps.
 		step = min(elapsed, 2*step)
 	}
 	c.now, c.begun = now, true
@@ -392,23 +395,25 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 	return c.search(id, p, step, out)
 }
 
-// window is the time within which a peer that lives is heard, when the network is
-// there.
+// window returns the time within which a live peer is heard if the network works.
 func (c *Core) window() time.Duration { return c.cfg.longest() + 2*c.cfg.Tick() }
 
-// waitsFor tells whether the judgement on a silent peer is put off for a moment,
-// because another peer is oddly silent too, or was nearly dead until a moment ago:
+// waitsFor reports whether to postpone declaring a silent peer dead, because another
+// peer is also unusually silent or has only just been heard again. It prevents this
+// failure:
 //
-//  1. Node 2 hears nobody any more. The last packet of node 1 is older than that of
-//     node 3, by 40 ms or, as switches and firewalls learn, by half a second. So
-//     node 1 passes the limit first.
-//  2. Node 2 tells the others that node 1 is dead. Node 3 believes it, and parts
-//     from node 1, which it hears well.
-//  3. Node 3 passes the limit: node 2 rejects it too. Now all three are alone.
+//  1. Node 2 stops receiving. Its last packet from node 1 is older than its last packet
+//     from node 3, by 40 ms or, while switches and firewalls update their state, by
+//     half a second. So node 1 reaches the limit first.
+//  2. Node 2 tells the others that node 1 is dead. Node 3 believes it and separates
+//     from node 1, although it can hear node 1.
+//  3. Node 3 reaches the limit, and node 2 rejects it too. Now all three nodes are
+//     alone.
 //
-// Told of both at a time, both know that it is node 2 that is deaf. A peer that
-// lives is heard within the window, so twice that is odd; one that does not live
-// passes the limit. It is the same if node 2 hears again, and of node 1 first.
+// If node 2 reports both peers at once, they can tell that node 2 is at fault. A live
+// peer is heard within one window, so two windows of silence are unusual, and a dead
+// peer will soon reach the limit. The same problem arises when node 2 starts receiving
+// again and hears one peer before the other.
 func (c *Core) waitsFor(id messaging.NodeID, silence time.Duration) bool {
 	odd := min(2*c.window(), c.cfg.NodeLimit)
 	if silence >= 2*c.cfg.NodeLimit-odd {
@@ -425,7 +430,7 @@ func (c *Core) waitsFor(id messaging.NodeID, silence time.Duration) bool {
 	return false
 }
 
-// silence is that of a peer's least silent link.
+// silence returns the shortest silence among a peer's links that are up.
 func (c *Core) silence(id messaging.NodeID) time.Duration {
 	least := time.Duration(math.MaxInt64)
 	for _, l := range c.peers[id].links {
@@ -436,8 +441,8 @@ func (c *Core) silence(id messaging.NodeID) time.Duration {
 	return least
 }
 
-// judge takes down the links of a peer that are silent for too long, and the
-// peer when no link is left.
+// judge marks a peer's links down if they have been silent for too long, and marks the
+// peer down if no link remains.
 func (c *Core) judge(id messaging.NodeID, out []Action) []Action {
 	ps := c.peers[id]
 	any, why := false, ""
@@ -470,13 +475,13 @@ func (c *Core) judge(id messaging.NodeID, out []Action) []Action {
 	return out
 }
 
-// Up tells whether a peer is heard on any link.
+// Up reports whether a peer is heard on any link.
 func (c *Core) Up(peer messaging.NodeID) bool {
 	p := c.peers[peer]
 	return p != nil && p.up
 }
 
-// Down lists the peers that were heard once or never and are not now.
+// Down returns the peers that are not currently heard, including those that never were.
 func (c *Core) Down() []messaging.NodeID {
 	var out []messaging.NodeID
 	for _, id := range c.order {
@@ -505,18 +510,16 @@ func (c *Core) States() []State {
 	return out
 }
 
-// Late is how much later than due the last tick came: this process's own
-// scheduling delay.
+// Late returns how late the last tick was, which is this process's scheduling delay.
 func (c *Core) Late() time.Duration { return c.late }
 
-// A Latency sums up how long answers to probes took, there and back.
+// A Latency summarizes the round-trip times of probes.
 type Latency struct {
 	Min, Max, Ave time.Duration
 	Samples       uint64
 }
 
-// aveShare is the weight of what was before in the average, unless a link has its
-// own.
+// aveShare is the default number of samples in the moving average of the latency.
 const aveShare = 8
 
 func (l *Latency) note(d time.Duration, share int) {

@@ -14,17 +14,23 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// TestLink runs scripts, one command per line: "config mode M priority L N
-// interval L MS limit L MS beats L N mtu N probe MS group L" (any of them), "add P L…", "heard P L", "beat P L yes|no…" (in one
-// go; a word that ends in ! says that the peer loses hardly any of ours, one that
-// ends in + that it hears us by the multicast group), "group P L N yes|no+…" (N ticks,
-// each after such a heartbeat; with "by" as another word the peer is heard by the group),
-// "reached P",
-// "good P" (enough heartbeats on all links),
-// "both P N [LOST]" (N of them on links 0 and 1, one each three ticks; on link 1
-// each LOST-th is lost), "ack P L SIZE", "probe P L SIZE", "toobig P L SIZE",
-// "refused P L", "tick N" (N ticks in time), "pause MS" (one late tick),
-// "paths P", "alive P", "token P" (where a token goes), "mtu P L", "states".
+// TestLink runs the scripts in testdata. Each line is one command, in which P is a peer
+// and L is a link:
+//
+//   - "config" with any of "mode M", "priority L N", "interval L MS", "limit L MS",
+//     "beats L N", "mtu N", "probe MS" and "group L" changes the configuration.
+//   - "add P L…", "heard P L", "refused P L" and "toobig P L SIZE" call those methods.
+//   - "beat P L yes|no…" delivers one heartbeat per word. The suffix ! sets Well, and +
+//     sets Group.
+//   - "group P L N yes|yes+ [by]" delivers such a heartbeat before each of N ticks.
+//     With "by", the peer's multicast is heard too.
+//   - "good P" delivers enough heartbeats to make all links good.
+//   - "both P N [LOST]" delivers N heartbeats on links 0 and 1, one every three ticks.
+//     Link 1 loses one in LOST.
+//   - "probe P L SIZE" and "ack P L SIZE" deliver a probe and a reply.
+//   - "tick N" runs N punctual ticks, and "pause MS" runs one late tick.
+//   - "paths P", "alive P", "token P", "reached P", "mtu P L" and "states" print the
+//     state.
 func TestLink(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, file string) {
 		c, err := New(DefaultConfig(time.Second))
@@ -158,7 +164,7 @@ func configure(t *testing.T, c *Core, f []string) {
 	}
 }
 
-// nextSeq is the number of the next heartbeat of a peer.
+// nextSeq returns the sequence number of a peer's next heartbeat.
 func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	if p := c.path(peer, link); p != nil {
 		return p.in.last + 1
@@ -166,9 +172,8 @@ func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	return 1
 }
 
-// beats lets heartbeats come on both links of a peer, each three ticks after the
-// one before; on link 1 each lostEvery-th is lost. What is no heartbeat of ours
-// is shown.
+// beats delivers count heartbeats on both links of a peer, one every three ticks. Link
+// 1 loses one in lostEvery. It prints all actions except outgoing heartbeats.
 func beats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {
 	first := [2]uint32{nextSeq(c, peer, 0), nextSeq(c, peer, 1)}
 	for i := range count {
@@ -229,7 +234,7 @@ func TestConfigRefusesALimitBelowThreeIntervals(t *testing.T) {
 	}
 }
 
-func TestPausedProcessAccusesNobody(t *testing.T) {
+func TestPausedProcessReportsNoPeerDown(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second))
 	if err != nil {
 		t.Fatal(err)
@@ -238,21 +243,22 @@ func TestPausedProcessAccusesNobody(t *testing.T) {
 	c.Heard(2, 0)
 	now := time.Duration(0)
 	c.Tick(now)
-	// Twenty stops of five seconds, each followed by the packets that waited.
+	// Pause twenty times for five seconds. After each pause, deliver the queued
+	// packets.
 	for range 20 {
 		now += 5 * time.Second
 		for _, a := range c.Tick(now) {
 			if d, ok := a.(*PeerDown); ok {
-				t.Fatalf("accused after a pause: %s", d.Why)
+				t.Fatalf("peer reported down after a pause: %s", d.Why)
 			}
 		}
 		c.Heard(2, 0)
 	}
 }
 
-// The daemon is gone, and the machine is not: where silence counts sooner, the
-// daemon has the time of a restart all the same.
-func TestRefusedPeerIsGoneAfterTheGraceOfARestart(t *testing.T) {
+// If the daemon is gone but its machine is up, the daemon gets the full restart grace
+// period, even when the silence limit is shorter.
+func TestRefusingPeerIsDownAfterRestartGrace(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
 		t.Run(token.String(), func(t *testing.T) { refusedPeer(t, DefaultConfig(token)) })
 	}
@@ -283,5 +289,5 @@ func refusedPeer(t *testing.T, cfg Config) {
 			return
 		}
 	}
-	t.Error("never down")
+	t.Error("the peer was never reported down")
 }

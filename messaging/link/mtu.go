@@ -10,33 +10,34 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The sizes of packets, with all headers, that are tried where the largest does
-// not pass.
+// probeSizes are the packet sizes, including all headers, that are tried if the largest
+// size does not get through.
 var probeSizes = []int{576, 1280, 1400, 1420, 1440, 1460, 1480, 1492, 1500, 2304, 4352, 8192, 9000, 16384, 32768}
 
 const (
-	// FloorMTU is the size of packets, with all headers, that pass everywhere.
+	// FloorMTU is the packet size, including all headers, that every path is assumed to
+	// support.
 	FloorMTU = 576
-	// MaxMTU is the largest size.
+	// MaxMTU is the largest supported MTU.
 	MaxMTU = 65535
-	// baseMTU is assumed until an answer tells more.
+	// baseMTU is the path MTU assumed until a probe is answered.
 	baseMTU = 1280
 
-	// searchRounds is how often a search tries each size; a packet may be lost
-	// for other reasons.
+	// searchRounds is how often a search tries each size, since a probe can be lost for
+	// other reasons.
 	searchRounds = 3
-	// confirmEvery is the number of intervals after which it is tried whether
-	// the largest packets still pass; one that is not answered is repeated after
-	// two thirds of an interval, maxUnanswered times. So a path that takes no large
-	// packets any more is known after four intervals, before a node that lacks them
-	// leaves the ring: that is after a token timeout, of five intervals on one link.
+	// confirmEvery is the number of intervals between probes that confirm the current
+	// path MTU. An unanswered probe is repeated after two thirds of an interval, up to
+	// maxUnanswered times. A path that starts dropping large packets is therefore
+	// detected within four intervals, which is less than the token timeout after which
+	// a node that is missing those packets leaves the ring.
 	confirmEvery  = 2
 	maxUnanswered = 3
-	// DefaultProbeEvery is the time between two searches for a larger size.
+	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
 	DefaultProbeEvery = 30 * time.Second
 )
 
-// sizes are those to try for a largest packet.
+// sizes returns the packet sizes to probe, up to and including largest.
 func sizes(largest int) []int {
 	if largest == 0 {
 		return nil
@@ -45,21 +46,21 @@ func sizes(largest int) []int {
 	return append(slices.Clone(probeSizes[:i]), largest)
 }
 
-// pmtu is what is known of the size of packets that pass on a path.
+// pmtu is the path MTU discovery state of one path.
 type pmtu struct {
-	size    int // passes, as far as is known
+	size    int // largest size believed to get through
 	settled bool
-	rounds  int           // of the search, yet to come
-	wait    time.Duration // until the next round, or the end of the last
-	search  time.Duration // since the last search
-	confirm time.Duration // since the last try of size
-	missing int           // tries of size without an answer
+	rounds  int           // remaining rounds of the search
+	wait    time.Duration // time until the next round or the end of the search
+	search  time.Duration // time since the last search
+	confirm time.Duration // time since size was last probed
+	missing int           // unanswered probes of size
 }
 
 // begin starts a search.
 func (m *pmtu) begin() { m.rounds, m.wait, m.search, m.settled = searchRounds, 0, 0, false }
 
-// search sends what is due to find the largest packets that pass.
+// search sends the probes that are due in the search for the path MTU.
 func (c *Core) search(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || !p.up {
@@ -86,8 +87,8 @@ func (c *Core) search(id messaging.NodeID, p *path, step time.Duration, out []Ac
 	return out
 }
 
-// confirm gives the size of the probe that is due to find out whether packets
-// of the present size still pass, 0 for none.
+// confirm returns the size of the probe that is due to confirm the current path MTU, or
+// 0 if none is due.
 func (c *Core) confirm(p *path, step time.Duration) int {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || !p.up {
@@ -111,7 +112,7 @@ func (c *Core) confirm(p *path, step time.Duration) int {
 	return m.size
 }
 
-// answered takes in the answer to a probe.
+// answered handles the reply to a probe.
 func (c *Core) answered(p *path, size int) {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || size < m.size || size > c.cfg.MTU {
@@ -123,8 +124,8 @@ func (c *Core) answered(p *path, size int) {
 	}
 }
 
-// TooBig notes that the kernel, ours or one on the way, has no use for packets
-// above a size. It may be forged, so all sizes are tried anew.
+// TooBig records a report from the local kernel or a router that packets larger than
+// size cannot be sent. The report may be forged, so it also starts a new search.
 func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 	p := c.path(peer, link)
 	if p == nil || c.cfg.MTU == 0 || size >= p.mtu.size {
@@ -136,9 +137,8 @@ func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 	p.mtu.wait = c.cfg.interval(link)
 }
 
-// MTU tells the size of the largest packets, with all headers, that may be sent
-// to a peer on a link, and whether a search for more has ended. 0 means that
-// sizes are not looked after.
+// MTU returns the path MTU to a peer on a link, including all headers, and whether the
+// search for a larger one has finished. The size is 0 if discovery is disabled.
 func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 	p := c.path(peer, link)
 	if p == nil || c.cfg.MTU == 0 {

@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A pair is two cores with some links between them, each way of which loses a
-// share of the packets and all that are too large.
+// A pair is two cores connected by several links. Each direction of a link has its own
+// loss rate and MTU.
 type pair struct {
 	cores [2]*Core
 	rng   *rand.Rand
 	now   time.Duration
-	ways  [2][MaxLinks]way // by the side that sends
-	downs int              // reports that the peer is down
+	ways  [2][MaxLinks]way // indexed by the sending side
+	downs int              // number of PeerDown actions
 }
 
 type way struct {
@@ -29,7 +29,7 @@ type way struct {
 	mtu  int
 }
 
-// smallBeat is the size of a heartbeat that is no probe.
+// smallBeat is the size of a heartbeat that is not a probe.
 const smallBeat = 120
 
 func newPair(t *rapid.T, cfg Config, links int, seed uint64) *pair {
@@ -65,7 +65,7 @@ func (p *pair) act(side int, as []Action) {
 	}
 }
 
-// run lets time pass.
+// run advances time by d.
 func (p *pair) run(d time.Duration) {
 	for end := p.now + d; p.now < end; {
 		p.now += p.cores[0].cfg.Tick()
@@ -75,10 +75,10 @@ func (p *pair) run(d time.Duration) {
 	}
 }
 
-// Whatever several links go through: while one of them works, the peer is never
-// down; and a moment after the last change exactly those are used that work, as
-// the mode says, with the largest packets that pass.
-func TestLinksThatWorkAreUsedWhateverHappenedBefore(t *testing.T) {
+// As long as one link works, the peer must never be reported down. Soon after the last
+// change, exactly the working links must be in use, according to the mode and with the
+// correct path MTU.
+func TestWorkingLinksAreUsedAfterAnyFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		cfg.Mode = Mode(rapid.IntRange(0, 2).Draw(t, "mode"))
@@ -89,7 +89,7 @@ func TestLinksThatWorkAreUsedWhateverHappenedBefore(t *testing.T) {
 		}
 		p := newPair(t, cfg, links, rapid.Uint64().Draw(t, "seed"))
 		p.run(3 * time.Second)
-		works := rapid.IntRange(0, links-1).Draw(t, "works") // it always does
+		works := rapid.IntRange(0, links-1).Draw(t, "works") // this link never fails
 		p.downs = 0
 		for range rapid.IntRange(0, 6).Draw(t, "changes") {
 			side, l := rapid.IntRange(0, 1).Draw(t, "side"), rapid.IntRange(0, links-1).Draw(t, "link")
@@ -108,7 +108,7 @@ func TestLinksThatWorkAreUsedWhateverHappenedBefore(t *testing.T) {
 	})
 }
 
-// checkUse compares what both cores use with what works.
+// checkUse checks that both cores use the links that work.
 func (p *pair) checkUse(t *rapid.T, cfg Config, links int) {
 	for side, c := range p.cores {
 		peer := messaging.NodeID(2 - side)
@@ -120,7 +120,7 @@ func (p *pair) checkUse(t *rapid.T, cfg Config, links int) {
 			if w := p.ways[side][l]; w.loss == 0 && p.ways[1-side][l].loss == 0 {
 				passes := slices.DeleteFunc(slices.Clone(c.sizes), func(n int) bool { return n > w.mtu })
 				if got, settled := c.MTU(peer, l); got != passes[len(passes)-1] || !settled {
-					t.Fatalf("link %d of node %d: packets of %d bytes (settled %v), %d pass", l, 1+side, got, settled, w.mtu)
+					t.Fatalf("link %d of node %d: MTU is %d (settled %v), the real MTU is %d", l, 1+side, got, settled, w.mtu)
 				}
 			}
 		}
@@ -155,9 +155,9 @@ func containsAll(got map[int]bool, want []int) bool {
 	return !slices.ContainsFunc(want, func(l int) bool { return !got[l] })
 }
 
-// A link that goes dead in one direction is left by both sides well before the
-// token timeout, which the limit of a link is a share of.
-func TestADeadLinkIsLeftBeforeItsLimit(t *testing.T) {
+// If a link fails in one direction, both sides must stop using it before its limit
+// expires, which is well before the token timeout.
+func TestDeadLinkIsAbandonedBeforeItsLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		p := newPair(t, cfg, 2, rapid.Uint64().Draw(t, "seed"))
@@ -181,7 +181,7 @@ func FuzzBeat(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b, ok := ParseBeat(data)
 		if ok != (len(data) >= BeatLen) {
-			t.Fatalf("%d bytes: taken %v", len(data), ok)
+			t.Fatalf("%d bytes: ok = %v", len(data), ok)
 		}
 		if again, _ := ParseBeat(b.Append(nil)); again != b {
 			t.Fatalf("%+v became %+v", b, again)
@@ -203,9 +203,9 @@ func FuzzBeat(f *testing.F) {
 	})
 }
 
-// Whenever a path begins to swallow large packets, both sides know it before a node
-// that lacks messages gives up on itself, after a token timeout.
-func TestPacketsThatVanishAreNoticedWithinATokenTimeout(t *testing.T) {
+// If a path starts dropping large packets, both sides must notice within a token
+// timeout, before a node that is missing messages leaves the ring.
+func TestMTUBlackHoleIsDetectedWithinTokenTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const token = time.Second
 		cfg := DefaultConfig(token)

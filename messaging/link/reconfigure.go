@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Reconfigure changes limits while links run. What was counted so far stays.
+// Reconfigure changes the configuration of a running core. The silence measured so far
+// is kept.
 func (c *Core) Reconfigure(cfg Config) error {
 	if err := cfg.validate(); err != nil {
 		return err
@@ -28,8 +29,8 @@ func (c *Core) Reconfigure(cfg Config) error {
 	return nil
 }
 
-// Remove forgets a link of a peer, and the peer with its last one. A peer whose
-// other links are all silent is down by that.
+// Remove removes a link to a peer, and removes the peer with its last link. If none of
+// the remaining links is up, the peer is reported down.
 func (c *Core) Remove(peer messaging.NodeID, link int) []Action {
 	ps := c.peers[peer]
 	if c.path(peer, link) == nil {

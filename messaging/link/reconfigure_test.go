@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestRemovedLinkTakesItsPeerAlong(t *testing.T) {
+func TestRemovingLastLiveLinkTakesPeerDown(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second))
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestRemovedLinkTakesItsPeerAlong(t *testing.T) {
 	if acts := c.Remove(2, 1); acts != nil {
 		t.Errorf("%v for a link that is not there", acts)
 	}
-	c.Tick(time.Second) // nothing of the peer is left to count
+	c.Tick(time.Second) // must not touch the removed peer
 }
 
 func TestReconfigureMovesTheLimit(t *testing.T) {
@@ -44,7 +44,7 @@ func TestReconfigureMovesTheLimit(t *testing.T) {
 	bad := DefaultConfig(time.Second)
 	bad.Limit = bad.Interval
 	if err := c.Reconfigure(bad); err == nil {
-		t.Error("a limit of one interval is taken")
+		t.Error("a limit of one interval was accepted")
 	}
 	longer := DefaultConfig(10 * time.Second)
 	if err := c.Reconfigure(longer); err != nil {

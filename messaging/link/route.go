@@ -10,62 +10,63 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Mode says how several links to a peer are used.
+// A Mode selects how multiple links to a peer are used.
 type Mode uint8
 
 // The modes.
 const (
-	// Passive sends on one link: of the good ones that of the highest priority,
-	// of equal ones the lowest.
+	// Passive sends on the good link with the highest priority. Ties go to the lowest
+	// link number.
 	Passive Mode = iota
-	// Active sends each packet on all links; the first to arrive counts.
+	// Active sends each packet on all links. The receiver uses the first copy.
 	Active
 	// RoundRobin sends on the good links in turn.
 	RoundRobin
 )
 
-// MaxLinks bounds the links of a node; their numbers are less.
+// MaxLinks is the maximum number of links per node. Link numbers are less than
+// MaxLinks.
 const MaxLinks = 8
 
-// DefaultPriority is the priority of a link that none is set for.
+// DefaultPriority is the priority of a link unless one is configured.
 const DefaultPriority = 1
 
-// turnLen is how many packets go over one link before it is the next one's
-// turn: packets that go together cost less.
+// turnLen is the number of packets sent on one link before round-robin moves to the
+// next, because sending in batches is cheaper.
 const turnLen = 16
 
-// The state of a path orders the links to a peer for sending.
+// A rank orders the links to a peer by their suitability for sending.
 type rank uint8
 
 const (
 	silent rank = iota // nothing is heard
-	oneWay             // heard, but the peer does not hear us, or no longer for sure
-	lossy              // heard both ways, many heartbeats are lost
-	good               // heard both ways, hardly any are lost
+	oneWay             // heard, but not recently, or the peer does not hear us
+	lossy              // works in both directions, but loses many heartbeats
+	good               // works in both directions with almost no loss
 )
 
-// Bounds of what counts as a good link. A link that has lost heartbeats has to
-// show for a while that it loses none any more.
+// Thresholds for a good link. A link that has lost heartbeats must be nearly loss-free
+// for a while before it is good again.
 const (
-	qualityBeats = 32 // heartbeats that are judged
-	maxLost      = 4  // a good link stays one
-	maxLostNew   = 1  // a link becomes a good one
-	minBeats     = 16 // … after so many, unless the link has its own number
+	qualityBeats = 32 // number of recent heartbeats considered
+	maxLost      = 4  // most losses at which a link stays good
+	maxLostNew   = 1  // most losses at which a link becomes good
+	minBeats     = 16 // default number of heartbeats needed to become good
 )
 
-// MaxBeats bounds the heartbeats that a link has to show before it counts as good.
+// MaxBeats is the maximum value of Tuning.Beats.
 const MaxBeats = qualityBeats
 
 // quality counts the heartbeats of a peer that were lost on one link.
 type quality struct {
-	last  uint32 // newest number
-	seen  uint32 // bit n: last-n arrived
-	known int    // how many bits count
+	last  uint32 // highest sequence number received
+	seen  uint32 // bit n is set if heartbeat last-n arrived
+	known int    // number of valid bits in seen
 	good  bool
 }
 
-// note takes in the number of a heartbeat that arrived. The link may become good
-// once so many are known as least says.
+// note records the sequence number of a received heartbeat. The link can become good
+// only after least heartbeats have been accounted for.
 func (q *quality) note(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
@@ -86,17 +87,19 @@ func (q *quality) note(seq uint32, least int) {
 	}
 }
 
-// fresh tells whether a link is surely heard: not for as long as it takes to be
-// down, which is too long to send into silence where there is another link.
+// fresh reports whether a link has been heard recently. The threshold is much shorter
+// than the limit, because traffic should move to another link long before this one is
+// declared down.
 func (c *Core) fresh(p *path) bool {
 	return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()
 }
 
-// lateBeats are the last heartbeats of which none may be lost on a sure link.
+// lateBeats masks the last eight heartbeats, all of which must have arrived for sure to
+// be true.
 const lateBeats = 1<<8 - 1
 
-// sure tells whether nothing speaks against a link at present: no heartbeat is
-// overdue, and none of the last ones was lost.
+// sure reports whether a link is good and shows no sign of trouble: no heartbeat is
+// overdue, and none of the recent ones was lost.
 func (c *Core) sure(p *path) bool {
 	return c.rank(p) == good && p.silence < c.cfg.interval(p.link)+2*c.cfg.Tick() && p.in.seen&lateBeats == lateBeats
 }
@@ -113,7 +116,7 @@ func (c *Core) rank(p *path) rank {
 	return good
 }
 
-// reroute chooses the links to a peer anew.
+// reroute recomputes which links are used for a peer.
 func (c *Core) reroute(ps *peerState) {
 	ps.route, ps.alive = ps.route[:0], ps.alive[:0]
 	if len(ps.links) == 1 {
@@ -156,13 +159,13 @@ func (c *Core) reroute(ps *peerState) {
 	ps.route = append(ps.route[:0], first)
 }
 
-// Route gives the links to send a packet to a peer on. The slice is valid until
-// the next call of any method.
+// Route returns the links on which to send a packet to a peer. The slice is valid until
+// the next method call.
 //
-// In the passive mode it is one link: of the good ones, which work in both
-// directions and lose hardly any heartbeats, that of the highest priority. While
-// none is good it is all that work in both directions, else all that are heard,
-// else all, in every mode.
+// A link is good if it works in both directions and loses almost no heartbeats. In
+// passive mode, Route returns the good link with the highest priority. If no link is
+// good, it returns, in every mode, the links that work in both directions, or failing
+// that the links that are heard, or failing that all links.
 func (c *Core) Route(peer messaging.NodeID) []int {
 	ps := c.peers[peer]
 	if ps == nil {
@@ -176,8 +179,8 @@ func (c *Core) Route(peer messaging.NodeID) []int {
 	return ps.route[i : i+1]
 }
 
-// Alive gives all links on which a peer is heard, or all there are: for packets
-// that had better not be lost.
+// Alive returns the links on which a peer is heard, or all links if there are none. It
+// is used for packets that should not be lost.
 func (c *Core) Alive(peer messaging.NodeID) []int {
 	if ps := c.peers[peer]; ps != nil {
 		return ps.alive
@@ -185,15 +188,17 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 	return nil
 }
 
-// Choose gives the links to send a packet to a peer on. A vital packet had better
-// not be lost: it goes on all links that are heard. So does a token as long as there is any trouble with a link:
+// Choose returns the links on which to send a packet to a peer. A vital packet is sent
+// on all links that are heard. So is a token while any link shows trouble, which
+// prevents this failure:
 //
-//  1. A link of all nodes begins to lose packets. Node 1 finds that its token was
-//     lost after a quarter of the token timeout, and sends it on all links.
-//  2. Node 2 has lost nothing yet, and sends it on the same link: the next
-//     quarter. When nodes 3 and 4 have learned it too, the ring breaks.
+//  1. One network starts losing packets for all nodes. After a quarter of the token
+//     timeout, node 1 finds that its token was lost and retransmits it on all links.
+//  2. Node 2 has not lost anything yet and forwards the token on the bad link, which
+//     costs another quarter. By the time nodes 3 and 4 have done the same, the token
+//     has timed out.
 //
-// The slice is valid until the next call of any method.
+// The slice is valid until the next method call.
 func (c *Core) Choose(peer messaging.NodeID, token, vital bool) []int {
 	if ps := c.peers[peer]; vital || token && ps != nil && !ps.sure {
 		return c.Alive(peer)
@@ -201,7 +206,7 @@ func (c *Core) Choose(peer messaging.NodeID, token, vital bool) []int {
 	return c.Route(peer)
 }
 
-// Uses tells whether packets to a peer that is heard may go on a link.
+// Uses reports whether a link to a peer is up and selected for sending.
 func (c *Core) Uses(peer messaging.NodeID, link int) bool {
 	p := c.path(peer, link)
 	return p != nil && p.up && slices.Contains(c.peers[peer].route, link)

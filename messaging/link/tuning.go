@@ -9,21 +9,20 @@ import (
 	"time"
 )
 
-// A Tuning is how one link is watched.
+// A Tuning overrides the monitoring settings for one link.
 type Tuning struct {
-	// Interval and Limit are as in [Config]. A limit above that of the node has no
-	// effect.
+	// Interval and Limit are as in [Config]. A Limit above NodeLimit has no effect.
 	Interval, Limit time.Duration
-	// Beats is how many heartbeats have to arrive before the link counts as good,
-	// Samples how many answers the average of the latency is made of.
+	// Beats is the number of heartbeats that must arrive before the link counts as
+	// good. Samples is the number of replies in the latency average.
 	Beats, Samples int
 }
 
-// interval is that of a link, limit the silence after which it is down.
+// interval and limit return the effective Interval and Limit of link l.
 func (c *Config) interval(l int) time.Duration { return cmp.Or(c.Tuned[l].Interval, c.Interval) }
 func (c *Config) limit(l int) time.Duration    { return cmp.Or(c.Tuned[l].Limit, c.Limit) }
 
-// longest is the longest interval of all links.
+// longest returns the longest heartbeat interval of any link.
 func (c *Config) longest() time.Duration {
 	out := c.Interval
 	for l := range c.Tuned {
@@ -32,7 +31,7 @@ func (c *Config) longest() time.Duration {
 	return out
 }
 
-// Tick is the nominal time between two calls of [Core.Tick].
+// Tick returns the nominal interval between calls to [Core.Tick].
 func (c *Config) Tick() time.Duration {
 	least := c.Interval
 	for l := range c.Tuned {

@@ -18,14 +18,16 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// Where the map has the users and groups that may use the daemon: those of the
-// files, and those that an administrator lets in until the daemon ends.
+// The cmap prefixes of the users and groups that may use the daemon. accessConfig holds
+// those from the configuration files. Administrators can add others under accessPrefix,
+// which last until the daemon exits.
 const (
 	accessPrefix = "uidgid."
 	accessConfig = accessPrefix + "config."
 )
 
-// accessKeys are the keys of those whom the files let in.
+// accessKeys returns the cmap entries for the users and groups in the configuration
+// files.
 func accessKeys(c *conf.Config) ([]messaging.CmapEntry, error) {
 	var out []messaging.CmapEntry
 	for _, p := range c.Access {
@@ -58,8 +60,9 @@ func lookup(p conf.Principal) (id string, err error) {
 	return u.Uid, nil
 }
 
-// Allowed tells who may use the daemon by the keys of the map: it is corosync's
-// rule, but that any group of the caller counts.
+// Allowed returns a function that reports whether a caller may use the daemon,
+// according to the uidgid keys in m. Unlike corosync, it also considers the caller's
+// supplementary groups.
 func Allowed(m *cmap.Map) func(ipc.Cred) bool {
 	has := func(kind string, id uint32) bool {
 		for _, prefix := range []string{accessConfig, accessPrefix} {
@@ -75,20 +78,20 @@ func Allowed(m *cmap.Map) func(ipc.Cred) bool {
 	}
 }
 
-// Modes of the socket and of its folder while the map lets others in: who they
-// are is found out when they call.
+// Permissions of the socket and its directory. While cmap grants access to other users,
+// everyone can connect, and callers are checked by their credentials.
 const (
-	openSocket   = 0o666
-	closedSocket = 0o660
-	passFolder   = 0o001
+	openSocket    = 0o666
+	closedSocket  = 0o660
+	searchableDir = 0o001
 )
 
-// KeepSocket lets everybody reach the daemon's socket while the map has users or
-// groups that may use it, until ctx ends.
+// KeepSocket keeps the daemon's socket accessible to everyone whenever cmap has uidgid
+// entries. It runs until ctx is done.
 func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	w, err := m.Watch(accessPrefix)
 	if err != nil {
-		return fmt.Errorf("node: watch who may use the daemon: %w", err)
+		return fmt.Errorf("node: watch the uidgid keys: %w", err)
 	}
 	defer func() { _ = w.Close() }()
 	open := false
@@ -97,7 +100,7 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			return fmt.Errorf("node: watch who may use the daemon: %w", err)
+			return fmt.Errorf("node: watch the uidgid keys: %w", err)
 		}
 		if now := len(m.Prefix(accessPrefix)) > 0; now != open {
 			if err := reach(path, now); err != nil {
@@ -108,23 +111,24 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// reach opens the way to the socket, or closes the socket again. The folder has
-// other sockets, which have modes of their own, so that it may stay passable.
+// reach makes the socket accessible to everyone, or restricts it again. The directory
+// stays searchable, which is safe because the other sockets in it have their own
+// permissions.
 func reach(path string, all bool) error {
 	mode := os.FileMode(closedSocket)
 	if all {
 		mode = openSocket
 		dir := filepath.Dir(path)
 		st, err := os.Stat(dir)
-		if err == nil && st.Mode().Perm()&passFolder == 0 {
-			err = os.Chmod(dir, st.Mode().Perm()|passFolder)
+		if err == nil && st.Mode().Perm()&searchableDir == 0 {
+			err = os.Chmod(dir, st.Mode().Perm()|searchableDir)
 		}
 		if err != nil {
-			return fmt.Errorf("node: let others reach the socket: %w", err)
+			return fmt.Errorf("node: change the permissions of the socket's directory: %w", err)
 		}
 	}
 	if err := os.Chmod(path, mode); err != nil {
-		return fmt.Errorf("node: let others reach the socket: %w", err)
+		return fmt.Errorf("node: change the permissions of the socket: %w", err)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// access writes a corosync.conf and files beside it, and loads them.
+// access writes a corosync.conf and files in uidgid.d, and loads them.
 func access(t *testing.T, main string, files map[string]string) (*conf.Config, error) {
 	t.Helper()
 	dir := t.TempDir()
@@ -37,7 +37,7 @@ func access(t *testing.T, main string, files map[string]string) (*conf.Config, e
 	return conf.Load(filepath.Join(dir, "corosync.conf"))
 }
 
-func TestUsersAndGroupsAreThoseOfTheFileAndTheFolder(t *testing.T) {
+func TestAccessComesFromFileAndUIDGIDDirectory(t *testing.T) {
 	c, err := access(t, "uidgid {\n\tuid: 1001\n\tgid: root\n}\n", map[string]string{
 		"b": "uidgid {\n\tgid: 4242\n}\n", "a": "# of a package\nuidgid {\n\tuid: root\n}\nuidgid {\n\tuid: 7\n}\n",
 	})
@@ -77,7 +77,7 @@ func TestUsersAndGroupsAreThoseOfTheFileAndTheFolder(t *testing.T) {
 	}
 }
 
-func TestFaultsOfUsersAndGroupsHaveTheirLine(t *testing.T) {
+func TestAccessErrorsHaveLineNumbers(t *testing.T) {
 	for _, tc := range []struct{ main, file, want string }{
 		{"uidgid {\n\tuid: nobody-of-that-name\n}\n", "", "corosync.conf:9: uid: nobody-of-that-name is not known on this machine"},
 		{"", "uidgid {\n\tgid: no-such-group\n}\n", "uidgid.d/x:2: gid: no-such-group is not known on this machine"},
@@ -99,12 +99,13 @@ func TestFaultsOfUsersAndGroupsHaveTheirLine(t *testing.T) {
 	}
 }
 
-func TestSocketIsOpenWhileSomebodyIsLetIn(t *testing.T) {
+func TestSocketIsOpenWhileUIDGIDKeysExist(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "messagingd.sock")
 	if err := os.Mkdir(filepath.Dir(path), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, closedSocket)); err != nil { // for its mode
+	// A plain file is enough to test the mode.
+	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, closedSocket)); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -29,8 +29,8 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// BenchmarkClients is the same for members that are clients at sockets, which
-// is what programs see.
+// BenchmarkClients is like BenchmarkOrder, but the members connect through sockets, as
+// real programs do.
 func BenchmarkClients(b *testing.B) {
 	for _, senders := range []int{1, 3} {
 		for _, size := range []int{64, 1024, 8192, 65536, 1 << 20} {
@@ -120,8 +120,9 @@ func benchOrder(b *testing.B, senders, size int, bus func(*testing.B, *realNode)
 	b.ReportMetric((cpu(b)-before)*1e6/float64(each*senders), "cpu-µs/msg")
 }
 
-// cpu is what this process has used, in seconds: of three daemons and their
-// clients. It says more than the time where the machine has other work.
+// cpu returns the CPU time in seconds used by this process, which contains three
+// daemons and their clients. On a busy machine, it is more meaningful than elapsed
+// time.
 func cpu(b *testing.B) float64 {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
@@ -130,8 +131,8 @@ func cpu(b *testing.B) float64 {
 	return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e9
 }
 
-// BenchmarkLatency measures one message at a time until its own delivery, for a
-// member in the daemon and for one that is a client at a socket.
+// BenchmarkLatency measures the time from sending a message to its delivery to the
+// sender, for an in-process member and for a socket client.
 func BenchmarkLatency(b *testing.B) {
 	b.Run("inside", func(b *testing.B) { benchLatency(b, inProcess) })
 	b.Run("client", func(b *testing.B) { benchLatency(b, atSocket) })

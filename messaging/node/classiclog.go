@@ -21,27 +21,27 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// A ClassicLog writes corosync's sentences: to the structured log, and, where
-// logging.to_logfile asks for it, to a file in corosync's own form, which
-// tutorials and log readers look into.
+// A ClassicLog writes corosync's traditional log messages to the structured log. If
+// logging.to_logfile is set, it also writes them to a file in corosync's format, which
+// tutorials and log parsers expect.
 type ClassicLog struct {
 	log  *slog.Logger
 	wall func() time.Time
 	host string
 
-	// Journal tells that the structured log goes to the system's log, not to
+	// Journal indicates that the structured log goes to the system log rather than to
 	// standard error.
 	Journal bool
 
 	mu     sync.Mutex
 	file   io.WriteCloser // guarded by mu; nil for none
 	path   string         // guarded by mu; of file
-	lowest int            // guarded by mu; what is less severe does not go into the file
-	stamp  string         // guarded by mu; layout of the time
+	lowest int            // guarded by mu; lowest severity written to the file
+	stamp  string         // guarded by mu; timestamp layout
 	conf   conf.Logging   // guarded by mu
 }
 
-// The layouts of the time by logging.timestamp.
+// stamps maps the values of logging.timestamp to time layouts.
 var stamps = map[string]string{"on": "Jan 02 15:04:05 ", "hires": "Jan 02 15:04:05.000 ", "off": ""}
 
 // severities orders the levels of syslog, the most severe last.
@@ -54,7 +54,7 @@ func severity(level string) int {
 	return slices.Index(severities, level)
 }
 
-// Configure does what the logging section says about the file.
+// Configure applies the logging section.
 func (c *ClassicLog) Configure(l conf.Logging, abs func(string) string) error {
 	c.mu.Lock()
 	c.stamp = stamps[cmp.Or(l.Timestamp, "on")]
@@ -70,7 +70,7 @@ func (c *ClassicLog) Configure(l conf.Logging, abs func(string) string) error {
 	return c.OpenFile(abs(l.Logfile))
 }
 
-// Reopen opens the file anew, after somebody moved it away.
+// Reopen reopens the log file after it has been rotated.
 func (c *ClassicLog) Reopen() error {
 	c.mu.Lock()
 	path := c.path
@@ -81,15 +81,15 @@ func (c *ClassicLog) Reopen() error {
 	return c.OpenFile(path)
 }
 
-// NewClassicLog makes a log; OpenFile adds the file.
+// NewClassicLog creates a log without a file. Use OpenFile to add one.
 func NewClassicLog(log *slog.Logger, wall func() time.Time, host string) *ClassicLog {
 	return &ClassicLog{log: log, wall: wall, host: host, stamp: stamps["on"], lowest: severity("info")}
 }
 
-// OpenFile appends to a file from now on.
+// OpenFile starts appending to the file at path.
 func (c *ClassicLog) OpenFile(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("node: folder of the log file: %w", err)
+		return fmt.Errorf("node: create the directory of the log file: %w", err)
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
 	if err != nil {
@@ -104,7 +104,7 @@ func (c *ClassicLog) OpenFile(path string) error {
 	return nil
 }
 
-// Write takes one sentence.
+// Write logs one message.
 func (c *ClassicLog) Write(a engine.Announcement) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,17 +119,17 @@ func (c *ClassicLog) Write(a engine.Announcement) {
 	}
 }
 
-// maxCallers bounds the functions between a sentence and this log.
+// maxCallers limits the stack frames searched for a message's origin.
 const maxCallers = 8
 
-// sourceLocked is the place in the program that a sentence comes from, in
-// corosync's form, if the file asks for it.
+// sourceLocked returns the source location of a message in corosync's format, if the
+// configuration asks for it.
 func (c *ClassicLog) sourceLocked() string {
 	if !c.conf.FileLine && !c.conf.FunctionName {
 		return ""
 	}
 	var pcs [maxCallers]uintptr
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])]) // who called Write
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])]) // start at the caller of Write
 	f, more := frames.Next()
 	for more && strings.HasSuffix(f.Function, ".announce") {
 		f, more = frames.Next()
@@ -144,8 +144,8 @@ func (c *ClassicLog) sourceLocked() string {
 	return fmt.Sprintf("%s:%s:%d ", file, function, f.Line)
 }
 
-// wantedLocked tells whether a sentence goes into the structured log and into the
-// file: the section of its subsystem counts before what is said for all.
+// wantedLocked reports whether a message goes to the structured log and whether it goes
+// to the file. A subsystem's settings override the general ones.
 func (c *ClassicLog) wantedLocked(a engine.Announcement) (logged, filed bool) {
 	logged, filed = true, severity(a.Level) >= c.lowest
 	for _, s := range c.conf.Subsys {

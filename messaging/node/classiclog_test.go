@@ -74,7 +74,7 @@ func TestClassicLogHeedsSubsystems(t *testing.T) {
 	}
 }
 
-func TestClassicLogLeavesOutWhatASubsystemIsNotToSay(t *testing.T) {
+func TestClassicLogFiltersBySubsystem(t *testing.T) {
 	for _, journal := range []bool{false, true} {
 		var b bytes.Buffer
 		c := NewClassicLog(slog.New(slog.NewTextHandler(&b, nil)), time.Now, "node1")
@@ -104,7 +104,8 @@ func TestClassicLogLeavesOutWhatASubsystemIsNotToSay(t *testing.T) {
 	}
 }
 
-// announce stands for the engine's, through which sentences come.
+// announce stands in for the engine's function of the same name, which sourceLocked
+// skips.
 func announce(c *ClassicLog) {
 	c.Write(engine.Announcement{Level: "notice", Subsys: "CFG", Text: "said"})
 }
@@ -131,7 +132,7 @@ func TestClassicLogTellsFileAndFunction(t *testing.T) {
 	}
 }
 
-func TestLogGoesWhereTheFileSays(t *testing.T) {
+func TestLogOutputsFollowConfiguration(t *testing.T) {
 	const silent, failures = daemon.Silent, slog.LevelError
 	for _, tc := range []struct {
 		lines   string

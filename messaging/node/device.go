@@ -29,21 +29,22 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// DeviceName is what an arbitration device is called, as in corosync.
+// DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// heartbeatShare is the part of quorum.device.timeout at which a client asks for
-// heartbeats by default: with 10 s they come each second, and a node that died is
-// known to the server after 3 s. (corosync asks every 8 s and waits 12.)
+// heartbeatShare divides quorum.device.timeout to give the default heartbeat interval.
+// With the default of 10 s, the interval is 2 s, the client sends a heartbeat every
+// second, and the server detects a dead node after 3 s. corosync sends one every 8 s
+// and waits 12 s.
 const heartbeatShare = 5
 
-// arbitration fills in what the quorum section says about lease, tracking and
-// device. dir is the state folder.
+// arbitration configures the lease, expected votes tracking and the quorum device. dir
+// is the state directory.
 func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
 	q := &c.Quorum
 	cfg.Lease = q.Lease.Millis(0)
 	if least := 3 * hold(cfg); cfg.Lease > 0 && cfg.Lease < least {
-		return fmt.Errorf("conf: %s: quorum.lease is %s: at least %s are needed (three times the hold time), else it lapses on an idle ring", c.File, cfg.Lease, least.Round(time.Millisecond))
+		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s (three times the hold time), or it would expire on an idle ring", c.File, cfg.Lease, least.Round(time.Millisecond))
 	}
 	if cfg.Quorum.Tracking || cfg.Quorum.AllowDownscale {
 		t := &trackFile{path: filepath.Join(dir, "ev_tracking")}
@@ -74,7 +75,7 @@ func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error
 	return err
 }
 
-// quorumDisk makes the device of model disk.
+// quorumDisk creates the device for model disk.
 func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.Runner) (*file.Device, error) {
 	d := &c.Quorum.Device
 	var boot [8]byte
@@ -89,7 +90,7 @@ func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics
 		core.Nodes = append(core.Nodes, uint32(n.ID))
 	}
 	if core.Failover() > cfg.Device.SyncTimeout {
-		s.Log.Warn("the quorum disk decides later than a change of the membership waits: raise quorum.device.sync_timeout", "failover", core.Failover(), "sync_timeout", cfg.Device.SyncTimeout)
+		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout", "failover", core.Failover(), "sync_timeout", cfg.Device.SyncTimeout)
 	}
 	if d.Heuristics.Mode == "" || d.Heuristics.Mode == "off" || d.Heuristics.Mode == "no" || d.Heuristics.Mode == "0" {
 		checks = &heuristics.Runner{Log: s.Log}
@@ -101,7 +102,7 @@ func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics
 	})
 }
 
-// hold is the time that an idle ring keeps the token.
+// hold returns how long an idle ring holds the token.
 func hold(cfg *engine.Config) time.Duration {
 	if cfg.Totem.Hold > 0 {
 		return cfg.Totem.Hold
@@ -156,10 +157,10 @@ func netClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.
 		TLS: func() (*tls.Config, error) {
 			t, err := cert.LoadNode(dir)
 			if err != nil {
-				return nil, fmt.Errorf("%w (make them with corosync-qdevice-net-certutil, or set quorum.device.net.tls: off on a network that nobody else is on)", err)
+				return nil, fmt.Errorf("%w (create them with corosync-qdevice-net-certutil, or set quorum.device.net.tls: off if the network is trusted)", err)
 			}
 			if soon := cert.Expires(t, s.Clock.Wall()); soon != "" {
-				s.Log.Warn("a certificate ends soon: the arbitration server refuses this node after that; make another with corosync-qdevice-net-certutil", "certificate", soon, "dir", dir)
+				s.Log.Warn("a certificate expires soon, and the arbitration server will then refuse this node; create a new one with corosync-qdevice-net-certutil", "certificate", soon, "dir", dir)
 			}
 			return t, nil
 		},
@@ -175,11 +176,11 @@ func tieBreaker(word string) qnet.TieBreaker {
 	case "highest":
 		return qnet.TieBreaker{Mode: qnet.Highest}
 	}
-	id, _ := strconv.ParseUint(word, 10, 32) // the file's reader has checked it
+	id, _ := strconv.ParseUint(word, 10, 32) // validated by package conf
 	return qnet.TieBreaker{Mode: qnet.ByID, Node: uint32(id)}
 }
 
-// A trackFile keeps the highest expected votes as corosync does: four bytes.
+// A trackFile stores the highest expected votes in four bytes, as corosync does.
 type trackFile struct{ path string }
 
 func (t *trackFile) load() (uint32, error) {
@@ -188,17 +189,17 @@ func (t *trackFile) load() (uint32, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return 0, nil
 	case err != nil:
-		return 0, fmt.Errorf("node: read the expected votes of before: %w", err)
+		return 0, fmt.Errorf("node: read the tracked expected votes: %w", err)
 	case len(b) != 4:
 		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: delete it if the expected votes of the configuration are right", t.path, len(b))
 	}
 	return binary.LittleEndian.Uint32(b), nil
 }
 
-// Save replaces the file; the number is durable when it returns.
+// Save replaces the file. The number is durable when Save returns.
 func (t *trackFile) Save(votes uint32) error {
 	if err := atomicfile.WriteFile(t.path, binary.LittleEndian.AppendUint32(nil, votes), 0o600); err != nil {
-		return fmt.Errorf("node: keep the expected votes: %w", err)
+		return fmt.Errorf("node: save the expected votes: %w", err)
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package node makes the configuration of an engine out of what a machine has:
-// corosync.conf, the key file, interfaces and names. It finds out which node this
-// machine is, what the links are, and which timers and votes apply, and it refuses
-// with a sentence that says what to mend.
+// Package node builds an engine's configuration from the machine's corosync.conf, key
+// file, network interfaces and host names. It determines the local node, its links, and
+// the timers and votes that apply. Its errors say what to fix.
 package node

@@ -18,29 +18,28 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// maxDisagreements bounds the keys that a node names where its file differs from
-// another node's.
+// maxDisagreements limits how many differing keys a node reports when its file does not
+// match another node's.
 const maxDisagreements = 8
 
-// A Reader reads a node's configuration anew while it runs. It is safe for
-// concurrent use.
+// A Reader rereads the configuration of a running node. It is safe for concurrent use.
 type Reader struct {
 	source Source
 	cmap   *cmap.Map
 
 	mu      sync.Mutex
 	running *conf.Config  // guarded by mu
-	links   []engine.Link // guarded by mu; that run
-	key     uint64        // guarded by mu; of the key that runs
+	links   []engine.Link // guarded by mu; the running links
+	key     uint64        // guarded by mu; ID of the running key
 }
 
-// NewReader makes the reader of a node that runs c, which cfg was built of.
+// NewReader creates the Reader for a node that runs cfg, which was built from c.
 func NewReader(s Source, c *conf.Config, cfg *engine.Config) *Reader {
 	return &Reader{source: s, running: c, links: cfg.Links, cmap: cfg.Cmap, key: cfg.Key.ID()}
 }
 
-// Read reads the files and gives what would run if they were loaded: keys that
-// count at the start only keep their values.
+// Read reads the files and returns the configuration that a reload would apply. Keys
+// that are read only at startup keep their values.
 func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	s, err := r.refreshed(ctx)
 	if err != nil {
@@ -96,7 +95,7 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	return d, nil
 }
 
-// refreshed is the source with the machine as it is now.
+// refreshed returns the source with an up-to-date description of the machine.
 func (r *Reader) refreshed(ctx context.Context) (Source, error) {
 	s := r.source
 	if s.Refresh == nil {
@@ -107,9 +106,9 @@ func (r *Reader) refreshed(ctx context.Context) (Source, error) {
 	return s, err
 }
 
-// checkAddresses refuses an address for this node that the machine does not have:
-// nobody would hear the node there. One that runs already stays, since its
-// interface may be down for a moment.
+// checkAddresses rejects a local address that the machine does not have, because the
+// node would be unreachable. An address that is already in use is accepted, since its
+// interface may be down temporarily.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
 		if isOf(m, l.Local) || slices.ContainsFunc(running, func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }) {
@@ -121,7 +120,7 @@ func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *
 				line = n.Line
 			}
 		}
-		return &conf.SyntaxError{File: c.File, Line: line, Text: fmt.Sprintf("ring%d_addr of this node is %s, which no interface of it has", l.Number, l.Local)}
+		return &conf.SyntaxError{File: c.File, Line: line, Text: fmt.Sprintf("ring%d_addr of this node is %s, but none of its interfaces has that address", l.Number, l.Local)}
 	}
 	return nil
 }
@@ -130,8 +129,8 @@ func isOf(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
-// Stranded reports whether the machine has none of the addresses that this node
-// runs with, while the file names others that it has.
+// Stranded reports whether the machine has none of the addresses that this node is
+// using, but does have the different addresses that the file now specifies.
 func (r *Reader) Stranded(ctx context.Context) bool {
 	s, err := r.refreshed(ctx)
 	r.mu.Lock()
@@ -144,13 +143,13 @@ func (r *Reader) Stranded(ctx context.Context) bool {
 	return err == nil && !slices.Equal(d.Config.Links, links)
 }
 
-// shared is what all nodes must agree on: what the file says about the cluster,
-// and the key by its public number.
+// shared returns the settings that all nodes must agree on: the cluster-wide settings
+// and the key's public ID.
 func shared(c *conf.Config, key auth.Key) []messaging.CmapEntry {
 	es := append(c.Shared(), messaging.CmapEntry{Key: keyEntry, Type: "str", Value: fmt.Sprintf("%016x", key.ID())})
 	slices.SortFunc(es, func(a, b messaging.CmapEntry) int { return strings.Compare(a.Key, b.Key) })
 	return es
 }
 
-// keyEntry stands for the key among what nodes compare.
+// keyEntry is the name under which nodes compare their key IDs.
 const keyEntry = "authkey"

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// Names stand for addresses of the version that ip_version prefers and all nodes
-// have; link-local ones are never taken.
-func TestNamesStandForAddressesOfOneVersion(t *testing.T) {
+// Names must resolve to the most preferred IP version that all nodes have, and never to
+// a link-local address.
+func TestNamesResolveToOneIPVersion(t *testing.T) {
 	hosts := map[string]string{
 		"both1": "fe80::1 2001:db8::1 192.0.2.1", "both2": "192.0.2.2 2001:db8::2", "four": "192.0.2.3", "six": "2001:db8::3", "local": "fe80::4 169.254.0.4",
 	}
@@ -63,7 +63,7 @@ func TestNamesStandForAddressesOfOneVersion(t *testing.T) {
 	}
 }
 
-func TestBuildAppliesWhatTheFileSaysOfLinks(t *testing.T) {
+func TestBuildAppliesLinkSettings(t *testing.T) {
 	text := confText(9, 2, " link_mode: active\n netmtu: 9000\n knet_pmtud_interval: 7\n ip_dscp: ef\n interface {\n linknumber: 0\n knet_link_priority: 0\n }\n interface {\n linknumber: 3\n knet_link_priority: 200\n }\n")
 	s := source(t, t.TempDir(), "node1", text, 1)
 	c, err := Load(s)
@@ -81,7 +81,7 @@ func TestBuildAppliesWhatTheFileSaysOfLinks(t *testing.T) {
 	if w := wireLinks(c, &cfg); len(w) != 1 || w[0].DSCP != 46 {
 		t.Errorf("sockets %+v", w)
 	}
-	// A size that is set is not searched for.
+	// A fixed MTU disables discovery.
 	s = source(t, t.TempDir(), "node1", confText(9, 2, " knet_mtu: 1400\n"), 1)
 	if c, err = Load(s); err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ func TestBuildAppliesWhatTheFileSaysOfLinks(t *testing.T) {
 	}
 }
 
-func TestGroupsAreOfTheAddressesVersion(t *testing.T) {
+func TestMulticastGroupMustMatchIPVersion(t *testing.T) {
 	text := "totem {\n version: 2\n transport: udp\n interface {\n bindnetaddr: 192.0.2.0\n mcastaddr: ff15::7\n }\n}\n"
 	s := source(t, t.TempDir(), "node1", text, 1)
 	s.Machine.Prefixes = []netip.Prefix{netip.MustParsePrefix("192.0.2.9/24")}

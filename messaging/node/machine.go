@@ -15,13 +15,13 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// resolvePatience bounds one look-up of a name: a dead name server must not keep
-// a node from starting for ever.
-const resolvePatience = 5 * time.Second
+// resolveTimeout limits each name lookup, so that a dead name server cannot block
+// startup forever.
+const resolveTimeout = 5 * time.Second
 
-// ThisMachine describes the machine for the search of the own node. hostnameFile,
-// where it exists, names the node outright: nodes that share a machine have one
-// each under their own root.
+// ThisMachine describes this machine for finding the local node. If hostnameFile
+// exists, it contains the node's name. Nodes that share a machine each have such a file
+// under their own root directory.
 func ThisMachine(ctx context.Context, hostnameFile, nodeName string) (conf.Machine, error) {
 	m := conf.Machine{NodeName: nodeName}
 	host, err := os.Hostname()
@@ -46,7 +46,7 @@ func ThisMachine(ctx context.Context, hostnameFile, nodeName string) (conf.Machi
 		m.Prefixes = append(m.Prefixes, p)
 	}
 	m.Resolve = func(name string) ([]netip.Addr, error) {
-		ctx, cancel := context.WithTimeout(ctx, resolvePatience)
+		ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 		defer cancel()
 		return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 	}

@@ -28,28 +28,28 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// Version is the release of corosync whose behaviour the tools show.
+// Version is the corosync release whose behavior the tools reproduce.
 const Version = "3.1.7"
 
 // A Source is where a node's configuration comes from.
 type Source struct {
 	ConfPath string
 	KeyPath  string              // default path of the key
-	StateDir string              // default path of the state
-	Abs      func(string) string // relocates paths that the file names
+	StateDir string              // default state directory
+	Abs      func(string) string // relocates the paths that appear in the file
 	Machine  conf.Machine
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Announce func(engine.Announcement)
-	// Refresh describes the machine anew at a reload: it may have other addresses
-	// by then. Nil keeps Machine.
+	// Refresh describes the machine again for a reload, since its addresses may have
+	// changed. If it is nil, Machine is reused.
 	Refresh func(context.Context) (conf.Machine, error)
-	// Logging takes the logging section at the start and after each reload. Nil
-	// ignores it.
+	// Logging receives the logging section at startup and after each reload. It may be
+	// nil.
 	Logging func(conf.Logging)
 }
 
-// Load reads the file and warns about its lines.
+// Load reads the configuration file and logs its warnings.
 func Load(s Source) (*conf.Config, error) {
 	c, err := conf.Load(s.ConfPath)
 	if err != nil {
@@ -61,14 +61,14 @@ func Load(s Source) (*conf.Config, error) {
 	return c, nil
 }
 
-// Build makes the engine's configuration.
+// Build creates the engine's configuration.
 func Build(s Source, c *conf.Config) (engine.Config, error) {
 	cfg := engine.Config{
 		ClusterName: c.ClusterName, Transport: string(c.Transport), Version: Version, ConfVersion: c.ConfigVersion,
 		Rand: rand.Reader, StrictSource: c.BlockUnlisted, Clock: s.Clock, Log: s.Log, Announce: s.Announce, Cmap: cmap.New(),
 	}
 	if c.Transport == conf.Knet {
-		s.Log.Info("transport knet is carried by unicast UDP with our own sealing and link detection")
+		s.Log.Info("transport knet is implemented as unicast UDP with built-in encryption and link monitoring")
 	}
 	if err := place(s, c, &cfg); err != nil {
 		return cfg, err
@@ -123,7 +123,7 @@ func key(s Source, c *conf.Config, cfg *engine.Config) (err error) {
 	return err
 }
 
-// place finds this node, its links and the others.
+// place determines the local node, its links and the other nodes.
 func place(s Source, c *conf.Config, cfg *engine.Config) error {
 	if len(c.Nodes) == 0 {
 		return placeByNet(s, c, cfg)
@@ -140,8 +140,8 @@ func place(s Source, c *conf.Config, cfg *engine.Config) error {
 		n := &c.Nodes[i]
 		name := n.Name
 		if name == "" {
-			// A nodelist of addresses alone: the name is the address if that is a
-			// name, else only the machine itself knows.
+			// The node has no name. Use its address if that is a host name. Otherwise
+			// only the local node's name is known.
 			if _, err := netip.ParseAddr(n.Addrs[0]); err != nil {
 				name = n.Addrs[0]
 			} else if n == local {
@@ -161,7 +161,7 @@ func place(s Source, c *conf.Config, cfg *engine.Config) error {
 	return checkGroups(c, cfg.Links)
 }
 
-// newLink makes a link of this node, with a multicast group or without.
+// newLink creates a link of this node, with a multicast group if group is set.
 func newLink(c *conf.Config, number int, local netip.Addr, group bool) engine.Link {
 	l := engine.Link{Number: number, Local: local, Port: uint16(c.Port(number))}
 	if group {
@@ -170,13 +170,13 @@ func newLink(c *conf.Config, number int, local netip.Addr, group bool) engine.Li
 	return l
 }
 
-// checkGroups finds multicast groups that the addresses of their links cannot
-// send to.
+// checkGroups rejects multicast groups whose IP version differs from that of their
+// link.
 func checkGroups(c *conf.Config, links []engine.Link) error {
 	for _, l := range links {
 		if g := l.Group.Addr(); g.IsValid() && g.Is6() != l.Local.Is6() {
 			if c.Interfaces[l.Number].Broadcast {
-				return fmt.Errorf("conf: broadcast of link %d: the address %s of this node is of IPv6, which has none (leave it out, to use a multicast group)", l.Number, l.Local)
+				return fmt.Errorf("conf: link %d: broadcast is not possible with this node's IPv6 address %s (remove broadcast to use a multicast group)", l.Number, l.Local)
 			}
 			return fmt.Errorf("conf: mcastaddr %s of link %d and the address %s of this node are of different IP versions", g, l.Number, l.Local)
 		}
@@ -191,7 +191,7 @@ func placeByNet(s Source, c *conf.Config, cfg *engine.Config) error {
 			return err
 		}
 		if a.IsLinkLocalUnicast() {
-			return fmt.Errorf("conf: bindnetaddr %s is link-local: give a global or unique local address (fd00::/8)", a)
+			return fmt.Errorf("conf: bindnetaddr %s is link-local: use a global or unique local address (fd00::/8)", a)
 		}
 		cfg.Links = append(cfg.Links, newLink(c, l, a, true))
 	}
@@ -200,13 +200,12 @@ func placeByNet(s Source, c *conf.Config, cfg *engine.Config) error {
 	}
 	cfg.Self, cfg.Name = c.LocalID(cfg.Links[0].Local), s.Machine.Hostname
 	if cfg.Self == 0 {
-		return errors.New("conf: totem.nodeid is needed: the id cannot be made from an IPv6 address")
+		return errors.New("conf: totem.nodeid is required, because an ID cannot be derived from an IPv6 address")
 	}
 	return nil
 }
 
-// resolve turns the nodelist's addresses into IP addresses, all of one family
-// for each link.
+// resolve resolves the nodelist's addresses, using one address family per link.
 func resolve(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Addr, error) {
 	out := make([]map[int]netip.Addr, len(c.Nodes))
 	for i := range out {
@@ -220,7 +219,7 @@ func resolve(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Ad
 			}
 			as, err := s.Machine.Addresses(n.Addrs[l])
 			if err != nil || len(as) == 0 {
-				return nil, fmt.Errorf("conf: ring%d_addr %q of node %d: %w (give an IP address, or mend /etc/hosts)", l, n.Addrs[l], n.ID, err)
+				return nil, fmt.Errorf("conf: ring%d_addr %q of node %d: %w (use an IP address, or fix /etc/hosts)", l, n.Addrs[l], n.ID, err)
 			}
 			all[i] = as
 		}
@@ -237,14 +236,14 @@ func resolve(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Ad
 			}
 		}
 		if a := out[local.Pos][l]; a.IsLoopback() && loops < len(all) {
-			return nil, fmt.Errorf("conf: ring%d_addr %q of this node is %s here, which the other nodes cannot reach: give an IP address, or take the name off that line of /etc/hosts", l, local.Addrs[l], a)
+			return nil, fmt.Errorf("conf: ring%d_addr %q of this node resolves to %s, which the other nodes cannot reach: use an IP address, or remove the name from that line of /etc/hosts", l, local.Addrs[l], a)
 		}
 	}
 	return out, nil
 }
 
-// commonFamily is the version of IP that a link's addresses have in common, the
-// preferred one if there are two.
+// commonFamily returns the most preferred IP version for which every node has an
+// address on link l.
 func commonFamily(c *conf.Config, l int, all map[int][]netip.Addr) (int, error) {
 	var lacks []string
 	for _, family := range c.Families() {
@@ -260,10 +259,10 @@ func commonFamily(c *conf.Config, l int, all map[int][]netip.Addr) (int, error) 
 		}
 		lacks = append(lacks, fmt.Sprintf("%q has no IPv%d address", without, family))
 	}
-	return 0, fmt.Errorf("conf: ring%d_addr of the nodes: %s (all addresses of a link are of one version, and of totem.ip_version)", l, strings.Join(lacks, ", "))
+	return 0, fmt.Errorf("conf: ring%d_addr of the nodes: %s (all addresses of a link must have the same IP version, which totem.ip_version must allow)", l, strings.Join(lacks, ", "))
 }
 
-// pick gives the first address of a version that can be a node's.
+// pick returns the first usable address of the given IP version.
 func pick(as []netip.Addr, family int) (netip.Addr, bool) {
 	for _, a := range as {
 		if a = a.Unmap(); a.Is6() == (family == 6) && !a.IsLinkLocalUnicast() {
@@ -283,21 +282,22 @@ func wireLinks(c *conf.Config, cfg *engine.Config) []transport.LinkConfig {
 	return out
 }
 
-// Sizes of headers below the ring's packets, for the larger address family.
+// ipUDPHeaders is the size of the IPv6 and UDP headers, which also covers IPv4.
 const ipUDPHeaders = 48
 
-// maxPacket is the largest packet of the ring that the receive buffers take.
+// maxPacket is the largest ring packet that fits the receive buffers.
 const maxPacket = 8192
 
-// patience is how many more token timeouts a ring lasts without a token while all
-// its members are heard. With the default token that is about what corosync's is.
-const patience = 2
+// extraTokenTimeouts is how many additional token timeouts a ring waits for the token
+// while all of its members are heard. With the default token timeout, the total is
+// close to corosync's default.
+const extraTokenTimeouts = 2
 
 func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	t, f := totem.DefaultConfig(self, max(len(c.Nodes), 1)), c.Timers
 	t.HoldForSync = true
 	t.Token = c.Token()
-	t.Patience = patience * t.Token
+	t.Patience = extraTokenTimeouts * t.Token
 	t.TokenRetransmit = f.TokenRetransmit.Millis(0)
 	t.Hold = f.Hold.Millis(0)
 	t.Join = f.Join.Millis(t.Join)
@@ -333,9 +333,9 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	return t
 }
 
-// knetFrame is the size of the frames that a file for knet counts in window_size
-// and max_messages, in bytes. Our packets are what the network takes, so that as
-// many frames are more packets; but no more than are good for any network.
+// knetFrame is the size in bytes of the frames that window_size and max_messages count
+// with transport knet. Our packets fit the network MTU, so those values are scaled up
+// accordingly, but not beyond our defaults, which are safe on any network.
 const knetFrame = 64 << 10
 
 func quorumConfig(s Source, c *conf.Config, self messaging.NodeID) quorum.Config {

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// source makes a node's files under dir.
+// source creates a node's files under dir.
 func source(t testing.TB, dir, name, text string, key byte) Source {
 	t.Helper()
 	s := Source{
@@ -95,7 +95,8 @@ func startText(t testing.TB, text string, id int, key byte, log *slog.Logger) *r
 	return n
 }
 
-// await waits for a quorate view with so many members.
+// await waits for a view with the given number of members and returns how long that
+// took.
 func await(t testing.TB, n *realNode, members int) time.Duration {
 	t.Helper()
 	begin := time.Now()
@@ -109,7 +110,7 @@ func await(t testing.TB, n *realNode, members int) time.Duration {
 	for {
 		v, err := w.Next(ctx)
 		if err != nil {
-			t.Fatalf("%d members never came: %v", members, err)
+			t.Fatalf("no view with %d members: %v", members, err)
 		}
 		have := 0
 		for _, x := range v.Nodes {
@@ -131,7 +132,7 @@ func TestThreeNodesOnRealSockets(t *testing.T) {
 	for i, n := range nodes {
 		t.Logf("node %d has three members after %s", i+1, await(t, n, 3))
 	}
-	// A stranger with another key on the address of a node that is down.
+	// Start a node with the wrong key on the address of a stopped node.
 	nodes[2].stop()
 	t.Logf("a clean leave is seen after %s", await(t, nodes[0], 2))
 	var mu sync.Mutex
@@ -175,8 +176,8 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// Files for knet count frames of up to 64 KiB.
-func TestFlowControlOfFilesForKnetIsInFrames(t *testing.T) {
+// With transport knet, window_size and max_messages count frames of up to 64 KiB.
+func TestKnetFlowControlCountsFrames(t *testing.T) {
 	usual := totem.DefaultConfig(1, 1)
 	for _, tc := range []struct {
 		transport, lines string

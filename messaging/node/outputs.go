@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// levelOf is the level of the structured log for one of syslog.
+// levelOf converts a syslog level to a slog level.
 func levelOf(level string) slog.Level {
 	switch severity(level) {
 	case 0:
@@ -24,23 +24,24 @@ func levelOf(level string) slog.Level {
 	case 4:
 		return slog.LevelError
 	}
-	return slog.LevelError + 1 // nothing here is as severe
+	return slog.LevelError + 1 // more severe than anything that this daemon logs
 }
 
-// Outputs are the least severe levels that the structured log writes to standard
-// error and to the socket of syslog.
+// Outputs holds the lowest levels that the structured log writes to standard error and
+// to the syslog socket.
 type Outputs struct{ Stderr, Syslog slog.Level }
 
-// OutputsOf says where the logging section wants the structured log. started is
-// the level of the command line.
+// OutputsOf returns the outputs that the logging section selects. started is the level
+// given on the command line.
 //
-// Where standard error is the journal that is the system's log: to_syslog counts,
-// and to_stderr does not, or each line would be there twice. Only the socket can
-// tell a facility, though. Elsewhere syslog gets what the file asks for in so many
-// words: a daemon that is started by hand has nothing to say to it.
+// If standard error is the journal, it is also the system log. Then to_syslog applies
+// and to_stderr is ignored, because each line would otherwise appear twice. The syslog
+// socket is used only for a non-default facility, which standard error cannot express.
+// Without the journal, syslog is used only if the file enables it explicitly, so that
+// a daemon that is started by hand does not write to it.
 //
-// Errors go to standard error whatever the file says, since the last of them may
-// tell why the daemon has ended.
+// Errors always go to standard error, because the last one may explain why the daemon
+// exited.
 func OutputsOf(l conf.Logging, journal bool, started slog.Level) Outputs {
 	lowest := started
 	if l.SyslogPriority != "" {

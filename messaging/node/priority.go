@@ -11,17 +11,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// autogroup is where a process tells the priority of its session.
+// autogroup is the file that sets the scheduling priority of a process's session.
 const autogroup = "/proc/self/autogroup"
 
-// RaisePriority asks for a priority of all threads; those to come inherit it. A
-// ring is kept alive by being on time: unless the file says otherwise it is the
-// highest that does not need real-time scheduling.
+// RaisePriority sets the nice value of all threads, and new threads inherit it. A ring
+// survives only if its daemons run on time.
 //
-// A kernel that groups processes by session compares nice values within one
-// session only. A daemon is a session of its own, so that its group needs the
-// priority as well: without that, a busy loop in each of some other sessions gets
-// as much of the processor as the ring.
+// A kernel with autogroup scheduling compares nice values only within a session. A
+// daemon has its own session, so the session's priority must be raised too. Otherwise
+// each session with a busy loop would get as much CPU time as the ring.
 func RaisePriority(log *slog.Logger, niceness int) {
 	tasks, err := os.ReadDir("/proc/self/task")
 	if err != nil {
@@ -33,14 +31,14 @@ func RaisePriority(log *slog.Logger, niceness int) {
 			continue
 		}
 		if err := unix.Setpriority(unix.PRIO_PROCESS, id, niceness); err != nil {
-			log.Debug("priority not raised", "error", err)
+			log.Debug("cannot raise the priority", "error", err)
 			return
 		}
 	}
 	if sid, err := unix.Getsid(0); err != nil || sid != os.Getpid() {
-		return // others are in the session: an administrator's shell
+		return // the session is shared, for example with an administrator's shell
 	}
 	if err := os.WriteFile(autogroup, []byte(strconv.Itoa(niceness)), 0); err != nil && !os.IsNotExist(err) {
-		log.Debug("priority of the session not raised", "error", err)
+		log.Debug("cannot raise the priority of the session", "error", err)
 	}
 }

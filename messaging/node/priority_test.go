@@ -15,8 +15,8 @@ import (
 
 const asDaemon = "NODE_TEST_AS_DAEMON"
 
-// TestPriorityCountsAmongSessions: a daemon of a session of its own has the
-// priority in its group as well; one in a session of others leaves that alone.
+// A daemon in its own session must raise the session's priority too. One that shares a
+// session must not.
 func TestPriorityCountsAmongSessions(t *testing.T) {
 	if os.Getenv(asDaemon) != "" {
 		RaisePriority(slog.New(slog.DiscardHandler), -3)

@@ -15,14 +15,14 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// published are the sections of the map that come from the file.
+// published lists the cmap prefixes whose keys come from the file.
 var published = []string{
 	"totem.", "nodelist.", "quorum.", "logging.", "system.", "resources.", "uidgid.config.", "service.", "aisexec.", "nozzle.", "pload.",
 	"runtime.config.",
 }
 
-// Publish puts what the file says, and the values that apply, into the map. Keys
-// that stay as they are do not count as changed.
+// Publish stores the file's settings and the effective values in cmap. Unchanged keys
+// do not trigger watches.
 func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	es := slices.Clone(c.Entries)
 	for i, n := range cfg.Nodes {
@@ -43,7 +43,7 @@ func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	return m.Replace(published, es)
 }
 
-// applied are the timers and counts that count, wherever they come from.
+// applied returns the effective timers and counts, whether configured or default.
 func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	t := cfg.Totem
 	t.Derive()
@@ -78,7 +78,8 @@ func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 		out = append(out, cmap.Uint("runtime.config.totem."+e.key, 32, uint64(max(e.n, 0))))
 	}
 	if cfg.Transport == string(conf.Knet) {
-		// Links are watched by heartbeats: their interval is what a ping's is there.
+		// Heartbeats take the place of knet's pings, so publish their settings under
+		// those keys.
 		for _, l := range cfg.Links {
 			key := fmt.Sprintf("runtime.config.totem.interface.%d.", l.Number)
 			t := cfg.Link.Tuned[l.Number]
@@ -89,8 +90,8 @@ func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	return out
 }
 
-// addresses are those of this node's links, where the nodelist gives them: for
-// readers who look for what an interface section would say.
+// addresses returns bindnetaddr entries for the links whose addresses come from the
+// nodelist, for programs that expect an interface section.
 func addresses(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	if len(c.Nodes) == 0 {
 		return nil
@@ -104,7 +105,7 @@ func addresses(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	return out
 }
 
-// packets say what becomes of packets under knet.
+// packets returns knet's compression and MTU entries.
 func packets(c *conf.Config) []messaging.CmapEntry {
 	const prefix = "runtime.config.totem.knet_"
 	return []messaging.CmapEntry{
@@ -115,8 +116,7 @@ func packets(c *conf.Config) []messaging.CmapEntry {
 	}
 }
 
-// said is the number that the file gives to a key of totem, or else corosync's
-// default.
+// said returns the number that the file sets for a totem key, or def.
 func said(c *conf.Config, key string, def int64) int64 {
 	for _, e := range c.Entries {
 		if e.Key == "totem."+key {

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// A filed node is an engine with sockets and files that can be reloaded.
+// A filed is an engine with sockets and configuration files that can be reloaded.
 type filed struct {
 	*realNode
 	source  Source
@@ -28,11 +28,11 @@ type filed struct {
 
 func startFiled(t *testing.T, id int, text string, key byte) *filed {
 	t.Helper()
-	return startMended(t, id, text, text, key)
+	return startWithEdit(t, id, text, text, key)
 }
 
-// startMended starts a node whose file becomes another right after it was read.
-func startMended(t *testing.T, id int, text, mended string, key byte) *filed {
+// startWithEdit starts a node whose file is replaced right after it has been read.
+func startWithEdit(t *testing.T, id int, text, edited string, key byte) *filed {
 	t.Helper()
 	f := &filed{source: source(t, t.TempDir(), fmt.Sprintf("node%d", id), text, key), logging: make(chan conf.Logging, 8)}
 	f.source.Machine.Prefixes = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8")}
@@ -45,7 +45,7 @@ func startMended(t *testing.T, id int, text, mended string, key byte) *filed {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.write(t, mended)
+	f.write(t, edited)
 	r := NewReader(f.source, c, &cfg)
 	cfg.Read, cfg.Stranded = r.Read, r.Stranded
 	e, err := engine.New(cfg)
@@ -88,7 +88,7 @@ func TestReloadOfRealFiles(t *testing.T) {
 	await(t, b.realNode, 2)
 	next := confText(36, 3, " token: 2500\n netmtu: 1300\n")
 
-	// One node has a file that is broken at line 4.
+	// One node's file has an error on line 4.
 	a.write(t, next)
 	b.write(t, strings.Replace(next, "transport: udpu", "transport: tcp", 1))
 	_, err := a.Bus(1).Reload(t.Context())
@@ -96,14 +96,14 @@ func TestReloadOfRealFiles(t *testing.T) {
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
-	// One node was forgotten.
+	// One node's file was not updated.
 	b.write(t, old)
 	_, err = a.Bus(1).Reload(t.Context())
 	want = "node 2: " + b.source.ConfPath + ": nodelist.node.2.name is not set here, node3 on node 1"
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
-	// One node's key was forgotten.
+	// One node's key was not updated.
 	b.write(t, next)
 	if err := os.WriteFile(a.source.KeyPath, bytes.Repeat([]byte{7}, 256), 0o600); err != nil {
 		t.Fatal(err)
@@ -139,7 +139,7 @@ func TestReloadOfRealFiles(t *testing.T) {
 	if len(report.Kept) != 1 {
 		t.Errorf("kept %q", report.Kept)
 	}
-	// token 2500 and 100 for the third node.
+	// The timeout is 2500 ms plus 100 ms for the third node.
 	cs, err := w.Next(t.Context())
 	if err != nil || cs[0] != (messaging.CmapChange{Event: messaging.CmapModified, Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"}}) {
 		t.Errorf("%+v, %v", cs, err)
@@ -161,26 +161,26 @@ func TestNodeRefusesAnAddressThatItsMachineLacks(t *testing.T) {
 	a.write(t, wrong)
 	b.write(t, wrong)
 	_, err := a.Bus(1).Reload(t.Context())
-	want := "node 2: parser error: " + b.source.ConfPath + ":12: ring0_addr of this node is 192.0.2.2, which no interface of it has"
+	want := "node 2: parser error: " + b.source.ConfPath + ":12: ring0_addr of this node is 192.0.2.2, but none of its interfaces has that address"
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
 	a.write(t, old)
 	b.write(t, old)
 	if _, err := a.Bus(1).Reload(t.Context()); err != nil {
-		t.Errorf("the mended files: %v", err)
+		t.Errorf("reload of the corrected files: %v", err)
 	}
 }
 
-func TestNodeWithAForeignAddressTakesTheOneOfTheMendedFile(t *testing.T) {
+func TestStrandedNodeAdoptsCorrectedAddress(t *testing.T) {
 	good := confText(39, 2, "")
 	a := startFiled(t, 1, good, 1)
-	b := startMended(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)
+	b := startWithEdit(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)
 	await(t, a.realNode, 2)
 	await(t, b.realNode, 2)
 }
 
-func TestReloadBeginsToCompress(t *testing.T) {
+func TestReloadEnablesCompression(t *testing.T) {
 	a := startFiled(t, 1, confText(37, 1, " transport: knet\n"), 1)
 	await(t, a.realNode, 1)
 	g, err := a.Bus(1).Join(t.Context(), "g")
@@ -206,6 +206,6 @@ func TestReloadBeginsToCompress(t *testing.T) {
 	}
 	send()
 	if got := before + " " + a.key(t, "stats.knet.handle.tx_compressed_packets"); got != "0 1" {
-		t.Errorf("packed before and after: %s", got)
+		t.Errorf("compressed packets before and after the reload: %s", got)
 	}
 }

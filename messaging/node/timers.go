@@ -33,8 +33,8 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	return l
 }
 
-// tuning says how a link is watched that has a section of its own. Heartbeats are
-// what knet's pings are; each says in passing what a pong would.
+// tuning converts an interface section to link monitoring settings. Heartbeats serve as
+// both knet's pings and its pongs.
 func tuning(f conf.Interface, l *link.Config) link.Tuning {
 	t := link.Tuning{
 		Interval: f.PingInterval.Millis(0), Limit: f.PingTimeout.Millis(0),
@@ -46,17 +46,18 @@ func tuning(f conf.Interface, l *link.Config) link.Tuning {
 	return t
 }
 
-// defaultTokenWarning is the share of the token timeout, in percent, after which the
-// log tells of its absence.
+// defaultTokenWarning is the percentage of the token timeout after which a missing
+// token is logged.
 const defaultTokenWarning = 75
 
-// defaultNetworkDelay is what a heartbeat may take on its way, in milliseconds,
-// where heartbeat_failures_allowed is set without max_network_delay.
+// defaultNetworkDelay is the default of max_network_delay, in milliseconds. It is used
+// only with heartbeat_failures_allowed.
 const defaultNetworkDelay = 50
 
-// hurryToken lets the token be lost after so many unanswered repetitions as
-// heartbeat_failures_allowed says, if that is sooner. All other timers stay as they
-// follow from the token timeout of the file.
+// hurryToken shortens the token timeout to heartbeat_failures_allowed retransmit
+// intervals plus max_network_delay. The other timers keep the values derived from the
+// configured token timeout. If the result would not be shorter, hurryToken returns an
+// explanation instead.
 func hurryToken(c *conf.Config, t *totem.Config) (fault string) {
 	allowed := c.Timers.HeartbeatFailures.Or(0)
 	if allowed == 0 {

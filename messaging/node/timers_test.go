@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// built is the configuration of a node of two whose totem section has these
-// lines, and what was logged on the way.
+// built builds the configuration of one of two nodes, with the given lines in the totem
+// section. It also returns the log output.
 func built(t *testing.T, totem string) (cfg engine.Config, log string) {
 	t.Helper()
 	var b strings.Builder
@@ -33,7 +33,7 @@ func built(t *testing.T, totem string) (cfg engine.Config, log string) {
 	return cfg, b.String()
 }
 
-func TestPingsOfKnetSetTheHeartbeatsOfTheirLink(t *testing.T) {
+func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 	iface := func(lines string) string { return " interface {\n linknumber: 0\n" + lines + " }\n" }
 	for _, tc := range []struct {
 		name, lines string
@@ -59,11 +59,11 @@ func TestPingsOfKnetSetTheHeartbeatsOfTheirLink(t *testing.T) {
 			t.Errorf("%s: %v", tc.name, err)
 		}
 	}
-	// A node is given the time that its heartbeats take.
+	// A longer heartbeat interval must extend the node timeout.
 	usual, _ := built(t, "")
 	slow, _ := built(t, iface("knet_ping_interval: 500\n"))
 	if d, want := slow.Link.NodeLimit-usual.Link.NodeLimit, 500*time.Millisecond-usual.Link.Interval; d != want {
-		t.Errorf("rarer heartbeats put the death of a node off by %s, want %s", d, want)
+		t.Errorf("the longer interval extends the node timeout by %s, want %s", d, want)
 	}
 	cfg, _ := built(t, " transport: knet\n"+iface("knet_ping_interval: 60\nknet_ping_timeout: 200\n"))
 	for key, want := range map[string]string{"knet_ping_interval": "60", "knet_ping_timeout": "200"} {
@@ -73,7 +73,7 @@ func TestPingsOfKnetSetTheHeartbeatsOfTheirLink(t *testing.T) {
 	}
 }
 
-func TestHeartbeatFailuresLoseTheTokenSooner(t *testing.T) {
+func TestHeartbeatFailuresShortenTokenTimeout(t *testing.T) {
 	cfg, _ := built(t, " heartbeat_failures_allowed: 2\n")
 	usual, _ := built(t, "")
 	usual.Totem.Derive()

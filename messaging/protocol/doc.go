@@ -1,19 +1,19 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package protocol says which versions of the messaging protocol a node speaks,
-// and what nodes of different releases have in common.
+// Package protocol defines the versions of the messaging protocol and how nodes of
+// different releases negotiate one.
 //
-// One number stands for all that nodes say to each other: the ring's packets and
-// what travels in them (groups, votes, synchronisation, reload). A release speaks
-// a range of versions. Nodes tell each other theirs when they meet; two that have
-// none in common keep apart. The commit token collects what all members of the
-// coming ring speak, and the highest of that is in use on the ring.
+// A single version number covers everything that nodes exchange: the ring's packets and
+// their contents (groups, votes, synchronization and reload). Each release supports a
+// range of versions. Nodes exchange their ranges in the handshake, and two nodes with
+// no version in common do not communicate. The commit token collects the versions that
+// all members of the new ring support, and the ring uses the highest one.
 //
-// Any two of some ranges overlap only if all of them do. So nodes that get on by
-// twos always have a version for a ring of them all.
+// If ranges overlap pairwise, they all have a version in common. So if every pair of
+// nodes is compatible, there is always a version for a ring of all of them.
 //
-// What has to be understood before a version is agreed keeps its layout for ever,
-// and grows at its end only, where an older node skips what it does not know:
-// the seal's header, hellos, heartbeats, JOIN, merge detect and commit token.
+// Formats that must be readable before a version is negotiated never change, except by
+// appending fields, which older nodes ignore. These are the packet header of package
+// auth, hellos, heartbeats, JOIN, merge detect and the commit token.
 package protocol

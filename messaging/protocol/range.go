@@ -8,36 +8,37 @@ import "fmt"
 // A Version is one version of the messaging protocol; the first is 1.
 type Version uint8
 
-// The versions that this release speaks.
+// The versions that this release supports.
 const (
 	Oldest Version = 1
 	Newest Version = 1
 )
 
-// A Range is the versions that a node speaks.
+// A Range is the range of versions that a node supports.
 type Range struct{ Oldest, Newest Version }
 
-// Spoken is the range of this release.
+// Spoken returns the range of versions that this release supports.
 func Spoken() Range { return Range{Oldest, Newest} }
 
-// Valid tells whether there is a version in the range.
+// Valid reports whether the range contains any version.
 func (r Range) Valid() bool { return r.Oldest > 0 && r.Oldest <= r.Newest }
 
-// And gives what both speak; it is not valid where that is nothing.
+// And returns the intersection of r and o. The result is not Valid if they do not
+// overlap.
 func (r Range) And(o Range) Range { return Range{max(r.Oldest, o.Oldest), min(r.Newest, o.Newest)} }
 
-// String shows the range as 1..2.
+// String formats the range, for example as "1..2".
 func (r Range) String() string { return fmt.Sprintf("%d..%d", r.Oldest, r.Newest) }
 
-// Refusal says of a named node why one that speaks r has nothing in common with
-// it, and which of the two is too old. The name is to stand before. It is empty
-// where they have something in common.
+// Refusal explains why this node, which supports r, is incompatible with the named
+// node, and says which of the two needs an upgrade. The text is meant to follow the
+// node's name in a message. It is empty if the ranges overlap.
 func (r Range) Refusal(name string, theirs Range) string {
 	return r.RefusalOf("messaging protocol", name, theirs)
 }
 
-// RefusalOf is Refusal for another protocol that agrees on versions as the ring
-// does.
+// RefusalOf is like Refusal, for another protocol that negotiates versions in the same
+// way.
 func (r Range) RefusalOf(proto, name string, theirs Range) string {
 	if r.And(theirs).Valid() {
 		return ""

@@ -14,9 +14,9 @@ func genRange(t *rapid.T) Range {
 	return Range{Version(oldest), Version(rapid.Uint8Range(oldest, oldest+6).Draw(t, "newest"))}
 }
 
-// Nodes that get on by twos have a version in common, and the highest of what all
-// speak is spoken by each, and the next one is not.
-func TestNodesThatGetOnByTwosHaveAVersionForAll(t *testing.T) {
+// Pairwise compatible nodes must have a version in common, and the intersection of
+// their ranges must end at the highest such version.
+func TestPairwiseCompatibleNodesShareAVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.SliceOfN(rapid.Custom(genRange), 1, 6).Draw(t, "nodes")
 		all, byTwos := nodes[0], true
@@ -27,7 +27,7 @@ func TestNodesThatGetOnByTwosHaveAVersionForAll(t *testing.T) {
 			}
 		}
 		if all.Valid() != byTwos {
-			t.Fatalf("by twos %v, all have %v", byTwos, all)
+			t.Fatalf("pairwise compatible: %v, intersection: %v", byTwos, all)
 		}
 		speak := func(v Version) bool {
 			for _, n := range nodes {
@@ -38,12 +38,12 @@ func TestNodesThatGetOnByTwosHaveAVersionForAll(t *testing.T) {
 			return true
 		}
 		if byTwos && (!speak(all.Newest) || speak(all.Newest+1)) {
-			t.Fatalf("%v is not the highest that all speak", all.Newest)
+			t.Fatalf("%v is not the highest common version", all.Newest)
 		}
 	})
 }
 
-func TestARefusalNamesWhoIsTooOld(t *testing.T) {
+func TestRefusalNamesTheNodeToUpgrade(t *testing.T) {
 	for _, c := range []struct {
 		ours, theirs Range
 		want         string

@@ -9,35 +9,35 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is how many heartbeat intervals the vote lasts after the sending of
-// the last message that was answered.
+// LeaseFactor is the number of heartbeat intervals for which the vote stays valid,
+// measured from when the last answered request was sent.
 const LeaseFactor = 1.25
 
-// Bounds and defaults.
+// Limits and defaults.
 const (
 	MinHeartbeat = time.Second
 	MaxHeartbeat = 2 * time.Minute
-	// Reconnect is the pause between two attempts to reach the server.
+	// Reconnect is the delay between attempts to connect to the server.
 	Reconnect = time.Second
-	// maxEchoes bounds the heartbeats under way.
+	// maxEchoes limits the number of unanswered heartbeats.
 	maxEchoes = 8
 )
 
-// Mode tells when heuristics run.
+// Mode selects when heuristics run.
 type Mode uint8
 
-// The modes, with corosync's words: off, sync (when the membership changes and at
-// each connection), on (also in between).
+// The modes, named as in corosync. Sync runs the heuristics on every membership change
+// and connection. On also runs them periodically.
 const (
 	Off  Mode = 0
 	Sync Mode = 1
 	On   Mode = 2
 )
 
-// String gives the word of the status tools.
+// String returns the name that the status tools print.
 func (m Mode) String() string { return [...]string{"Disabled", "Sync", "Enabled"}[m] }
 
-// Config is how a node uses its arbitration server.
+// Config configures a node's use of the arbitration server.
 type Config struct {
 	Node       uint32
 	Cluster    string
@@ -45,13 +45,13 @@ type Config struct {
 	TieBreaker qnet.TieBreaker
 	KeepActive bool
 	TLS        qnet.TLS
-	Nodes      []uint32 // configured
+	Nodes      []uint32 // all configured nodes
 	Version    qnet.Opt[uint64]
-	// Connect bounds the time from the start of a connection until the server has
-	// let the node in.
+	// Connect is the timeout from starting a connection until the server has accepted
+	// the node.
 	Connect   time.Duration
 	Heartbeat time.Duration
-	// Checks tells when heuristics run, Interval how often with On.
+	// Checks selects when heuristics run. Interval is their period in mode On.
 	Checks   Mode
 	Interval time.Duration
 }
@@ -66,26 +66,26 @@ type Ring struct {
 	Members []uint32
 }
 
-// Quorum is what the votes came to.
+// Quorum reports the node's quorum state.
 type Quorum struct {
 	Quorate    bool
 	WaitForAll bool
 	Members    []uint32
 }
 
-// Connected is a connection that is up.
+// Connected reports that the connection is established.
 type Connected struct{}
 
-// Secured is the end of the TLS handshake.
+// Secured reports that the TLS handshake has completed.
 type Secured struct{}
 
-// Received is a message.
+// Received is a message from the server.
 type Received struct {
 	Message   *qnet.Message
 	Malformed bool
 }
 
-// Disconnected is the end of the connection, or of an attempt to make one.
+// Disconnected reports that the connection ended or could not be established.
 type Disconnected struct{ Reason string }
 
 // Checked is the result of a run of the heuristics.
@@ -94,7 +94,7 @@ type Checked struct {
 	Pass bool
 }
 
-// Ticked tells that the time of [Core.Deadline] has come.
+// Ticked reports that [Core.Deadline] has been reached.
 type Ticked struct{}
 
 func (*Ring) event()         {}
@@ -106,36 +106,37 @@ func (*Disconnected) event() {}
 func (*Checked) event()      {}
 func (*Ticked) event()       {}
 
-// An Action is one output: *Vote, *Dial, *StartTLS, *Send, *HangUp, *Check,
-// *Notice. They are carried out in order, a Vote before what follows it: the
-// server may rely on what is sent then.
+// An Action is one output: *Vote, *Dial, *StartTLS, *Send, *HangUp, *Check or *Notice.
+// Actions must be executed in order. In particular, a Vote must take effect before a
+// following Send, because the server relies on that.
 type Action interface{ action() }
 
-// Vote tells whether the node has the vote for a ring.
+// Vote reports whether the node has the vote for a ring.
 type Vote struct {
 	Ring qnet.RingID
 	Cast bool
 }
 
-// Dial makes a connection.
+// Dial opens a connection to the server.
 type Dial struct{}
 
-// StartTLS makes the handshake, once what was sent before is out.
+// StartTLS starts the TLS handshake after all earlier messages have been sent.
 type StartTLS struct{}
 
 // Send sends a message.
 type Send struct{ Message *qnet.Message }
 
-// HangUp ends the connection; Disconnected is not expected for it.
+// HangUp closes the connection. The shell does not report Disconnected for it.
 type HangUp struct{ Reason string }
 
-// Check runs the heuristics; Sync tells that a change of the membership waits.
+// Check runs the heuristics. Sync indicates that a membership change is waiting for the
+// result.
 type Check struct {
 	Run  uint64
 	Sync bool
 }
 
-// Notice is for the log.
+// Notice is a log message.
 type Notice struct {
 	Warn bool
 	Text string

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// phase is how far the connection is.
+// phase is the state of the connection.
 type phase uint8
 
 const (
@@ -21,45 +21,45 @@ const (
 	connected
 )
 
-// A Core is one node's side. It is not safe for concurrent use.
+// A Core is the client state of one node. It is not safe for concurrent use.
 type Core struct {
 	cfg Config
 	now time.Duration
 	out []Action
 
 	phase   phase
-	since   time.Duration // of this phase's beginning, or of the last attempt
+	since   time.Duration // when the current phase began
 	seq     uint32
 	secured bool
-	leased  time.Duration            // sending time of the last answered word
-	echoes  map[uint32]time.Duration // heartbeats under way
-	beat    time.Duration            // next heartbeat
-	reply   time.Duration            // last answer to one
+	leased  time.Duration            // when the last answered request was sent
+	echoes  map[uint32]time.Duration // send times of unanswered heartbeats
+	beat    time.Duration            // when the next heartbeat is due
+	reply   time.Duration            // when the last heartbeat reply arrived
 
 	ring    qnet.RingID
 	members []uint32
-	known   bool // there is a ring
-	told    bool // the server knows it
+	known   bool // the node has a ring
+	told    bool // the ring has been reported to the server
 	cast    bool
-	decided bool // the node was told about this ring
+	decided bool // a Vote has been emitted for this ring
 	quorum  Quorum
 
-	run     uint64 // of heuristics
+	run     uint64 // number of the latest heuristics run
 	running bool
-	syncing bool // the membership waits for them
+	syncing bool // the membership report is waiting for the heuristics
 	result  results
-	next    time.Duration // run of heuristics
+	next    time.Duration // when the next heuristics run is due
 }
 
-// results of the heuristics, for status.
+// results holds the heuristics results for status output.
 type results struct{ latest, regular, membership qnet.Heuristics }
 
-// New makes a core that has no connection.
+// New creates a core that has no connection.
 func New(cfg Config) *Core {
 	return &Core{cfg: cfg, echoes: map[uint32]time.Duration{}, since: -Reconnect}
 }
 
-// Step takes one event and returns what follows from it.
+// Step processes one event and returns the resulting actions.
 func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.now, c.out = now, nil
 	switch ev := ev.(type) {
@@ -96,7 +96,7 @@ func (c *Core) lease() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
-// Deadline is the time at which [Ticked] is due; ok is false for never.
+// Deadline returns the time at which [Ticked] is due. ok is false if there is none.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	switch c.phase {
 	case idle:
@@ -111,7 +111,7 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	return c.since + c.cfg.Connect, true
 }
 
-// tick does what is due.
+// tick handles all deadlines that have passed.
 func (c *Core) tick() {
 	switch {
 	case c.phase == idle:
@@ -122,7 +122,7 @@ func (c *Core) tick() {
 		}
 	case c.phase != connected:
 		if c.now >= c.since+c.cfg.Connect {
-			c.hangUp("the server did not let us in in time")
+			c.hangUp("timed out waiting for the server to accept this node")
 		}
 	case c.now >= c.lease():
 		c.hangUp("the server did not answer in time")
@@ -140,7 +140,7 @@ func (c *Core) tick() {
 	}
 }
 
-// send sends a request with the next number.
+// send sends a request with the next sequence number.
 func (c *Core) send(m *qnet.Message) {
 	c.seq++
 	m.Seq = qnet.Some(c.seq)
@@ -152,7 +152,7 @@ func (c *Core) hangUp(why string) {
 	c.emit(&HangUp{why})
 }
 
-// lost ends the connection.
+// lost handles the end of the connection.
 func (c *Core) lost(why string) {
 	if c.phase == idle {
 		return
@@ -161,9 +161,9 @@ func (c *Core) lost(why string) {
 	c.enter(idle)
 	clear(c.echoes)
 	c.told, c.syncing = false, false
-	text := "server not reached"
+	text := "cannot reach the server"
 	if was == connected {
-		text = "server lost"
+		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
 	keep := c.cast && c.cfg.Algorithm == qnet.LMS && c.quorum.Quorate && c.quorum.WaitForAll
@@ -172,7 +172,7 @@ func (c *Core) lost(why string) {
 	}
 }
 
-// vote gives the node the word for the ring of now.
+// vote emits a Vote for the current ring, unless it is unchanged.
 func (c *Core) vote(cast bool) {
 	if !c.known || c.decided && c.cast == cast {
 		return
@@ -188,13 +188,14 @@ func (c *Core) newRing(ev *Ring) {
 	c.ring, c.members, c.known, c.told = ev.ID, ev.Members, true, false
 	c.cast, c.decided, c.syncing = false, false, false
 	if c.phase != connected {
-		c.vote(false) // there is nobody to ask
+		c.vote(false) // the server cannot be asked
 		return
 	}
 	c.tellRing()
 }
 
-// tellRing tells the server the membership, after the heuristics if there are.
+// tellRing reports the membership to the server. If heuristics are enabled, it runs
+// them first.
 func (c *Core) tellRing() {
 	if !c.known {
 		return
@@ -224,7 +225,7 @@ func (c *Core) newQuorum(ev *Quorum) {
 	}
 }
 
-// check runs the heuristics. A run under way for another reason is void.
+// check starts a heuristics run. The result of any earlier run in progress is ignored.
 func (c *Core) check(sync bool) {
 	c.run++
 	c.running = true

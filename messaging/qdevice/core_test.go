@@ -41,9 +41,9 @@ func show(s *strings.Builder, as []Action) {
 	}
 }
 
-// TestClient runs scripts. "node [lms] [tls=off|required] [checks=on|sync]" makes
-// a client; steps are the events, "wait MS" lets time pass and "let in" answers
-// preinit and init of a server without TLS.
+// TestClient runs the scripts in testdata/scripts. "node [lms] [tls=off|required]
+// [checks=on|sync]" creates a client, and each step is an event. "wait MS" advances
+// time, and "let in" simulates a successful handshake with a server without TLS.
 func TestClient(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		var c *Core

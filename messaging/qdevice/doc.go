@@ -1,19 +1,20 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package qdevice is a node's side of arbitration by a server: it tells the
-// server what ring the node is in and gives the node the server's vote.
+// Package qdevice implements the client side of arbitration by a server. It reports the
+// node's ring to the server and passes the server's vote to the node.
 //
-// [Core] is pure: connection, messages, time and the results of heuristics go in;
-// messages, and votes for the ring of the moment, come out. A vote counts for
-// one ring. It is given back when the ring changes, when the server says so, when
-// the connection ends, and when no answered word is younger than [LeaseFactor]
-// heartbeat intervals: the server, which gives the vote away after 1.5 of them,
-// can rely on that.
+// [Core] is a pure state machine. Its inputs are connection events, messages, time and
+// heuristics results. Its outputs are messages and votes. A vote is valid for one ring.
+// The node drops it when the ring changes, when the server withdraws it, when the
+// connection ends, or when the last answered request is older than [LeaseFactor]
+// heartbeat intervals. The server relies on this when it reassigns the vote after 1.5
+// intervals.
 //
-// Without a server an ffsplit cluster goes on as its votes let it. In an lms
-// cluster with wait_for_all a quorate node keeps the vote until its ring changes.
+// If the server is unreachable, an ffsplit cluster continues with the votes of its
+// nodes alone. In an lms cluster with wait_for_all, a quorate node keeps the vote until
+// its ring changes.
 //
-// The folder client runs the core: TLS, timers, programs, pings. The folder disk
-// is the other kind of device.
+// Subpackage client runs the core and provides TLS, timers and heuristics. Subpackage
+// disk implements the other kind of quorum device.
 package qdevice

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// hears lets a node hear a server that sends anything. An input begins with the
-// node's options; then come the messages: time passed, type, length (two bytes),
-// options.
+// hears feeds arbitrary server messages to a client. The first byte of the input
+// selects the client's options. Each message then consists of the elapsed time, the
+// type, a two-byte length and the options.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	if len(data) == 0 {
@@ -56,8 +56,8 @@ func hears(t testing.TB, data []byte) {
 	}
 }
 
-// FuzzReceive: no server can end a node or keep it busy, and its vote counts for
-// the ring of now alone.
+// FuzzReceive checks that a server cannot crash a client or keep it busy, and that
+// votes apply only to the current ring.
 func FuzzReceive(f *testing.F) {
 	var in []byte
 	ring := qnet.Some(qnet.RingID{Node: 1, Seq: 4})

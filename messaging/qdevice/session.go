@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// receive takes one message of the server.
+// receive handles one message from the server.
 func (c *Core) receive(ev *Received) {
 	m := ev.Message
 	if c.phase == idle || c.phase == dialing {
@@ -39,7 +39,7 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 			c.leased, c.reply = max(c.leased, sent), c.now
 		}
 	case qnet.VoteInfo:
-		// The node drops the vote before the server learns that it has.
+		// The node must drop the vote before it acknowledges that to the server.
 		c.ballot(m)
 		c.emit(&Send{&qnet.Message{Type: qnet.VoteInfoReply, Seq: m.Seq}})
 	case qnet.NodeListReply, qnet.AskForVoteReply, qnet.HeuristicsChangeReply:
@@ -50,7 +50,7 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// ballot takes a vote if it is for the ring of now.
+// ballot applies the vote in a message if it is for the current ring.
 func (c *Core) ballot(m *qnet.Message) {
 	if !c.told || !m.Ring.Set || m.Ring.Value != c.ring {
 		return
@@ -65,15 +65,15 @@ func (c *Core) ballot(m *qnet.Message) {
 
 func (c *Core) preinitReply(m *qnet.Message) {
 	if !m.TLS.Set {
-		c.hangUp("the server does not say whether it knows TLS")
+		c.hangUp("the server did not say whether it supports TLS")
 		return
 	}
 	server := m.TLS.Value
 	switch {
 	case server == qnet.TLSUnsupported && c.cfg.TLS == qnet.TLSRequired:
-		c.hangUp("TLS is required here and the server has none")
+		c.hangUp("this node requires TLS, but the server does not support it")
 	case server == qnet.TLSRequired && c.cfg.TLS == qnet.TLSUnsupported:
-		c.hangUp("the server requires TLS, which is off here")
+		c.hangUp("the server requires TLS, but it is disabled on this node")
 	case server != qnet.TLSUnsupported && c.cfg.TLS != qnet.TLSUnsupported:
 		c.phase = waitTLS
 		c.send(&qnet.Message{Type: qnet.StartTLS})
@@ -95,22 +95,22 @@ func (c *Core) sendInit() {
 func (c *Core) initReply(m *qnet.Message) {
 	switch {
 	case !m.Error.Set:
-		c.hangUp("the server's answer has no result")
+		c.hangUp("the server's reply has no error code")
 		return
 	case m.Error.Value != qnet.NoError:
 		c.hangUp("the server refuses this node: " + m.Error.Value.String())
 		return
 	case !slices.Contains(m.Algorithms, uint16(c.cfg.Algorithm)):
-		c.hangUp("the server does not know the algorithm " + c.cfg.Algorithm.String())
+		c.hangUp("the server does not support the algorithm " + c.cfg.Algorithm.String())
 		return
 	case c.cfg.Checks != Off && !slices.Contains(m.Options, qnet.OptionHeuristics):
-		c.hangUp("the server knows no heuristics")
+		c.hangUp("the server does not support heuristics")
 		return
 	}
 	c.enter(connected)
 	c.beat = c.now
 	c.next = c.now + c.cfg.Interval
-	c.emit(&Notice{Text: "server reached"})
+	c.emit(&Notice{Text: "connected to the server"})
 	if c.cfg.Algorithm == qnet.FFSplit && slices.Contains(m.Options, qnet.OptionKeepActive) {
 		c.send(&qnet.Message{Type: qnet.SetOption, KeepActive: qnet.Some(c.cfg.KeepActive)})
 	}

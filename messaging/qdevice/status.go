@@ -7,17 +7,17 @@ import "time"
 
 // A Status describes a client for the status tool.
 type Status struct {
-	State      string // Connected, Connecting, Disconnected
-	Vote       string // ACK, NACK, or "" where nothing was decided
-	TLS        bool   // the connection is secured
+	State      string // Connected, Connecting or Disconnected
+	Vote       string // ACK, NACK, or "" if undecided
+	TLS        bool   // the connection uses TLS
 	Since      time.Duration
-	Reply      time.Duration // to the last heartbeat, 0 for none
+	Reply      time.Duration // time of the last heartbeat reply, or 0
 	Latest     string        // results of heuristics
 	Regular    string
 	Membership string
 }
 
-// Status describes the client as it is now.
+// Status returns the current state of the client.
 func (c *Core) Status() Status {
 	s := Status{State: "Connecting", Reply: c.reply, Since: c.since, TLS: c.secured && c.phase == connected}
 	switch c.phase {

@@ -12,18 +12,18 @@ import (
 
 // Sizes in bytes.
 const (
-	// MaxMessage bounds a message after its header.
+	// MaxMessage is the maximum size of a message, excluding its header.
 	MaxMessage = 1 << 15
-	// HeaderSize is that of a message's header.
+	// HeaderSize is the size of a message header.
 	HeaderSize = 6
 	optionHead = 4
 )
 
-// Errors of received bytes.
+// Errors returned when decoding.
 var (
-	// ErrTooLong: the header announces more than [MaxMessage].
+	// ErrTooLong indicates that a message exceeds [MaxMessage].
 	ErrTooLong = errors.New("qnet: message too long")
-	// ErrMalformed: an option has a wrong length or a value that cannot be.
+	// ErrMalformed indicates that an option has an invalid length or value.
 	ErrMalformed = errors.New("qnet: malformed message")
 )
 
@@ -56,23 +56,23 @@ const (
 	endOfOptions
 )
 
-// OptionHeuristics and OptionKeepActive are options that a server may not know.
+// OptionHeuristics and OptionKeepActive are options that older servers may not support.
 const (
 	OptionHeuristics = optHeuristics
 	OptionKeepActive = optKeepActive
 )
 
-// An Opt is a value that a message may lack.
+// An Opt is an optional value in a message.
 type Opt[T any] struct {
 	Set   bool
 	Value T
 }
 
-// Some makes a value that is there.
+// Some returns an Opt that is set to v.
 func Some[T any](v T) Opt[T] { return Opt[T]{true, v} }
 
-// A Message is one message with its options. Numbers whose zero means nothing
-// are absent at zero.
+// A Message is one message with its options. Numeric fields for which zero is not a
+// valid value are omitted when they are zero.
 type Message struct {
 	Type         Type
 	Seq          Opt[uint32]
@@ -99,7 +99,7 @@ type Message struct {
 	KeepActive   Opt[bool]
 }
 
-// All lists the numbers 0 to n-1: what a side supports.
+// all returns the numbers 0 to n-1.
 func all(n uint16) []uint16 {
 	out := make([]uint16, n)
 	for i := range out {
@@ -108,13 +108,13 @@ func all(n uint16) []uint16 {
 	return out
 }
 
-// SupportedMessages lists the messages of this package.
+// SupportedMessages lists the message types that this package supports.
 func SupportedMessages() []uint16 { return all(uint16(endOfTypes)) }
 
-// SupportedOptions lists the options of this package.
+// SupportedOptions lists the options that this package supports.
 func SupportedOptions() []uint16 { return all(endOfOptions) }
 
-// Encode gives the message with its header.
+// Encode returns the encoded message, including its header.
 func (m *Message) Encode() ([]byte, error) {
 	e := encoder{b: make([]byte, HeaderSize, 128)}
 	optional(&e, optSeq, m.Seq, e.u32)
@@ -220,9 +220,9 @@ func (e *encoder) node(n Node) {
 	e.bytes(optNodeInfo, sub.b)
 }
 
-// Read takes one message off a stream, and not a byte more: TLS may begin right
-// after it. A message that is whole but cannot be decoded comes with
-// [ErrMalformed] and what could be read of it; the stream is still good then.
+// Read reads exactly one message from r and no more, because a TLS handshake may follow
+// it. If the message is complete but cannot be decoded, Read returns the part that it
+// could decode and [ErrMalformed]. The stream is still usable in that case.
 func Read(r io.Reader) (*Message, error) {
 	var head [HeaderSize]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -239,13 +239,13 @@ func Read(r io.Reader) (*Message, error) {
 	return Decode(Type(binary.BigEndian.Uint16(head[:])), body)
 }
 
-// Decode reads the options of a message. It never gives nil.
+// Decode decodes the options of a message. The returned message is never nil.
 func Decode(t Type, body []byte) (*Message, error) {
 	m := &Message{Type: t}
 	return m, options(body, m.take)
 }
 
-// options hands over one option after the other.
+// options calls take for each option in b.
 func options(b []byte, take func(opt uint16, v []byte) bool) error {
 	for len(b) > 0 {
 		if len(b) < optionHead {
@@ -264,7 +264,7 @@ func options(b []byte, take func(opt uint16, v []byte) bool) error {
 	return nil
 }
 
-// take stores one option; ok is false where its value cannot be.
+// take stores one option. ok is false if its value is invalid.
 func (m *Message) take(opt uint16, v []byte) (ok bool) {
 	switch opt {
 	case optSeq:
@@ -298,7 +298,7 @@ func (m *Message) take(opt uint16, v []byte) (ok bool) {
 	return m.takeState(opt, v)
 }
 
-// takeState stores an option of lists and votes.
+// takeState stores an option related to node lists and votes.
 func (m *Message) takeState(opt uint16, v []byte) (ok bool) {
 	switch opt {
 	case optRing:

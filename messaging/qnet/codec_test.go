@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// full is a message with every option.
+// full returns a message with every option set.
 func full() *Message {
 	return &Message{
 		Type: NodeList, Seq: Some(uint32(7)), Cluster: "c", TLS: Some(TLSRequired), CertRequired: Some(true), Messages: SupportedMessages(),
@@ -24,7 +24,7 @@ func full() *Message {
 	}
 }
 
-func TestMessagesComeBackAsTheyWere(t *testing.T) {
+func TestMessageRoundTrip(t *testing.T) {
 	for _, m := range []*Message{full(), {Type: EchoRequest}, {Type: Preinit, Seq: Some(uint32(0)), Cluster: "x"}, {Type: 99}} {
 		b, err := m.Encode()
 		if err != nil {
@@ -39,13 +39,13 @@ func TestMessagesComeBackAsTheyWere(t *testing.T) {
 			t.Errorf("%s: %s", m.Type, d)
 		}
 		if r.Len() != 2 {
-			t.Errorf("%s: %d bytes are left of 2: TLS would miss them", m.Type, r.Len())
+			t.Errorf("%s: %d bytes are left, want 2 for the TLS handshake", m.Type, r.Len())
 		}
 	}
 }
 
-// The bytes are laid out by hand.
-func TestPreinitIsWhatAClientOfCorosyncSends(t *testing.T) {
+// The expected bytes are written out explicitly, not produced by the encoder.
+func TestPreinitMatchesCorosyncEncoding(t *testing.T) {
 	want := []byte("\x00\x00\x00\x00\x00\x12\x00\x00\x00\x04\x00\x00\x00\x01\x00\x01\x00\x06debian")
 	got, err := (&Message{Type: Preinit, Seq: Some(uint32(1)), Cluster: "debian"}).Encode()
 	if err != nil || !bytes.Equal(got, want) {
@@ -81,7 +81,7 @@ func TestMalformedMessages(t *testing.T) {
 	}
 }
 
-// FuzzDecode: what decodes encodes again to something that decodes to the same.
+// FuzzDecode checks that every decoded message survives a round trip.
 func FuzzDecode(f *testing.F) {
 	b, err := full().Encode()
 	if err != nil {

@@ -1,16 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package qnet is the protocol between a node's arbitration client and an
-// arbitration server: that of corosync-qdevice and corosync-qnetd, so that either
-// side may be theirs.
+// Package qnet implements the wire protocol between an arbitration client and an
+// arbitration server. It is the protocol of corosync-qdevice and corosync-qnetd, so
+// either side can be corosync's.
 //
-// A message is a header (type, 16 bits; length of what follows, 32 bits) and
-// options (type and length, 16 bits each, then the value), all numbers big endian.
-// Options that are not known are skipped. The connection is TCP; after the first
-// exchange (PREINIT) the client may ask for TLS (STARTTLS), and the next byte
-// belongs to the handshake.
+// A message is a header (a 16-bit type and the 32-bit length of the rest) followed by
+// options (a 16-bit type, a 16-bit length and the value). All numbers are big-endian,
+// and unknown options are skipped. The transport is TCP. After the first exchange
+// (PREINIT), the client may request TLS (STARTTLS), and the next byte is then part of
+// the TLS handshake.
 //
-// The package encodes and decodes and knows no connection, no clock and no
-// decision.
+// The package only encodes and decodes messages.
 package qnet

@@ -14,8 +14,7 @@ const ServerName = "Qnetd Server"
 // Type is the type of a message.
 type Type uint16
 
-// The messages. Requests have even numbers from Preinit on, apart from StartTLS
-// and ServerError, which have no answer.
+// The message types. StartTLS and ServerError have no reply.
 const (
 	Preinit Type = iota
 	PreinitReply
@@ -51,25 +50,25 @@ func (t Type) String() string {
 	return fmt.Sprintf("message %d", uint16(t))
 }
 
-// TLS tells whether a side can or must use TLS.
+// TLS indicates whether a peer supports or requires TLS.
 type TLS uint8
 
-// The answers.
+// The levels of TLS support.
 const (
 	TLSUnsupported TLS = 0
 	TLSSupported   TLS = 1
 	TLSRequired    TLS = 2
 )
 
-// String gives the word that the status tools print.
+// String returns the word that the status tools print.
 func (t TLS) String() string {
 	return word(int(t), "Unsupported", "Supported", "Required")
 }
 
-// ErrorCode is the reason of a refusal.
+// ErrorCode is the reason why the server rejected a message.
 type ErrorCode uint16
 
-// The reasons.
+// The error codes.
 const (
 	NoError ErrorCode = iota
 	UnsupportedNeededMessage
@@ -96,12 +95,12 @@ const (
 var errorTexts = []string{
 	"no error", "a needed message is not supported", "a needed option is not supported", "TLS is required", "the message is not supported",
 	"the message is too long", "preinit is required", "the message lacks a required option", "the message is unexpected", "the message cannot be decoded",
-	"internal error", "init is required", "the algorithm is not supported", "the heartbeat interval is invalid", "the algorithm has no use for the message",
+	"internal error", "init is required", "the algorithm is not supported", "the heartbeat interval is invalid", "the algorithm does not support the message",
 	"the tie-breaker differs from that of the cluster's other nodes", "the algorithm differs from that of the cluster's other nodes",
 	"another node of the cluster has the same node id", "the configured node list is invalid", "the membership node list is invalid",
 }
 
-// String explains a refusal.
+// String describes the error.
 func (e ErrorCode) String() string {
 	if int(e) < len(errorTexts) {
 		return errorTexts[e]
@@ -120,7 +119,7 @@ const (
 	LMS        Algorithm = 3
 )
 
-// String gives the words that the status tools print.
+// String returns the words that the status tools print.
 func (a Algorithm) String() string {
 	return word(int(a), "Test", "Fifty-Fifty split", "2 Node LMS", "LMS")
 }
@@ -128,7 +127,7 @@ func (a Algorithm) String() string {
 // ListType is the kind of a node list.
 type ListType uint8
 
-// The kinds.
+// The kinds of node list.
 const (
 	InitialConfig ListType = 0
 	ChangedConfig ListType = 1
@@ -136,10 +135,10 @@ const (
 	Quorum        ListType = 3
 )
 
-// Vote is what the server answers.
+// Vote is the server's decision for a client.
 type Vote uint8
 
-// The answers. Zero is none.
+// The votes. Zero means that the option is absent.
 const (
 	Ack          Vote = 1
 	Nack         Vote = 2
@@ -148,7 +147,7 @@ const (
 	NoChange     Vote = 5
 )
 
-// String gives the words that the status tools print.
+// String returns the words that the status tools print.
 func (v Vote) String() string {
 	return word(int(v)-1, "ACK", "NACK", "Ask later", "Wait for reply", "No change")
 }
@@ -156,7 +155,7 @@ func (v Vote) String() string {
 // NodeState is a node's state in a quorum node list.
 type NodeState uint8
 
-// The states. Zero is none.
+// The node states. Zero means that the option is absent.
 const (
 	Member  NodeState = 1
 	Dead    NodeState = 2
@@ -166,19 +165,19 @@ const (
 // Heuristics is the result of a node's checks.
 type Heuristics uint8
 
-// The results. Zero is none.
+// The heuristics results. Zero means that the option is absent.
 const (
 	Pass Heuristics = 1
 	Fail Heuristics = 2
 )
 
-// String gives the word that the status tools print.
+// String returns the word that the status tools print.
 func (h Heuristics) String() string { return word(int(h), "Undefined", "Pass", "Fail") }
 
-// TieMode tells which node breaks ties.
+// TieMode selects the node that breaks ties.
 type TieMode uint8
 
-// The ways. Zero is none.
+// The tie breaker modes. Zero means that the option is absent.
 const (
 	Lowest  TieMode = 1
 	Highest TieMode = 2
@@ -188,10 +187,10 @@ const (
 // A TieBreaker is the node that decides between equal halves.
 type TieBreaker struct {
 	Mode TieMode
-	Node uint32 // with ByID
+	Node uint32 // used only with ByID
 }
 
-// String gives the words that the status tools print.
+// String returns the words that the status tools print.
 func (t TieBreaker) String() string {
 	if t.Mode == ByID {
 		return fmt.Sprintf("Node with node ID %d", t.Node)
@@ -199,13 +198,13 @@ func (t TieBreaker) String() string {
 	return word(int(t.Mode)-1, "Node with lowest node ID", "Node with highest node ID")
 }
 
-// A RingID names a membership.
+// A RingID identifies a membership.
 type RingID struct {
 	Node uint32
 	Seq  uint64
 }
 
-// String gives the ring id as the status tools print it.
+// String returns the ring id as the status tools print it.
 func (r RingID) String() string { return fmt.Sprintf("%x.%x", r.Node, r.Seq) }
 
 // A Node is one entry of a node list.

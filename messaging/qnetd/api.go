@@ -9,32 +9,34 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// Bounds and defaults.
+// Limits and defaults.
 const (
 	// SilentFactor is how many heartbeat intervals a client may be silent before
 	// it counts as gone.
 	SilentFactor = 1.5
 	// MaxClients bounds the connections.
 	MaxClients = 1024
-	// MinHeartbeat and MaxHeartbeat bound the interval that a client may ask for.
+	// MinHeartbeat and MaxHeartbeat limit the heartbeat interval that a client may
+	// request.
 	MinHeartbeat = time.Second
 	MaxHeartbeat = 2 * time.Minute
-	// InitPatience bounds the time until a client has introduced itself.
+	// InitPatience is the timeout for a new client to complete the init exchange.
 	InitPatience = 10 * time.Second
 )
 
-// Config is how the server was started.
+// Config holds the server's startup options.
 type Config struct {
 	TLS          qnet.TLS
 	CertRequired bool
-	// KeepActive is the tie-breaker "keep the active partition" for clients that
-	// do not say.
+	// KeepActive is the default of the "keep active partition" tie breaker, for clients
+	// that do not set it.
 	KeepActive bool
-	// MaxClients bounds the connections; 0 is the constant of that name.
+	// MaxClients limits the number of connections. If it is 0, the constant MaxClients
+	// applies.
 	MaxClients int
 }
 
-// A Client numbers a connection; numbers are never used twice.
+// A Client identifies a connection. IDs are never reused.
 type Client uint64
 
 // An Event is one input: *Opened, *Received, *Secured, *Closed, *Ticked.
@@ -46,28 +48,29 @@ type Opened struct {
 	Addr   string
 }
 
-// Received is a message. Malformed tells that it could not be decoded whole.
+// Received is a message from a client. Malformed indicates that it could not be decoded
+// completely.
 type Received struct {
 	Client    Client
 	Message   *qnet.Message
 	Malformed bool
 }
 
-// Secured is the end of a TLS handshake. Names are those of the certificate that
-// the client has proven, nil where it sent none.
+// Secured reports a completed TLS handshake. Names holds the names in the client's
+// verified certificate, or nil if it sent none.
 type Secured struct {
 	Client Client
 	Names  []string
 }
 
-// Closed is the end of a connection. Orderly tells that the client ended it or
-// has ended itself: then it has no vote any more.
+// Closed reports the end of a connection. Orderly indicates that the client closed it
+// or exited, and therefore no longer holds the vote.
 type Closed struct {
 	Client  Client
 	Orderly bool
 }
 
-// Ticked tells that the time of [Core.Deadline] has come.
+// Ticked reports that [Core.Deadline] has been reached.
 type Ticked struct{}
 
 func (*Opened) event()   {}
@@ -85,16 +88,16 @@ type Send struct {
 	Message *qnet.Message
 }
 
-// StartTLS begins the handshake: the next byte of the connection is its.
+// StartTLS starts the TLS handshake with the next byte on the connection.
 type StartTLS struct{ Client Client }
 
-// Close ends a connection; no Closed is expected for it.
+// Close closes a connection. The shell does not report Closed for it.
 type Close struct {
 	Client Client
 	Reason string
 }
 
-// Notice is for the log.
+// Notice is a log message.
 type Notice struct {
 	Warn    bool
 	Text    string

@@ -29,11 +29,11 @@ type client struct {
 	id        Client
 	addr      string
 	opened    time.Duration
-	heard     time.Duration // last message
+	heard     time.Duration // time of the last message
 	preinit   bool
 	secured   bool
 	names     []string
-	name      string // of the cluster
+	name      string // name of the cluster
 	cluster   *cluster
 	node      uint32
 	heartbeat time.Duration
@@ -42,32 +42,32 @@ type client struct {
 	keep      bool
 	lists     lists
 	told      told
-	lastVote  qnet.Vote // for status
+	lastVote  qnet.Vote // for status output
 }
 
-// lists are what a client told of its cluster.
+// lists holds a client's latest reports about its cluster.
 type lists struct {
 	config      []qnet.Node
 	confVersion qnet.Opt[uint64]
 	ring        qnet.RingID
 	members     []qnet.Node
 	quorum      []qnet.Node
-	heuristics  qnet.Heuristics // the newest
-	atMember    qnet.Heuristics // with the membership
-	regular     qnet.Heuristics // between memberships
+	heuristics  qnet.Heuristics // the latest result
+	atMember    qnet.Heuristics // the result sent with the membership
+	regular     qnet.Heuristics // the latest periodic result
 }
 
-// told is what a client was told last.
+// told is the last vote sent to a client.
 type told struct {
 	vote    qnet.Vote
 	ring    qnet.RingID
 	seq     uint32
-	pending bool // no answer yet
-	holds   bool // it may believe that it has the vote
-	ever    bool // it was in a partition that was compared with others
+	pending bool // not acknowledged yet
+	holds   bool // the client may believe that it has the vote
+	ever    bool // the client has taken part in a decision
 }
 
-// New makes a server that starts at now.
+// New creates a server that starts at time now.
 func New(cfg Config, now time.Duration) *Core {
 	if cfg.MaxClients <= 0 || cfg.MaxClients > MaxClients {
 		cfg.MaxClients = MaxClients
@@ -75,7 +75,7 @@ func New(cfg Config, now time.Duration) *Core {
 	return &Core{cfg: cfg, start: now, now: now, clients: map[Client]*client{}, clusters: map[string]*cluster{}}
 }
 
-// Step takes one event and returns what follows from it.
+// Step processes one event and returns the resulting actions.
 func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.now, c.out = now, nil
 	switch ev := ev.(type) {
@@ -113,8 +113,9 @@ func (c *Core) open(ev *Opened) {
 	c.clients[ev.Client] = &client{id: ev.Client, addr: ev.Addr, opened: c.now, heard: c.now}
 }
 
-// makeRoom closes a connection whose client has not introduced itself: the oldest of
-// the address that has the most of them, so that nobody can lock the others out.
+// makeRoom closes a connection that has not completed the init exchange. It picks the
+// oldest one from the address with the most such connections, so that one host cannot
+// lock out the others.
 func (c *Core) makeRoom() bool {
 	silent := map[string][]*client{}
 	for _, cl := range c.clients {
@@ -132,7 +133,7 @@ func (c *Core) makeRoom() bool {
 		return false
 	}
 	oldest := slices.MinFunc(most, func(a, b *client) int { return cmp.Compare(a.id, b.id) })
-	c.close(oldest, fmt.Sprintf("%d clients are connected, and this one has said nothing", len(c.clients)))
+	c.close(oldest, fmt.Sprintf("%d clients are connected, and this one has not identified itself", len(c.clients)))
 	return true
 }
 
@@ -144,7 +145,7 @@ func (cl *client) host() string {
 	return cl.addr
 }
 
-// limit is the time at which a client counts as gone.
+// limit returns the time at which a client times out.
 func (cl *client) limit() time.Duration {
 	if cl.cluster == nil {
 		return cl.opened + InitPatience
@@ -156,7 +157,7 @@ func (cl *client) silence() time.Duration {
 	return time.Duration(SilentFactor * float64(cl.heartbeat))
 }
 
-// Deadline is the time at which [Ticked] is due; ok is false for never.
+// Deadline returns the time at which [Ticked] is due. ok is false if there is none.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	take := func(t time.Duration) {
 		if !ok || t < at {
@@ -174,7 +175,8 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// expire drops the silent and lets clusters decide that waited for time to pass.
+// expire drops clients that have timed out, and grants votes whose waiting period has
+// ended.
 func (c *Core) expire() {
 	for _, id := range slices.Sorted(maps.Keys(c.clients)) {
 		if cl := c.clients[id]; c.now >= cl.limit() {
@@ -191,14 +193,14 @@ func (c *Core) expire() {
 	}
 }
 
-// close ends a connection from this side. Its client knows only when it hears
-// of it.
+// close closes a connection from the server side. The client may not notice
+// immediately.
 func (c *Core) close(cl *client, reason string) {
 	c.emit(&Close{cl.id, reason})
 	c.drop(cl, false)
 }
 
-// drop forgets a client and decides anew without it.
+// drop removes a client and repeats the decision without it.
 func (c *Core) drop(cl *client, orderly bool) {
 	delete(c.clients, cl.id)
 	k := cl.cluster
@@ -214,10 +216,10 @@ func (c *Core) drop(cl *client, orderly bool) {
 		k.ghosts[cl.node] = max(k.ghosts[cl.node], cl.heard+cl.silence())
 	}
 	cl.cluster = nil
-	c.decide(k) // expire forgets the cluster after its last client
+	c.decide(k) // expire removes the cluster once it has no clients
 }
 
-// reply sends an answer that carries the sequence number of its request.
+// reply sends a reply with the sequence number of its request.
 func (c *Core) reply(cl *client, req, m *qnet.Message) {
 	m.Seq = req.Seq
 	c.emit(&Send{cl.id, m})
@@ -228,15 +230,15 @@ func (c *Core) refuse(cl *client, req *qnet.Message, code qnet.ErrorCode) {
 	c.reply(cl, req, &qnet.Message{Type: qnet.ServerError, Error: qnet.Some(code)})
 }
 
-// clusterOf finds or makes the cluster of a client that has introduced itself.
+// clusterOf adds an initialized client to its cluster, creating the cluster if needed.
 func (c *Core) clusterOf(cl *client) *cluster {
 	k := c.clusters[cl.name]
 	if k == nil {
 		k = &cluster{name: cl.name, since: c.now}
 		c.clusters[cl.name] = k
 	}
-	delete(k.ghosts, cl.node) // who comes anew has given up what it had
-	k.decided = false         // it was not asked
+	delete(k.ghosts, cl.node) // a client that reconnects has dropped its old vote
+	k.decided = false         // the last decision did not include this client
 	k.clients = append(k.clients, cl)
 	slices.SortFunc(k.clients, func(a, b *client) int { return cmp.Compare(a.node, b.node) })
 	return k

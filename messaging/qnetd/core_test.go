@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A bench drives a server; each node of a cluster has one connection at a time.
+// A bench drives a server. Each node of the cluster has one connection at a time.
 type bench struct {
 	core *Core
 	now  time.Duration
@@ -25,7 +25,7 @@ type bench struct {
 	keep bool
 	beat uint32
 	seq  uint32
-	auto bool // nodes answer vote infos
+	auto bool // nodes acknowledge vote info messages automatically
 }
 
 func newBench(cfg Config) *bench {
@@ -41,7 +41,7 @@ func (b *bench) node(c Client) uint32 {
 	return 0
 }
 
-// step gives an event and carries out the answers of nodes to their votes.
+// step delivers an event and then the nodes' acknowledgments of any votes.
 func (b *bench) step(s *strings.Builder, ev Event) {
 	for _, a := range b.core.Step(b.now, ev) {
 		switch a := a.(type) {
@@ -95,7 +95,7 @@ func (b *bench) send(s *strings.Builder, node uint32, m *qnet.Message) {
 	b.step(s, &Received{Client: b.conn[node], Message: m})
 }
 
-// join connects a node, silently.
+// join connects a node, logging only the init exchange.
 func (b *bench) join(s *strings.Builder, node uint32) {
 	b.last++
 	b.conn[node] = b.last
@@ -122,12 +122,18 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 	return out
 }
 
-// TestArbitration runs scripts. "server [tls=required] [cert]" and
-// "cluster ALGORITHM [tie=lowest|highest|ID] [keep]" set the stage. Steps:
-// "join N", "config N COUNT" or "config N ID ID …", "members RING NODE… [pass|fail] at N…",
-// "heuristics pass|fail at N", "hangup N" (orderly), "break N", "wait MS",
-// "beat N", "silent" (nodes do not answer votes from here on), "answer N SEQ",
-// "raw N TYPE", "secure N NAME…", "status", "list".
+// TestArbitration runs the scripts in testdata/scripts. "server [required] [cert]
+// [young]" and "cluster ALGORITHM [tie=lowest|highest|ID] [keep]" set up the server and
+// the cluster. The steps are:
+//
+//   - "join N", "hangup N" (orderly) and "break N" open and close connections.
+//   - "config N COUNT", "config N ID ID …", "members RING NODE… [pass|fail] at N…" and
+//     "heuristics pass|fail at N" send reports.
+//   - "wait MS" advances time, and "beat N" sends a heartbeat.
+//   - "silent" stops automatic acknowledgments, and "answer N SEQ" sends one.
+//   - "status" and "list" print the state.
+//
+// The raw method handles the remaining steps.
 func TestArbitration(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		b := newBench(Config{TLS: qnet.TLSSupported})
@@ -261,7 +267,7 @@ func (b *bench) run(t *testing.T, s *strings.Builder, f []string) {
 	}
 }
 
-// raw runs the steps of a session that is not made by join.
+// raw runs the low-level steps of a session that was not set up by join.
 func (b *bench) raw(t *testing.T, s *strings.Builder, f []string, nums []uint32) {
 	switch f[0] {
 	case "open":

@@ -10,18 +10,19 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A cluster is what the server knows of one cluster.
+// A cluster is the server's state for one cluster.
 type cluster struct {
 	name    string
 	since   time.Duration
 	clients []*client // sorted by node
-	// winners has the nodes of the partition that the last decision chose;
-	// decided tells that there was one since the lists last disagreed.
+	// winners lists the nodes of the partition chosen by the last decision. decided is
+	// true if that decision is still current.
 	winners []uint32
 	decided bool
-	// granted has the winners of the last decision that was carried out.
+	// granted lists the winners that were last given the vote.
 	granted []uint32
-	// ghosts had the vote when their connection broke: until then they may use it.
+	// ghosts maps nodes that held the vote when their connection broke to the time
+	// until which they may still use it.
 	ghosts map[uint32]time.Duration
 }
 
@@ -33,8 +34,8 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// embargo is the time before which nobody gets the vote: somebody may still use
-// one that this server, or the one before its last start, has given.
+// embargo returns the time before which no vote may be granted, because a node may
+// still be using a vote from this server or from its previous run.
 func (k *cluster) embargo(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.silence())
@@ -49,8 +50,8 @@ func (k *cluster) embargo(c *Core) (until time.Duration) {
 	return until
 }
 
-// decide picks the winners if the lists of the clients agree, and tells the
-// losers. It says whether there is a decision.
+// decide picks the winners and notifies the losers if the clients' reports are
+// consistent. It reports whether it made a decision.
 func (c *Core) decide(k *cluster) (decided bool) {
 	if len(k.clients) == 0 {
 		return false
@@ -71,7 +72,7 @@ func (c *Core) decide(k *cluster) (decided bool) {
 	return true
 }
 
-// grant tells the winners once no loser can believe that it has the vote.
+// grant notifies the winners once no loser can still believe that it has the vote.
 func (c *Core) grant(k *cluster) {
 	if k == nil || !k.decided || c.now < k.embargo(c) {
 		return
@@ -89,7 +90,7 @@ func (c *Core) grant(k *cluster) {
 	}
 }
 
-// tell sends a client its vote, unless it has it.
+// tell sends a vote to a client, unless the client already has it.
 func (c *Core) tell(cl *client, v qnet.Vote) {
 	t := &cl.told
 	if t.vote == v && t.ring == cl.lists.ring && t.seq > 0 {
@@ -101,8 +102,8 @@ func (c *Core) tell(cl *client, v qnet.Vote) {
 	c.emit(&Send{cl.id, &qnet.Message{Type: qnet.VoteInfo, Seq: qnet.Some(t.seq), Ring: qnet.Some(t.ring), Vote: v}})
 }
 
-// stable tells whether all clients have told their lists, agree on the
-// configured nodes, and those of one partition on their ring and members.
+// stable reports whether all clients have sent their lists and agree on the configured
+// nodes, and whether the clients within each partition agree on its ring and members.
 func stable(k *cluster) bool {
 	for _, a := range k.clients {
 		if !a.ready() || !sameNodes(a.lists.config, k.clients[0].lists.config) {
@@ -129,12 +130,12 @@ func has(nodes []qnet.Node, id uint32) bool {
 	return slices.ContainsFunc(nodes, func(n qnet.Node) bool { return n.ID == id })
 }
 
-// A partition is a part of a cluster that some client is in.
+// A partition is a membership reported by at least one client.
 type partition struct {
 	ring    qnet.RingID
 	members []qnet.Node
 	clients []*client
-	score   int // clients, more for passed heuristics, less for failed
+	score   int // number of clients, plus passed and minus failed heuristics
 }
 
 func partitions(k *cluster) (out []*partition) {
@@ -164,7 +165,8 @@ func (p *partition) nodes() (out []uint32) {
 	return out
 }
 
-// pick lets the cluster's algorithm choose the nodes that win; nil is nobody.
+// pick returns the winning nodes according to the cluster's algorithm, or nil if none
+// win.
 func pick(k *cluster) []uint32 {
 	parts := partitions(k)
 	var best *partition
@@ -186,8 +188,8 @@ func pick(k *cluster) []uint32 {
 	return best.nodes()
 }
 
-// ffsplit gives the vote to the half that is placed better. More than half wins
-// in any case and needs no vote; less never does.
+// ffsplit chooses the better of two equal halves. A partition with more than half of
+// the nodes always wins, and one with fewer never does.
 func ffsplit(k *cluster, parts []*partition) *partition {
 	configured := len(k.clients[0].lists.config)
 	var halves []*partition
@@ -207,8 +209,8 @@ func ffsplit(k *cluster, parts []*partition) *partition {
 	return first(halves, tieNode(k.clients[0].tie, k.clients[0].lists.config))
 }
 
-// lastMan gives the vote to the partition that the server sees best, down to one
-// node. A partition of newcomers never takes it from one that has it.
+// lastMan chooses the partition with the best score, even if it is a single node. A
+// partition of newly connected nodes never takes the vote from one that has it.
 func lastMan(k *cluster, parts []*partition) *partition {
 	if slices.ContainsFunc(parts, (*partition).active) {
 		parts = slices.DeleteFunc(parts, func(p *partition) bool { return !p.active() && p.newcomers() })
@@ -234,18 +236,18 @@ func truth(b bool) int {
 	return 0
 }
 
-// overlaps tells whether a client of the partition is among nodes.
+// overlaps reports whether a client of the partition is among nodes.
 func (p *partition) overlaps(nodes []uint32) bool {
 	return slices.ContainsFunc(p.clients, func(cl *client) bool { return slices.Contains(nodes, cl.node) })
 }
 
-// active tells whether a client of the partition has the vote.
+// active reports whether a client of the partition has the vote.
 func (p *partition) active() bool {
 	return slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.vote == qnet.Ack })
 }
 
-// newcomers tells whether no client of the partition was in one that was
-// compared.
+// newcomers reports whether none of the partition's clients has taken part in a
+// decision.
 func (p *partition) newcomers() bool {
 	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.ever })
 }
@@ -263,8 +265,8 @@ func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	return out
 }
 
-// first picks the partition of the node that breaks ties, or where that is in
-// none, the one with the lowest client.
+// first returns the partition that contains the tie breaker node, or else the one with
+// the lowest client.
 func first(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {

@@ -1,20 +1,20 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package qnetd is the arbitration server: it gives one vote to one partition of
-// each cluster whose nodes ask it.
+// Package qnetd implements the arbitration server, which gives its vote to at most one
+// partition of each connected cluster.
 //
-// [Core] is pure: connections, messages and time go in, messages and decisions
-// come out. It knows clusters by their names; a cluster's clients are its nodes.
-// Each client tells its configured nodes, its membership with the ring id, and
-// the result of its heuristics. Once the lists of a partition agree, the
-// algorithm ([qnet.FFSplit], [qnet.LMS] …) picks the partition that wins.
+// [Core] is a pure state machine. Its inputs are connections, messages and time, and
+// its outputs are messages. Clusters are identified by name, and each client is one
+// node. A client reports the configured nodes, its membership and ring ID, and its
+// heuristics result. Once the reports within each partition agree, the algorithm (such
+// as [qnet.FFSplit] or [qnet.LMS]) picks the winning partition.
 //
-// The vote moves in two steps: first all losers are told and have answered, or
-// their connections have been silent for so long that they have given the vote
-// back by themselves; then the winners are told. So at no moment do two
-// partitions have it, as long as a client drops the vote within [SilentFactor]
-// heartbeat intervals of its last answered word.
+// The vote moves in two steps. First, every loser is notified and must either
+// acknowledge or stay silent for long enough to have dropped the vote itself. Then the
+// winners are notified. Two partitions therefore never have the vote at once, provided
+// that a client drops it within [SilentFactor] heartbeat intervals of its last answered
+// request.
 //
-// The sockets and TLS are in the folder serve.
+// Subpackage serve provides the sockets and TLS.
 package qnetd

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// hears lets a server hear three connections that send anything. An input is a
-// list of messages: client and time passed, type, length (two bytes), options.
+// hears feeds arbitrary messages from three connections to a server. Each message in
+// the input consists of the client and elapsed time, the type, a two-byte length and
+// the options.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	c, now := New(Config{TLS: qnet.TLSSupported}, 0), time.Minute
@@ -49,7 +50,7 @@ func hears(t testing.TB, data []byte) {
 	}
 }
 
-// heardSeeds are two nodes that introduce themselves and get a vote.
+// heardSeeds returns inputs in which two nodes connect and get a vote.
 func heardSeeds(t testing.TB) [][]byte {
 	t.Helper()
 	var out []byte
@@ -77,8 +78,8 @@ func heardSeeds(t testing.TB) [][]byte {
 	return [][]byte{out, append(slices.Clip(out), 0, 31, 0, 0), out[:len(out)/2]}
 }
 
-// FuzzReceive: no client can end the server, make it talk without end or keep it
-// busy.
+// FuzzReceive checks that a client cannot crash the server, make it send without limit,
+// or keep it busy.
 func FuzzReceive(f *testing.F) {
 	for _, s := range heardSeeds(f) {
 		f.Add(s)

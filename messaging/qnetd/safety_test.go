@@ -14,18 +14,18 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A voter is a client as it must behave: it drops the vote when its ring changes,
-// when it is told to, when its connection ends, and when no answered word of it
-// is younger than 1.25 heartbeat intervals.
+// A voter is a model of a correct client. It drops the vote when its ring changes, when
+// the server withdraws it, when its connection ends, and when its last answered request
+// is older than 1.25 heartbeat intervals.
 type voter struct {
 	id      uint32
 	conn    Client
-	open    bool // as this side knows
-	cut     bool // nothing gets through any more, and nobody knows
+	open    bool // the client considers the connection open
+	cut     bool // the connection silently drops everything
 	ring    qnet.RingID
 	members []uint32
 	vote    bool
-	leased  time.Duration // sending time of the last answered word
+	leased  time.Duration // when the last answered request was sent
 	up      []upward
 	down    []*qnet.Message
 }
@@ -37,7 +37,7 @@ type upward struct {
 
 const voterBeat = 2 * time.Second
 
-// A world is a server, its clients, and messages under way.
+// A world is a server, its clients and the messages in flight.
 type world struct {
 	t      *rapid.T
 	core   *Core
@@ -46,7 +46,7 @@ type world struct {
 	voters []*voter
 	alg    qnet.Algorithm
 	ring   uint64
-	sides  []int // where each node is
+	sides  []int // the partition of each node
 }
 
 func (w *world) act(as []Action) {
@@ -98,7 +98,7 @@ func (v *voter) tellMembers(w *world) {
 	v.say(w, &qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.Membership), Ring: qnet.Some(v.ring), Nodes: pickNodes(v.members)})
 }
 
-// hear takes the oldest message from the server.
+// hear handles the oldest message from the server.
 func (v *voter) hear(w *world) {
 	m := v.down[0]
 	v.down = v.down[1:]
@@ -112,12 +112,12 @@ func (v *voter) hear(w *world) {
 		v.leased = max(v.leased, time.Duration(m.Seq.Value)*time.Millisecond)
 	case qnet.InitReply:
 		if m.Error.Value != qnet.NoError {
-			v.hangUp() // this one still counts as connected over there
+			v.hangUp() // the server still counts the old connection
 		}
 	}
 }
 
-// newRing gives each side a ring of its own; nodes take it up one at a time.
+// newRing repartitions the nodes. Each node learns of its new ring separately.
 func (w *world) newRing() {
 	for i := range w.sides {
 		w.sides[i] = rapid.IntRange(0, 2).Draw(w.t, "side")
@@ -125,7 +125,7 @@ func (w *world) newRing() {
 	w.ring += 4
 }
 
-// takeUp makes a node notice where it is.
+// takeUp delivers a node's current ring to it.
 func (w *world) takeUp(v *voter) {
 	var members []uint32
 	for i, s := range w.sides {
@@ -154,9 +154,8 @@ func (w *world) check() {
 	}
 }
 
-// TestAtMostOnePartitionHasTheVoteAtAnyMoment: with messages that are slow,
-// connections that break with and without a word, clients that come back, and a
-// server that starts anew.
+// At most one partition may have the vote, despite delayed messages, connections that
+// close or silently break, reconnecting clients and server restarts.
 func TestAtMostOnePartitionHasTheVoteAtAnyMoment(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{t: t, alg: rapid.SampledFrom([]qnet.Algorithm{qnet.FFSplit, qnet.LMS}).Draw(t, "algorithm"), now: time.Minute}
@@ -216,11 +215,11 @@ func (w *world) move(v *voter) {
 	}
 }
 
-// disturb breaks a connection, or the server.
+// disturb breaks a connection or restarts the server.
 func (w *world) disturb(v *voter) {
 	switch {
 	case !v.open:
-	case v.cut: // the client or the server gives it up
+	case v.cut: // the client or the server closes the broken connection
 		if rapid.Bool().Draw(w.t, "server first") {
 			w.act(w.core.Step(w.now, &Closed{Client: v.conn}))
 		} else {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// receive takes one message of a client.
+// receive handles one message from a client.
 func (c *Core) receive(cl *client, ev *Received) {
 	m := ev.Message
 	switch {
@@ -84,8 +84,8 @@ func (c *Core) startTLS(cl *client, m *qnet.Message) {
 	}
 }
 
-// trusted checks TLS and the client's certificate, which must bear the name of
-// its cluster: no cluster can speak for another.
+// trusted enforces the TLS requirements. The client's certificate must carry the name
+// of its cluster, so that one cluster cannot impersonate another.
 func (c *Core) trusted(cl *client, m *qnet.Message) bool {
 	if c.cfg.TLS == qnet.TLSRequired && !cl.secured {
 		c.refuse(cl, m, qnet.TLSIsRequired)
@@ -138,8 +138,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceStranger lets a node that has proven its cluster by a certificate take the
-// place of a client that only claims to be this node.
+// replaceStranger disconnects an unauthenticated client that claims the same node ID as
+// cl, if cl has a valid certificate.
 func (c *Core) replaceStranger(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.proven() || cl.cluster != nil {
@@ -153,10 +153,10 @@ func (c *Core) replaceStranger(cl *client, m *qnet.Message) {
 	}
 }
 
-// proven reports whether the client has shown the certificate of its cluster.
+// proven reports whether the client has presented its cluster's certificate.
 func (cl *client) proven() bool { return cl.secured && slices.Contains(cl.names, cl.name) }
 
-// introduce takes what a client says of itself.
+// introduce validates and stores the contents of a client's init message.
 func (c *Core) introduce(cl *client, m *qnet.Message) qnet.ErrorCode {
 	switch {
 	case !cl.preinit:
@@ -244,8 +244,8 @@ func (c *Core) nodeList(cl *client, m *qnet.Message) {
 	c.reply(cl, m, &qnet.Message{Type: qnet.NodeListReply, ListType: m.ListType, Ring: qnet.Some(cl.lists.ring), Vote: vote})
 }
 
-// reconsider decides with what a client told and gives the vote of its reply.
-// The decision itself goes out as vote info.
+// reconsider repeats the decision after a client's report and returns the vote to put
+// in the reply. The decision itself is sent in a separate vote info message.
 func (c *Core) reconsider(cl *client) qnet.Vote {
 	switch {
 	case !cl.ready():
@@ -256,7 +256,7 @@ func (c *Core) reconsider(cl *client) qnet.Vote {
 	return qnet.NoChange
 }
 
-// ready tells whether a client has told both lists.
+// ready reports whether a client has sent both its configuration and its membership.
 func (cl *client) ready() bool { return len(cl.lists.config) > 0 && len(cl.lists.members) > 0 }
 
 func (c *Core) askForVote(cl *client, m *qnet.Message) {

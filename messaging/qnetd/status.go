@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// Status describes the server as corosync-qnetd-tool -s does. addr is where it
-// listens.
+// Status formats the server's status like corosync-qnetd-tool -s. addr is the listening
+// address.
 func (c *Core) Status(addr string, verbose bool) string {
 	var b strings.Builder
 	clients := 0
@@ -35,7 +35,8 @@ func (c *Core) Status(addr string, verbose bool) string {
 	return b.String()
 }
 
-// List describes the clusters as corosync-qnetd-tool -l does; name picks one.
+// List formats the clusters like corosync-qnetd-tool -l. A non-empty name selects one
+// cluster.
 func (c *Core) List(name string, verbose bool) string {
 	var b strings.Builder
 	for _, n := range slices.Sorted(maps.Keys(c.clusters)) {

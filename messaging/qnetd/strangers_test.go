@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// connect introduces a client from an address as a node of cluster c, with the
-// cluster's certificate or none.
+// connect connects a node of cluster c from addr, with or without the cluster's
+// certificate.
 func (b *bench) connect(s *strings.Builder, addr string, node uint32, certified bool) Client {
 	b.last++
 	id := b.last
@@ -27,33 +27,33 @@ func (b *bench) connect(s *strings.Builder, addr string, node uint32, certified 
 	return id
 }
 
-func TestACertificateCountsMoreThanAClaim(t *testing.T) {
+func TestAuthenticatedClientReplacesUnauthenticated(t *testing.T) {
 	b := newBench(Config{TLS: qnet.TLSSupported, CertRequired: true})
 	b.now, b.tie = time.Minute, qnet.TieBreaker{Mode: qnet.Lowest}
 	var s strings.Builder
 	b.connect(&s, "192.0.2.66:1", 1, false)
 	if !strings.Contains(s.String(), "client without a certificate") {
-		t.Errorf("nobody is told of it:\n%s", &s)
+		t.Errorf("no warning was logged:\n%s", &s)
 	}
 	s.Reset()
 	b.connect(&s, "192.0.2.1:1", 1, true)
 	if k := b.core.clusters["c"]; len(k.clients) != 1 || !k.clients[0].secured {
-		t.Errorf("the true node did not get its place:\n%s", &s)
+		t.Errorf("the authenticated node did not replace the other client:\n%s", &s)
 	}
 	s.Reset()
 	b.connect(&s, "192.0.2.66:2", 1, false)
 	b.connect(&s, "192.0.2.1:2", 1, true)
 	if k := b.core.clusters["c"]; len(k.clients) != 1 || k.clients[0].addr != "192.0.2.1:1" {
-		t.Errorf("a client that was there lost its place:\n%s", &s)
+		t.Errorf("the authenticated client was replaced:\n%s", &s)
 	}
 }
 
-func TestSilentConnectionsLockNobodyOut(t *testing.T) {
+func TestIdleConnectionsCannotLockOutClients(t *testing.T) {
 	b := newBench(Config{TLS: qnet.TLSSupported, MaxClients: 40})
 	b.now, b.tie = time.Minute, qnet.TieBreaker{Mode: qnet.Lowest}
 	member := b.connect(nil, "192.0.2.1:1", 1, false)
 	slow := Client(1000)
-	b.step(nil, &Opened{Client: slow, Addr: "192.0.2.3:1"}) // honest, and slow to say who it is
+	b.step(nil, &Opened{Client: slow, Addr: "192.0.2.3:1"}) // a genuine client that is slow to identify itself
 	for i := range Client(1100) {
 		b.step(nil, &Opened{Client: 2000 + i, Addr: fmt.Sprintf("192.0.2.66:%d", i)})
 	}

@@ -10,30 +10,34 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// MaxVotes bounds the votes of one node and the expected votes that are asked for.
+// MaxVotes is the maximum for the votes of one node and for configured or requested
+// expected votes.
 const MaxVotes = 1 << 20
 
-// maxSum is above the votes of all nodes of the largest cluster and of a device
-// together: the expected votes follow them, and must not be cut.
+// maxSum exceeds the total votes of the largest possible cluster and its device. The
+// expected votes rise to match the total, so they must not be capped below it.
 const maxSum = 512 * MaxVotes
 
-// DefaultWindow is the time that last_man_standing waits after a loss before it
-// lowers the expected votes.
+// DefaultWindow is the default time that last_man_standing waits after losing a node
+// before it lowers the expected votes.
 const DefaultWindow = 10 * time.Second
 
 // Config is the quorum section of corosync.conf as this node reads it.
 type Config struct {
 	Self  messaging.NodeID
 	Votes uint32
-	// ExpectedVotes are those of all nodes and of the device.
+	// ExpectedVotes is the total of the votes of all nodes and the device.
 	ExpectedVotes uint32
-	// TwoNode makes one vote of two enough; it implies WaitForAll unless that is
-	// set to false on purpose.
+	// TwoNode makes one of two votes sufficient. It implies WaitForAll unless that is
+	// explicitly disabled.
 	TwoNode bool
-	// WaitForAll withholds quorum after a start until all nodes were seen once.
+	// WaitForAll withholds quorum after startup until all nodes have been seen at the
+	// same time.
 	WaitForAll bool
-	// AutoTieBreaker lets half the votes suffice on the side of TieBreakers (the
-	// first of them that is present decides), or of the lowest node.
+	// AutoTieBreaker makes exactly half of the votes sufficient for the partition that
+	// contains the tie breaker node. That node is chosen from the last quorate view:
+	// the first of TieBreakers that was present, or else the lowest node, or the
+	// highest with TieHighest.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
@@ -44,29 +48,29 @@ type Config struct {
 	// AllowDownscale lowers the expected votes when a node leaves cleanly, but
 	// not below what is configured. It implies Tracking.
 	AllowDownscale bool
-	// Tracking keeps the highest expected votes ever seen: Tracked is what was
-	// kept before this start, and [Track] asks to keep more.
+	// Tracking remembers the highest expected votes ever seen. Tracked is the value
+	// stored before this start. The [Track] action stores a new value.
 	Tracking bool
 	Tracked  uint32
-	// Device is the arbitration device; a device without a name is none.
+	// Device is the quorum device. An empty name means that there is none.
 	Device Device
-	// Off counts nothing: every partition is quorate, as with corosync without a
+	// Off disables vote counting. Every partition is quorate, as in corosync without a
 	// quorum provider.
 	Off bool
 }
 
-// A Device is an arbitration device as the configuration knows it.
+// A Device is the configuration of a quorum device.
 type Device struct {
 	Name  string
 	Votes uint32
-	// MasterWins makes a partition quorate in which a node has the device's vote,
-	// whatever the votes.
+	// MasterWins makes a partition quorate, regardless of its votes, if one of its
+	// nodes has the device's vote.
 	MasterWins bool
 }
 
-// Normalize applies what options imply and switches off what cannot work
-// together; the texts say what it changed. What corosync refuses to start with
-// is refused where the file is read.
+// Normalize applies implied options and disables conflicting ones. The returned strings
+// describe the changes. Combinations that corosync refuses to start with are rejected
+// earlier, when the file is parsed.
 func (c Config) Normalize() (Config, []string) {
 	var notes []string
 	if c.TwoNode && c.AutoTieBreaker {
@@ -99,25 +103,25 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// Info is what a node tells of itself after each change of the membership, and
-// whenever its device's vote changes.
+// Info is the state that a node announces after each membership change and whenever its
+// device's vote changes.
 type Info struct {
 	Votes    uint32
 	Expected uint32
 	Flags    Flags
-	// Tie is the node that decides a tie, as of when the sender was last
-	// quorate; 0 is none. Epoch is the number of the ring of that time, 0 for
-	// none since the sender's start. Ring numbers grow, over restarts too: of
-	// what two nodes remember that with the larger number is the later.
+	// Tie is the tie breaker node of the sender's last quorate view, or 0. Epoch is the
+	// ring number of that view, or 0 if the sender has not been quorate since it
+	// started. Ring numbers increase even across restarts, so the larger Epoch is the
+	// more recent one.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the epoch at which the expected votes were lowered, 0 for never:
-	// those members count for the lower number who have been in a quorate view
-	// since.
+	// Base is the epoch in which the expected votes were lowered, or 0 if they never
+	// were. Only members that have been in a quorate view since then count toward the
+	// lowered quorum.
 	Base uint64
 }
 
-// Flags of a node's state, with votequorum's bits.
+// Flags describe a node's state. The bits match those of votequorum.
 type Flags uint32
 
 // The flags.
@@ -125,15 +129,15 @@ const (
 	FlagQuorate          Flags = 1
 	FlagLeaving          Flags = 2
 	FlagWaitForAll       Flags = 4 // wait_for_all is not satisfied yet
-	FlagFirst            Flags = 8 // not yet in a membership of more than one
+	FlagFirst            Flags = 8 // the node has not yet seen another member
 	FlagDeviceRegistered Flags = 16
-	FlagDeviceAlive      Flags = 32 // the device polls
+	FlagDeviceAlive      Flags = 32 // the device is polling
 	FlagDeviceCast       Flags = 64 // this node has the device's vote
 	FlagDeviceMasterWins Flags = 128
 )
 
-// DeviceText shows the device's flags of one node as corosync-quorumtool does:
-// alive, votes, master wins, with an N before what is not.
+// DeviceText formats a node's device flags as corosync-quorumtool does: A (alive), V
+// (votes) and MW (master wins), each prefixed with N if it is not set.
 func (f Flags) DeviceText() string {
 	if f&FlagDeviceRegistered == 0 {
 		return "NR"
@@ -154,7 +158,7 @@ func (f Flags) DeviceText() string {
 	return text
 }
 
-// Result is what the core decided.
+// Result is the core's quorum decision.
 type Result struct {
 	Quorate       bool
 	ExpectedVotes uint32
@@ -164,28 +168,30 @@ type Result struct {
 	WaitForAll    bool
 	Flags         []string
 	Nodes         map[messaging.NodeID]uint32 // votes of the members
-	Devices       map[messaging.NodeID]Flags  // of the members
-	Device        Device                      // its name is "" where none is registered
-	DeviceCast    bool                        // this node has its vote
+	Devices       map[messaging.NodeID]Flags  // flags of the members
+	Device        Device                      // Name is "" if no device is registered
+	DeviceCast    bool                        // this node has the device's vote
 }
 
 // An Action is one output: *StartWindow, *StopWindow, *Waiting, *Tell, *Track.
 type Action interface{ action() }
 
-// StartWindow asks to order an end of the window ([Core.WindowExpired]) after a
-// time.
+// StartWindow starts the last_man_standing timer. When it fires, the shell must
+// multicast the expiry, so that all members call [Core.WindowExpired] in the total
+// order.
 type StartWindow struct{ After time.Duration }
 
-// StopWindow cancels that.
+// StopWindow cancels the timer started by StartWindow.
 type StopWindow struct{}
 
-// Waiting tells that wait_for_all withholds quorum.
+// Waiting reports that wait_for_all is withholding quorum.
 type Waiting struct{ Total, Expected uint32 }
 
-// Tell asks to order this node's [Info] for [Core.Update] of all members.
+// Tell asks the shell to multicast this node's [Info], which all members pass to
+// [Core.Update].
 type Tell struct{}
 
-// Track asks to keep the highest expected votes.
+// Track asks the shell to persist the highest expected votes.
 type Track struct{ Votes uint32 }
 
 func (*StartWindow) action() {}

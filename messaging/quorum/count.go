@@ -18,8 +18,8 @@ func (c *Core) nodeVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// total counts what makes this partition quorate, the device's votes among it
-// if this node has them.
+// total returns the votes and voters of this partition, including the device if this
+// node has its vote.
 func (c *Core) total() (votes, nodes uint32) {
 	votes, nodes = c.nodeVotes()
 	if c.device&FlagDeviceCast != 0 {
@@ -29,8 +29,8 @@ func (c *Core) total() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal counts as total does, with the device's votes if any member has
-// told in the total order that it has them.
+// orderedTotal is like total, but uses only information that all members share. It
+// includes the device's votes if any member has announced that it has them.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -55,11 +55,11 @@ func (c *Core) twoNodeNow() bool {
 	return c.cfg.TwoNode && nodes <= 2
 }
 
-// isPair reports whether two_node holds and no third vote is configured. Either node is
-// then enough, also where the cluster was larger before a reload.
+// isPair reports whether two_node is in effect and no third vote is configured. Either
+// node is then sufficient, even if the cluster was larger before a reload.
 func (c *Core) isPair() bool { return c.twoNodeNow() && c.full == 2 }
 
-// expect makes all members count with v expected votes.
+// expect sets the expected votes of all members to v.
 func (c *Core) expect(v uint32) {
 	for _, n := range c.nodes {
 		if n.member {
@@ -68,8 +68,9 @@ func (c *Core) expect(v uint32) {
 	}
 }
 
-// recalculate sets expected votes, quorum and whether it is reached. byNodes
-// takes the members' number as expectation; nothing else lowers it here.
+// recalculate updates the expected votes, the quorum and whether the partition is
+// quorate. If byNodes is set, the expected votes become the number of members.
+// Otherwise they are never lowered here.
 func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 	if c.cfg.Off {
 		c.quorate = true
@@ -77,7 +78,7 @@ func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 	}
 	votes, nodes := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
-		votes += c.cfg.Device.Votes // cast or not
+		votes += c.cfg.Device.Votes // whether or not the device has cast its vote
 	}
 	self := c.nodes[c.cfg.Self]
 	high := max(self.info.Expected, votes)
@@ -88,7 +89,7 @@ func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 		}
 	}
 	c.expect(high)
-	self.info.Expected = high // where it is about to leave too
+	self.info.Expected = high // even if this node is leaving
 	if c.cfg.Tracking && high > c.tracked {
 		c.tracked = high
 		out = append(out, &Track{c.tracked})
@@ -129,7 +130,7 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 	return out
 }
 
-// masterWins tells whether a member has the vote of a device whose master wins.
+// masterWins reports whether a member has the vote of a device with master_wins.
 func (c *Core) masterWins() bool {
 	const both = FlagDeviceMasterWins | FlagDeviceCast
 	if !c.cfg.Device.MasterWins {
@@ -147,7 +148,7 @@ func (c *Core) masterWins() bool {
 	return false
 }
 
-// Result describes the present decision.
+// Result returns the current decision.
 func (c *Core) Result() Result {
 	total, _ := c.total()
 	r := Result{

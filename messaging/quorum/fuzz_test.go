@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// told reads what a node says of itself: votes and flags in a byte each, the rest
-// in as many bits as it has.
+// told decodes an Info from fuzz input. Votes and Expected take four bytes each, and
+// the other fields one.
 func told(b []byte) Info {
 	return Info{
 		Votes: binary.LittleEndian.Uint32(b), Expected: binary.LittleEndian.Uint32(b[4:]), Flags: Flags(b[8]),
@@ -21,8 +21,8 @@ func told(b []byte) Info {
 
 const toldLen = 12
 
-// FuzzSynced lets a node with any options meet nodes that say anything: votes stay
-// within their bounds, and quorum is more than nothing.
+// FuzzSynced feeds arbitrary Info to a node with arbitrary options. The votes must stay
+// within their limits, and the quorum must not be zero.
 func FuzzSynced(f *testing.F) {
 	say := func(b []byte, what byte, in Info) []byte {
 		b = binary.LittleEndian.AppendUint32(append(b, what), in.Votes)

@@ -5,73 +5,73 @@ package quorum
 
 import "time"
 
-// A Lease bounds how long a node may take itself for quorate after the ring has
-// stopped turning for it, so that the others can wait until it surely does not
-// any more before they act without it. Its zero value is no lease: always valid.
+// A Lease limits how long a node may consider itself quorate after it stops receiving
+// the token. The other nodes can then wait for that limit to pass before they act
+// without the node. The zero value is a disabled lease, which is always valid.
 //
-// The token proves that the ring turns: when a node accepts it again, every
-// member has accepted it since the time before. From that time on, not from the
-// last, the lease runs: so each member has accepted a token after the start of
-// every other's lease, and who waits for the lease's length after the last token
-// of its own outlives them all. What is left is the difference of the clocks'
-// rates, for which a part of the length is added ([Lease.Margin]).
+// When a node receives the token, every other member has received it since the node's
+// previous token. The lease therefore starts at the previous token, not the latest one.
+// This guarantees that every member has received a token after the start of every other
+// member's lease, so a node that waits for the lease length after its own last token
+// outlasts all of them. [Lease.Margin] is added to that wait to allow for clock drift.
 type Lease struct {
 	length time.Duration
-	// Of the running ring: when the last two tokens came.
+	// before and last are the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// Of the ring that the present view belongs to, once that has ended: the start
-	// of its lease, and its last token.
+	// parted is true once the ring of the current view has ended. started is then the
+	// start of that ring's lease, and ended is the time of its last token.
 	parted          bool
 	started, ended  time.Duration
-	alone, wasAlone bool // the ring has one member
-	// gone tells that the ring that was installed last has ended, too: then late is
-	// the start of its lease, for a view of it that still comes.
+	alone, wasAlone bool // the current ring, or the ended one, has a single member
+	// gone is true once the most recently installed ring has ended too. late is then
+	// the start of its lease, in case its view is still delivered.
 	gone, lateAlone bool
 	late            time.Duration
-	// act is the time before which this node acts on no ring: a member that was
-	// lost may act until then.
+	// act is the earliest time at which this node may act on any ring, because a lost
+	// member may be active until then.
 	act time.Duration
 }
 
-// marginShare is the part of the length that is added for clocks that run at
-// different rates: one in 64 is far more than crystals differ.
+// marginShare sets the allowance for clock drift to 1/64 of the lease length, which is
+// far more than real clocks drift.
 const marginShare = 64
 
-// NewLease makes the lease of a node that starts now; length 0 is none.
+// NewLease creates the lease of a node that starts at time now. A length of 0 disables
+// the lease.
 //
-// A node that starts does not remember the ring that it may have been in until a
-// moment ago, whose other members may still act:
+// A restarted node does not remember the ring that it was in a moment ago, whose other
+// members may still be active:
 //
-//  1. Nodes 1 and 3 are quorate, 2 is parted from them.
-//  2. Node 3 starts anew and meets 2. Neither has lost anybody.
+//  1. Nodes 1 and 3 are quorate, and node 2 is partitioned from them.
+//  2. Node 3 restarts and joins node 2. Neither of them has lost a member.
 //  3. Node 1 has not noticed yet.
 //
-// So it counts as one that was lost by others at its start.
+// A starting node therefore waits as if it had just lost a member.
 func NewLease(length, now time.Duration) Lease {
 	l := Lease{length: length, alone: true}
 	l.act = l.end(now)
 	return l
 }
 
-// end is when the leases surely are over of those who had the token last at a
-// time.
+// end returns the time by which the leases of all members have expired, given the time
+// of this node's last token.
 func (l *Lease) end(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 
-// On tells whether there is a lease.
+// On reports whether the lease is enabled.
 func (l *Lease) On() bool { return l.length > 0 }
 
-// Margin is what is waited beyond the length.
+// Margin returns the extra time that a node waits to allow for clock drift.
 func (l *Lease) Margin() time.Duration { return l.length / marginShare }
 
-// Token notes that this node accepted a token of the ring that runs or forms.
+// Token records that this node accepted a token of the current or forming ring.
 func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 
-// Part notes that the node has left its ring to form another: tokens that come
-// are of the next one.
+// Part records that the node has left its ring to form a new one. Later tokens belong
+// to the next ring.
 //
-// The ring may be one whose view never came here. Other members of it may have
-// had theirs, and hold on to it: what counts for them is the last token of that
-// ring.
+// The view of the ring may never have been delivered on this node. Other members may
+// have received it and may still rely on it, so the wait for them is measured from that
+// ring's last token.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -85,12 +85,13 @@ func (l *Lease) Part() {
 	l.before, l.last = 0, 0
 }
 
-// Install notes the next ring. The time given back is that before which the node
-// must not act on it: members that are lost may act until then, also those that
-// were lost on the way to a ring before this one:
+// Install records the next ring and returns the earliest time at which the node may act
+// on it. Lost members may be active until then. That includes members that were lost
+// during an earlier ring change:
 //
-//  1. Nodes 2 and 3 lose 1 and each other. Each is alone and acts on nothing.
-//  2. They meet. Neither has lost anybody by that.
+//  1. Nodes 2 and 3 lose contact with node 1 and with each other. Each is alone and
+//     inquorate.
+//  2. Nodes 2 and 3 merge. Neither loses a member in this change.
 //  3. Node 1 has not noticed yet.
 func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Duration) {
 	l.Part()
@@ -107,9 +108,9 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 	return l.act
 }
 
-// View notes that the view is that of the ring that was installed last. That ring
-// may be over already: its last messages come while the next one forms, whose
-// tokens renew nothing of it.
+// View records that the view of the most recently installed ring is now in effect. That
+// ring may already have ended, because its last messages are delivered while the next
+// ring forms. The next ring's tokens do not renew its lease.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone
@@ -118,8 +119,8 @@ func (l *Lease) View() {
 	l.parted = false
 }
 
-// Until is the time up to which the view holds; ok is false where nothing bounds
-// it.
+// Until returns the time at which the current view expires. ok is false if it never
+// expires.
 func (l *Lease) Until() (at time.Duration, ok bool) {
 	switch {
 	case !l.On() || l.parted && l.wasAlone || !l.parted && l.alone:
@@ -130,7 +131,7 @@ func (l *Lease) Until() (at time.Duration, ok bool) {
 	return l.before + l.length, true
 }
 
-// Valid tells whether the view holds.
+// Valid reports whether the lease on the current view is still valid.
 func (l *Lease) Valid(now time.Duration) bool {
 	at, ok := l.Until()
 	return !ok || now < at

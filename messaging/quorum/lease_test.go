@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A leaseNode has a lease and a clock that runs at a rate of its own.
+// A leaseNode is a lease with its own drifting clock.
 type leaseNode struct {
 	lease Lease
 	rate  float64
@@ -20,11 +20,10 @@ func (n *leaseNode) clock(at time.Duration) time.Duration { return time.Duration
 
 func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration(float64(at) / n.rate) }
 
-// TestWhoIsLostHasNoLeaseWhenTheOthersAct: a token goes round, now quick, now
-// slow; some nodes part from the rest, and may hand the token on among themselves.
-// The rest acts once its last member may. Nobody who parted then takes itself for
-// quorate.
-func TestWhoIsLostHasNoLeaseWhenTheOthersAct(t *testing.T) {
+// A token circulates at varying speed. Some nodes are then partitioned from the rest
+// and may keep passing the token among themselves. By the time all remaining nodes may
+// act, every partitioned node's lease must have expired.
+func TestLostNodesLeaseExpiresBeforeOthersAct(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(t, "nodes")
@@ -49,7 +48,7 @@ func TestWhoIsLostHasNoLeaseWhenTheOthersAct(t *testing.T) {
 			lost[i] = rapid.Bool().Draw(t, "lost")
 			some = some || lost[i]
 		}
-		// The token goes on as far as nobody of the rest is next.
+		// The token keeps moving until it would reach a node on the other side.
 		for range rapid.IntRange(0, n).Draw(t, "passes among the lost") {
 			if !lost[at] {
 				break
@@ -81,7 +80,8 @@ func TestAnIdleRingKeepsItsLease(t *testing.T) {
 	l := NewLease(600*time.Millisecond, 0)
 	l.Install(0, false, false)
 	l.View()
-	for now := time.Duration(0); now < 10*time.Second; now += 200 * time.Millisecond { // the longest hold that is allowed
+	// The longest hold time allowed.
+	for now := time.Duration(0); now < 10*time.Second; now += 200 * time.Millisecond {
 		if !l.Valid(now) {
 			t.Fatalf("lapsed at %v", now)
 		}
@@ -97,7 +97,7 @@ func TestAnIdleRingKeepsItsLease(t *testing.T) {
 	}
 }
 
-func TestTokensOfTheNextRingDoNotRenewTheViewOfThisOne(t *testing.T) {
+func TestNextRingsTokensDoNotRenewOldView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -114,7 +114,7 @@ func TestTokensOfTheNextRingDoNotRenewTheViewOfThisOne(t *testing.T) {
 		t.Errorf("acts from %v", from)
 	}
 	if l.Valid(5 * time.Second) {
-		t.Error("the old view is valid once the ring is there")
+		t.Error("the old view is valid after the next ring was installed")
 	}
 	l.View()
 	if !l.Valid(5 * time.Second) {
@@ -122,9 +122,9 @@ func TestTokensOfTheNextRingDoNotRenewTheViewOfThisOne(t *testing.T) {
 	}
 }
 
-// Node 4 is lost on the way from the ring of four to that of 1, 2, 3. Whatever
-// rings these form then, 4 may still act.
-func TestWhoWasLostOnTheWayToAnotherRingIsWaitedFor(t *testing.T) {
+// Node 4 is lost when the ring of four changes to nodes 1, 2 and 3. It may still be
+// active, no matter how many more rings those three form.
+func TestLeaseWaitSurvivesFurtherRingChanges(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)
@@ -137,7 +137,7 @@ func TestWhoWasLostOnTheWayToAnotherRingIsWaitedFor(t *testing.T) {
 			t.Errorf("acts from %v on the ring in between", from)
 		}
 		if viewed {
-			l.View() // it had no quorum, so that its members did not wait
+			l.View() // the ring was inquorate, so its members did not wait
 		}
 		l.Token(1200 * time.Millisecond)
 		l.Part()
@@ -152,9 +152,9 @@ func TestWhoWasLostOnTheWayToAnotherRingIsWaitedFor(t *testing.T) {
 	}
 }
 
-// The view of a ring comes with the last messages of that ring, when tokens of the
-// next one already go round.
-func TestAViewThatComesAfterTheEndOfItsRing(t *testing.T) {
+// A ring's view can be delivered with its last messages, when the next ring's token is
+// already circulating.
+func TestViewDeliveredAfterItsRingEnded(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -179,9 +179,9 @@ func TestAViewThatComesAfterTheEndOfItsRing(t *testing.T) {
 	}
 }
 
-// A member is lost from a ring whose view never came here: he may have had it, and
-// tokens after those of the view that is here.
-func TestWhoWasLostFromARingInBetweenIsWaitedFor(t *testing.T) {
+// A member is lost from a ring whose view was never delivered on this node. That member
+// may have received the view, and tokens newer than those of this node's view.
+func TestLeaseWaitCoversIntermediateRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -195,7 +195,7 @@ func TestWhoWasLostFromARingInBetweenIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestWhoHasJustStartedWaitsForThoseHeMayHaveLost(t *testing.T) {
+func TestStartingNodeWaitsForOneLease(t *testing.T) {
 	l := NewLease(time.Second, time.Hour)
 	if from := l.Install(time.Hour+100*time.Millisecond, false, false); from != time.Hour+time.Second+l.Margin() {
 		t.Errorf("acts from %v", from)
@@ -207,7 +207,7 @@ func TestWhoHasJustStartedWaitsForThoseHeMayHaveLost(t *testing.T) {
 	}
 }
 
-func TestWhoIsAloneAndWhoHasNoLeaseIsNotBound(t *testing.T) {
+func TestLeaseNeverExpiresWhenAloneOrDisabled(t *testing.T) {
 	alone := NewLease(time.Second, 0)
 	alone.Install(0, true, true)
 	alone.View()

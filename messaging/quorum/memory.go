@@ -9,31 +9,31 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An electorate is the part of a membership that may vote under expected votes
-// that were lowered: those who have been in a quorate view since. Its zero value
-// is everybody.
+// An electorate is the subset of the members that may vote after the expected votes
+// were lowered: those that have been in a quorate view since then. The zero value
+// includes all members.
 type electorate struct {
 	base     uint64
 	expected uint32
-	votes    uint32 // of its members here
-	full     bool   // no node is elsewhere
-	outside  uint32 // votes of the other members here
+	votes    uint32 // votes of the electorate's members in this partition
+	full     bool   // all configured nodes are present
+	outside  uint32 // votes of the other members of this partition
 }
 
-// carries tells whether the electorate's members here are its majority, or half
-// of it with the tie breaker. Without this rule nodes 1, 2, 3 of four go down to
-// three expected votes (last_man_standing), then 1, 2 part from 3, which meets 4:
-// two of three on both sides.
+// carries reports whether this partition has a majority of the electorate, or half of
+// it and the tie breaker. This rule prevents a split brain: nodes 1, 2 and 3 of four
+// lower the expected votes to three (last_man_standing), then node 3 is separated from
+// 1 and 2 and joins node 4. Both sides would have two of three votes.
 func (e electorate) carries(tieHere bool) bool {
 	return e.base == 0 || e.full || 2*e.votes > e.expected || 2*e.votes == e.expected && tieHere
 }
 
-// learn takes from the members what the latest quorate view decided that one of
-// them was in: tie breaker, expected votes, and whether wait_for_all is over.
-// All members come to the same.
+// learn adopts the decisions of the most recent quorate view that any member was in:
+// the tie breaker, the expected votes, and whether wait_for_all has been satisfied. All
+// members reach the same result.
 //
-// A member's word is as good as its view is late: a node that was paused still
-// takes itself for quorate in a view that the others have left.
+// Only the most recent view is trusted, because a node that was paused still considers
+// itself quorate in a view that the others have left.
 func (c *Core) learn() {
 	latest := c.latest()
 	c.tie = latest.Tie
@@ -56,13 +56,13 @@ func (c *Core) learn() {
 	}
 	votes, _ := c.nodeVotes()
 	c.inside.full = votes >= c.full
-	// A stale view's word does not end a wait, nor does a member of one skip it.
+	// Only members of the most recent view can end wait_for_all.
 	c.wfa = c.cfg.WaitForAll && waits
 	c.expect(expected)
 }
 
-// latest is the info of the member that was quorate last; where several were,
-// that of one who still is, and who expects most.
+// latest returns the Info of the member that was quorate most recently. Ties prefer a
+// member that is still quorate, and then the highest expected votes.
 func (c *Core) latest() (out Info) {
 	for _, id := range c.members {
 		in := c.nodes[id].info
@@ -76,15 +76,14 @@ func (c *Core) latest() (out Info) {
 	return out
 }
 
-// admit makes the members from outside the electorate part of it: the view is
-// quorate.
+// admit adds all members to the electorate. It is called when the view is quorate.
 func (c *Core) admit() {
 	c.base = c.inside.base
 	if c.base == 0 || c.inside.outside == 0 {
 		return
 	}
 	total, _ := c.nodeVotes()
-	// Only what all members know: not what one of them alone was told to expect.
+	// Use only values that all members share, not this node's own expected votes.
 	grown := max(min(c.inside.expected+c.inside.outside, max(c.full, c.inside.expected)), total)
 	c.expect(max(c.nodes[c.cfg.Self].info.Expected, grown))
 	c.inside.votes += c.inside.outside
@@ -94,7 +93,8 @@ func (c *Core) admit() {
 	}
 }
 
-// rebased notes that the expected votes may have been lowered in this view.
+// rebased starts a new electorate if the expected votes have dropped below before. It
+// returns out unchanged.
 func (c *Core) rebased(before uint32, out []Action) []Action {
 	now := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || c.cfg.Off || now >= before {
@@ -106,25 +106,30 @@ func (c *Core) rebased(before uint32, out []Action) []Action {
 	return out
 }
 
-// tieHere tells whether the node that breaks ties is a member. The latest
-// quorate view that a member remembers has chosen it. A view that was quorate
-// shares a node with each of two later halves, unless one of them is its whole
-// complement, which does not have its tie breaker; so at most one half wins. A
-// member that has started since remembers nothing, and nobody wins a tie in its
-// company. (corosync asks each node's own memory, and counts half of an odd
-// number as half. Both let two partitions be quorate at once: nodes 2, 3, 4 of
-// four run on without 1, so that 2 breaks ties; then 2, 3 part from 4, which
-// meets 1, who still thinks that it does.)
+// tieHere reports whether the tie breaker node is a member. The tie breaker is the one
+// chosen by the most recent quorate view that any member remembers. A quorate view
+// shares a node with both halves of a later split, unless one half is exactly its
+// complement, which cannot contain its tie breaker. So at most one half wins. A member
+// that has restarted since then remembers nothing, and a partition with such a member
+// never wins a tie.
+//
+// In corosync, each node uses its own memory, and half of an odd number, rounded down,
+// counts as half. Both can make two partitions quorate at once. For example, nodes 2, 3
+// and 4 of four continue without node 1, so node 2 becomes the tie breaker. Then node 4
+// is separated from 2 and 3 and joins node 1, which still considers itself the tie
+// breaker.
 func (c *Core) tieHere() bool {
 	return c.cfg.AutoTieBreaker && c.tie != 0 && slices.Contains(c.members, c.tie)
 }
 
-// tieWon tells whether exactly half the votes are here and the tie breaker too.
+// tieWon reports whether this partition has exactly half of the votes and the tie
+// breaker.
 func (c *Core) tieWon(total uint32) bool {
 	return c.tieHere() && 2*total == c.nodes[c.cfg.Self].info.Expected
 }
 
-// tieBreaker chooses among the members: the first of the list, or the extreme.
+// tieBreaker chooses the tie breaker among the members: the first listed node that is
+// present, or the lowest or highest node if there is no list.
 func (c *Core) tieBreaker() messaging.NodeID {
 	for _, id := range c.cfg.TieBreakers {
 		if slices.Contains(c.members, id) {

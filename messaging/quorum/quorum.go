@@ -10,38 +10,38 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Errors of requests.
+// Errors returned for administrators' requests.
 var (
-	// ErrVotes: the number asked for would make the cluster inquorate or is
-	// below the votes that are present.
+	// ErrVotes indicates that the requested value is out of range, is below the votes
+	// present, or would make the partition inquorate.
 	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
 )
 
-// A Core holds the votes of one node's view. It is not safe for concurrent use.
+// A Core holds one node's view of the votes. It is not safe for concurrent use.
 type Core struct {
 	cfg     Config
 	nodes   map[messaging.NodeID]*node
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// expected is what this node remembers; what it counts with in this view
-	// stands in nodes.
+	// expected is the expected votes that this node remembers across views. The value
+	// in effect in the current view is in nodes.
 	expected uint32
-	barrier  uint32 // downscaling does not go below
+	barrier  uint32 // lower limit for allow_downscale
 	tracked  uint32 // highest expected votes ever
-	wfa      bool   // quorum is withheld until all were seen
+	wfa      bool   // wait_for_all is withholding quorum
 	first    bool
-	window   bool             // last_man_standing waits
-	device   Flags            // of this node, as of now; others know what was ordered
-	between  bool             // the ring has changed and its members have not told yet
-	tieNode  messaging.NodeID // who decides a tie, chosen when last quorate
-	epoch    uint64           // of tieNode
-	tie      messaging.NodeID // what the latest quorate view known here says
+	window   bool             // the last_man_standing window is running
+	device   Flags            // this node's current device flags, which may not be announced yet
+	between  bool             // the ring has changed and the members' Info is pending
+	tieNode  messaging.NodeID // tie breaker chosen when this node was last quorate
+	epoch    uint64           // ring number at which tieNode was chosen
+	tie      messaging.NodeID // tie breaker of the latest quorate view known to any member
 	ring     uint64           // number of this view's ring
 	base     uint64           // epoch at which the expected votes were lowered
 	full     uint32           // expected votes as configured at the start
-	inside   electorate       // what the members of this view owe to base
-	settling bool             // after a reload: votes above the configured ones may go
+	inside   electorate       // the members that count toward the lowered quorum
+	settling bool             // after a reload, the expected votes may drop to the configured value
 }
 
 type node struct {
@@ -49,7 +49,7 @@ type node struct {
 	member bool
 }
 
-// New makes a core in which only this node is known.
+// New creates a core in which only this node is known.
 func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func New(cfg Config) (*Core, error) {
 	return c, nil
 }
 
-// registered are the flags of a device that did not say anything yet.
+// registered returns the flags of a device that has not polled yet.
 func registered(d Device) (f Flags) {
 	if d.Name == "" {
 		return 0
@@ -83,7 +83,7 @@ func registered(d Device) (f Flags) {
 	return f | FlagDeviceRegistered
 }
 
-// Info is what this node has to tell the others now.
+// Info returns the state that this node announces to the others.
 func (c *Core) Info() Info {
 	in := c.nodes[c.cfg.Self].info
 	in.Flags, in.Tie, in.Epoch = c.device, c.tieNode, c.epoch
@@ -99,8 +99,8 @@ func (c *Core) Info() Info {
 	return in
 }
 
-// Synced installs the membership of the ring numbered seq, with what each member
-// told. Members whose info is missing have no votes.
+// Synced installs the membership of ring seq, given the Info that each member
+// announced. A member whose Info is missing has no votes.
 func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messaging.NodeID]Info) []Action {
 	var out []Action
 	lost := false
@@ -119,7 +119,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 		if !ok {
 			in = Info{Expected: c.cfg.ExpectedVotes}
 			if id == c.cfg.Self {
-				in = c.nodes[id].info // it will have to tell them again
+				in = c.nodes[id].info // keep them for the next announcement
 			}
 		}
 		c.take(id, in)
@@ -148,12 +148,12 @@ func (c *Core) take(id messaging.NodeID, in Info) {
 	}
 	n.info, n.member = in, in.Flags&FlagLeaving == 0
 	if c.cfg.LastManStanding && in.Votes > 1 {
-		c.cfg.LastManStanding = false // it counts nodes for votes
+		c.cfg.LastManStanding = false // last_man_standing assumes one vote per node
 	}
 }
 
-// Update takes what a member told outside a change of the membership, in the
-// total order: the flags of its device.
+// Update applies the votes and device flags that a member announced between membership
+// changes. It must be called in the total order.
 func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	n := c.nodes[from]
 	if n == nil || !slices.Contains(c.members, from) {
@@ -167,8 +167,8 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(nil, false)
 }
 
-// configuredAgain tells whether votes that a reload took back were all that
-// raised the expected votes above those of the configuration.
+// configuredAgain reports whether the expected votes exceed the configured value only
+// because of extra votes that a reload has since removed.
 func (c *Core) configuredAgain() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -177,7 +177,7 @@ func (c *Core) configuredAgain() bool {
 	return votes <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.cfg.ExpectedVotes
 }
 
-// Left notes that nodes announced their departure.
+// Left records that nodes announced their departure.
 func (c *Core) Left(ids []messaging.NodeID) []Action {
 	if !c.cfg.AllowDownscale || len(ids) == 0 {
 		return nil
@@ -191,8 +191,9 @@ func (c *Core) Left(ids []messaging.NodeID) []Action {
 	return c.rebased(before, c.recalculate(nil, true))
 }
 
-// WindowExpired is the end of last_man_standing's wait, in the total order.
-// Those who get it in one membership lower their expectation to it alike.
+// WindowExpired ends the last_man_standing window and lowers the expected votes to the
+// current membership. It must be called in the total order, so that all members do the
+// same.
 func (c *Core) WindowExpired() []Action {
 	c.window = false
 	if !c.quorate || !c.cfg.LastManStanding {
@@ -202,14 +203,14 @@ func (c *Core) WindowExpired() []Action {
 	return c.rebased(before, c.recalculate(nil, true))
 }
 
-// CancelWaitForAll releases quorum that wait_for_all withholds.
+// CancelWaitForAll stops wait_for_all from withholding quorum.
 func (c *Core) CancelWaitForAll() []Action {
 	c.wfa = false
 	return c.recalculate(nil, false)
 }
 
-// Poll takes the device's word of this moment: whether it gives its vote to this
-// node. The device is alive from then on.
+// Poll records whether the device currently gives its vote to this node, and marks the
+// device alive.
 func (c *Core) Poll(cast bool) []Action {
 	next := c.device | FlagDeviceAlive
 	if cast {
@@ -220,16 +221,16 @@ func (c *Core) Poll(cast bool) []Action {
 	return c.setDevice(next)
 }
 
-// DeviceStale takes the vote away because the ring has changed: the device gave
-// it to the members before. Nothing is counted anew until those of now have told
-// what they have.
+// DeviceStale withdraws the device's vote after a ring change, because it was given to
+// the previous membership. Quorum is not recalculated until the new members have
+// announced their state.
 func (c *Core) DeviceStale() {
 	c.device &^= FlagDeviceCast
 	c.between = true
 }
 
-// DeviceAnswered takes the device's word between rings, where nothing is counted:
-// this node tells it with the rest.
+// DeviceAnswered records the device's answer during a ring change, without
+// recalculating quorum. The answer is announced with this node's next Info.
 func (c *Core) DeviceAnswered(cast bool) {
 	if c.device&FlagDeviceRegistered == 0 {
 		return
@@ -240,12 +241,12 @@ func (c *Core) DeviceAnswered(cast bool) {
 	}
 }
 
-// DeviceLost takes the vote away: the device did not poll in time.
+// DeviceLost withdraws the device's vote because the device did not poll in time.
 func (c *Core) DeviceLost() []Action {
 	return c.setDevice(c.device &^ (FlagDeviceAlive | FlagDeviceCast))
 }
 
-// Unregister takes the device out for good (corosync-quorumtool -f).
+// Unregister removes the device permanently (corosync-quorumtool -f).
 func (c *Core) Unregister() []Action {
 	return c.setDevice(0)
 }
@@ -257,20 +258,20 @@ func (c *Core) setDevice(f Flags) []Action {
 	gained := f&^c.device&FlagDeviceCast != 0
 	c.device = f
 	if c.between && gained {
-		// The vote is for the next ring and must not be counted with the members
-		// of the last one: node 2 is alone, meets 1, 3 and 4 who have quorum, the
-		// device gives its vote to the ring of all four, and before these have
-		// told who they are node 2 would be quorate by itself.
+		// The vote is for the next ring and must not be added to the votes of the
+		// previous membership. For example, node 2 is alone and then merges with the
+		// quorate nodes 1, 3 and 4. The device votes for the ring of all four. Until
+		// the others have announced their state, node 2 would be quorate on its own.
 		return []Action{&Tell{}}
 	}
 	return c.recalculate([]Action{&Tell{}}, false)
 }
 
-// DeviceAlive tells whether the device polls.
+// DeviceAlive reports whether the device is polling.
 func (c *Core) DeviceAlive() bool { return c.device&FlagDeviceAlive != 0 }
 
-// DeviceDecides tells whether the device's vote makes the difference between
-// quorum and none for a partition of these members, with the votes known.
+// DeviceDecides reports whether the quorum of a partition with these members depends on
+// the device's vote, according to the last known votes.
 func (c *Core) DeviceDecides(members []messaging.NodeID) bool {
 	if c.device&FlagDeviceRegistered == 0 || c.cfg.Off {
 		return false
@@ -280,8 +281,8 @@ func (c *Core) DeviceDecides(members []messaging.NodeID) bool {
 	return votes < need && (c.cfg.Device.MasterWins || votes+c.cfg.Device.Votes >= need)
 }
 
-// Hopeless tells whether a partition of these members cannot have quorum, with
-// the votes known, whatever the device says.
+// Hopeless reports whether a partition with these members cannot be quorate even with
+// the device's vote, according to the last known votes.
 func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	if c.cfg.Off || c.cfg.TwoNode || c.cfg.Device.MasterWins {
 		return false
@@ -289,7 +290,8 @@ func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	return 2*(c.votesOf(members)+c.cfg.Device.Votes) < c.expected
 }
 
-// votesOf counts the votes of nodes; one that was never seen counts one.
+// votesOf sums the votes of the given nodes. A node that has never been seen counts as
+// one vote.
 func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 	for _, id := range members {
 		if n := c.nodes[id]; n != nil {
@@ -301,24 +303,24 @@ func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 	return votes
 }
 
-// CheckExpected tells whether the expected votes may be set to v. It looks at
-// what is known in the total order alone, so that all members answer alike.
+// CheckExpected returns an error if the expected votes cannot be set to v. It uses only
+// information from the total order, so all members give the same answer.
 func (c *Core) CheckExpected(v uint32) error {
 	total := c.orderedTotal()
 	if v < total || v == 0 {
-		return fmt.Errorf("%w: %d expected are below the %d that are present", ErrVotes, v, total)
+		return fmt.Errorf("%w: %d expected votes is less than the %d votes present", ErrVotes, v, total)
 	}
 	if v > MaxVotes {
 		return fmt.Errorf("%w: at most %d", ErrVotes, MaxVotes)
 	}
 	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.twoNodeNow() {
-		return fmt.Errorf("%w: with %d expected this quorate partition of %d votes would lose quorum", ErrVotes, v, total)
+		return fmt.Errorf("%w: with %d expected votes, this partition of %d votes would lose quorum", ErrVotes, v, total)
 	}
 	return nil
 }
 
-// SetExpected changes the expected votes; the request came in the total order,
-// so that all members do it at the same place.
+// SetExpected changes the expected votes. It must be called in the total order, so that
+// all members change them at the same point.
 func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
@@ -330,12 +332,12 @@ func (c *Core) SetExpected(v uint32) []Action {
 	}
 	c.expect(v)
 	if v < before {
-		c.base, c.inside = 0, electorate{} // at the administrator's word
+		c.base, c.inside = 0, electorate{} // the administrator takes responsibility
 	}
 	return c.rebased(before, c.recalculate(nil, false))
 }
 
-// CheckVotes tells whether a node may have that many votes.
+// CheckVotes returns an error if the votes of node id cannot be set to votes.
 func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 	n := c.nodes[id]
 	switch {
@@ -349,12 +351,12 @@ func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 		total = total - n.info.Votes + votes
 	}
 	if need := max((c.highest()+2)/2, (total+2)/2); need > total && !c.twoNodeNow() {
-		return fmt.Errorf("%w: with %d votes of node %d the %d present would not reach the quorum of %d", ErrVotes, votes, id, total, need)
+		return fmt.Errorf("%w: with %d votes for node %d, the %d votes present would not reach the quorum of %d", ErrVotes, votes, id, total, need)
 	}
 	return nil
 }
 
-// SetVotes changes the votes of one node, in the total order.
+// SetVotes changes the votes of one node. It must be called in the total order.
 func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 	n := c.nodes[id]
 	if n == nil || votes > MaxVotes {
@@ -370,11 +372,11 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 	return c.recalculate(nil, false)
 }
 
-// Reconfigure takes those options of a new configuration that may change while
-// the daemon runs: the votes, the expected votes, the device, two_node and with it
-// the wait_for_all that it implies. It comes in the total order. More votes than
-// the configuration gives may have raised the expected votes; these go back when
-// the members have told that they have the configured votes again.
+// Reconfigure applies the options that can change at run time: the votes, the expected
+// votes, the device, and two_node with the wait_for_all that it implies. It must be
+// called in the total order. If votes above the configured ones had raised the expected
+// votes, the expected votes drop again once the members have announced their configured
+// votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {

@@ -16,12 +16,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A bench holds the cores of all nodes; "view" gives each member of a partition
-// the same membership with what the members say at that moment.
+// A bench holds the cores of all nodes. Its view method installs a membership on every
+// node of a partition, using the members' current Info.
 type bench struct {
 	cores map[messaging.NodeID]*Core
 	views map[messaging.NodeID][]messaging.NodeID // the partition of each node
-	rings map[messaging.NodeID]uint64             // the last ring of each node, which it keeps over restarts
+	rings map[messaging.NodeID]uint64             // each node's last ring number, which survives restarts
 }
 
 func newBench() *bench {
@@ -42,7 +42,8 @@ func (b *bench) view(ids []messaging.NodeID) map[messaging.NodeID][]Action {
 	return out
 }
 
-// told carries out Tell: all members of the partition take the node's info.
+// told executes Tell actions by passing the node's Info to all members of its
+// partition.
 func (b *bench) told(id messaging.NodeID, as []Action) []Action {
 	for _, a := range as {
 		if _, ok := a.(*Tell); ok {
@@ -55,12 +56,16 @@ func (b *bench) told(id messaging.NodeID, as []Action) []Action {
 	return as
 }
 
-// TestVotequorum runs scripts: "init N [option…]" makes nodes 1…N, each then
-// alone. Steps: "view 1 2 …" makes a partition; "restart N…"; "expired 1 2 …"
-// orders the end of last_man_standing's window, "left N at 1 2 …" a clean leave,
-// "expect V at 1 2 …" and "votes V of N at 1 2 …" what administrators ask for,
-// "cancel at 1 2 …" of wait_for_all, "reload at 1 2 …" of the same file; "poll N yes|no", "lost N", "unregister N"
-// are the device's.
+// TestVotequorum runs the scripts in testdata/votequorum. "init N [option…]" creates
+// nodes 1 to N, each in its own partition. The steps are:
+//
+//   - "view 1 2 …" forms a partition, and "restart N" restarts a node.
+//   - "expired 1 2 …" ends the last_man_standing window.
+//   - "left N at 1 2 …" reports a clean departure.
+//   - "expect V at 1 2 …" and "votes V of N at 1 2 …" are administrators' requests.
+//   - "cancel at 1 2 …" cancels wait_for_all.
+//   - "reload at 1 2 …" reloads the unchanged configuration.
+//   - "poll N yes|no", "lost N" and "unregister N" are device events.
 func TestVotequorum(t *testing.T) {
 	datadriven.Walk(t, "testdata/votequorum", func(t *testing.T, file string) {
 		b := newBench()
@@ -144,7 +149,7 @@ func parseInit(t *testing.T, d *datadriven.TestData) (Config, int, []string) {
 	return cfg, n, notes
 }
 
-// ids picks the numbers among words.
+// ids returns the words that are numbers, as node IDs.
 func ids(words []string) (out []messaging.NodeID) {
 	for _, w := range words {
 		var n messaging.NodeID
@@ -231,7 +236,7 @@ func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string)
 	}
 }
 
-// drawPromise draws a configuration that never lets two partitions be quorate.
+// drawPromise draws a configuration that guarantees at most one quorate partition.
 func drawPromise(t *rapid.T) (cfg Config, nodes int) {
 	n := rapid.IntRange(1, 7).Draw(t, "nodes")
 	cfg = Config{Votes: 1, ExpectedVotes: uint32(n), WaitForAll: rapid.Bool().Draw(t, "wait_for_all")}
@@ -254,10 +259,10 @@ func drawPromise(t *rapid.T) (cfg Config, nodes int) {
 	return cfg, n
 }
 
-// TestNoTwoDisjointPartitionsAreQuorate: whatever the partitions do, nodes that
-// restart among them, two disjoint ones never have quorum at once, and without a
-// device all members of one agree, and all nodes together have it. An arbiter gives its vote to one partition,
-// once it has taken it from the others.
+// Under any sequence of partitions and restarts, two disjoint partitions must never be
+// quorate at once. Without a device, the members of a partition must agree, and all
+// nodes together must be quorate. The simulated device withdraws its vote from all
+// partitions before it gives it to one.
 func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg, n := drawPromise(t)
@@ -274,7 +279,7 @@ func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 		for id := 1; id <= n; id++ {
 			start(messaging.NodeID(id))
 		}
-		raised := false // more votes are expected than there are
+		raised := false // the expected votes exceed the real total
 		for range rapid.IntRange(1, 25).Draw(t, "steps") {
 			if rapid.IntRange(0, 5).Draw(t, "restarts") == 0 {
 				start(messaging.NodeID(rapid.IntRange(1, n).Draw(t, "restarted")))
@@ -299,8 +304,8 @@ func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 	})
 }
 
-// arbitrate takes the device's vote from all but one partition and gives it to
-// some of its nodes.
+// arbitrate withdraws the device's vote from all nodes and gives it to some nodes of at
+// most one partition.
 func arbitrate(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) {
 	if cfg.Device.Name == "" {
 		return
@@ -321,8 +326,8 @@ func arbitrate(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) {
 	}
 }
 
-// change does in one partition what is ordered there: the end of the window, or
-// a request of the administrator that its members accept.
+// change applies an ordered event in one partition: the end of the last_man_standing
+// window, or a valid request to change the expected votes.
 func change(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) (raised bool) {
 	p := parts[rapid.IntRange(0, len(parts)-1).Draw(t, "where")]
 	first := b.cores[p[0]]
@@ -334,7 +339,7 @@ func change(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) (raise
 	case cfg.Device.Name == "" && first.Result().Quorate && rapid.Bool().Draw(t, "administrator"):
 		v := uint32(rapid.IntRange(1, 9).Draw(t, "expected votes"))
 		if first.CheckExpected(v) != nil || v < cfg.ExpectedVotes {
-			return false // to lower it is at the administrator's risk
+			return false // lowering them voids the guarantee
 		}
 		for _, id := range p {
 			if err := b.cores[id].CheckExpected(v); err != nil {
@@ -367,9 +372,9 @@ func checkPartitions(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeI
 	}
 }
 
-// TestTheVoteForTheNextRingDoesNotCountInTheLast: node 2 was alone and is in a
-// ring with the others, who have not told yet.
-func TestTheVoteForTheNextRingDoesNotCountInTheLast(t *testing.T) {
+// Node 2 was alone and has joined a ring whose other members have not announced their
+// state yet.
+func TestDeviceVoteForNextRingIsNotCountedInPrevious(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)
@@ -379,13 +384,13 @@ func TestTheVoteForTheNextRingDoesNotCountInTheLast(t *testing.T) {
 	core.DeviceStale()
 	as := core.Poll(true)
 	if core.Result().Quorate {
-		t.Error("node 2 counts the vote for the next ring with the members of the last")
+		t.Error("node 2 adds the vote for the next ring to the previous membership")
 	}
 	if len(as) != 1 {
-		t.Fatalf("the vote is not told: %v", as)
+		t.Fatalf("the vote is not announced: %v", as)
 	}
 	if _, ok := as[0].(*Tell); !ok {
-		t.Errorf("the vote is not told: %T", as[0])
+		t.Errorf("the vote is not announced: %T", as[0])
 	}
 	infos := map[messaging.NodeID]Info{2: core.Info()}
 	for _, id := range []messaging.NodeID{1, 3, 4} {
@@ -393,13 +398,13 @@ func TestTheVoteForTheNextRingDoesNotCountInTheLast(t *testing.T) {
 	}
 	core.Synced(8, []messaging.NodeID{1, 2, 3, 4}, infos)
 	if r := core.Result(); !r.Quorate || r.TotalVotes != 7 {
-		t.Errorf("quorate=%v with %d votes once all have told", r.Quorate, r.TotalVotes)
+		t.Errorf("quorate=%v with %d votes after synchronization", r.Quorate, r.TotalVotes)
 	}
 }
 
-// TestTheDevicesLastWordBetweenRingsCounts: the server gave the vote and took it
-// back, while the node's own word waited for the end of a lease.
-func TestTheDevicesLastWordBetweenRingsCounts(t *testing.T) {
+// The server grants and then withdraws its vote while the node's announcement is
+// waiting for a lease to expire.
+func TestLatestDeviceAnswerDuringRingChangeWins(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {
 		t.Fatal(err)
@@ -408,11 +413,11 @@ func TestTheDevicesLastWordBetweenRingsCounts(t *testing.T) {
 	core.DeviceAnswered(true)
 	core.DeviceAnswered(false)
 	if in := core.Info(); in.Flags&FlagDeviceCast != 0 || in.Flags&FlagDeviceAlive == 0 {
-		t.Errorf("the node tells that it has a vote which the server has taken back: flags %d", in.Flags)
+		t.Errorf("the node announces a vote that the server has withdrawn: flags %d", in.Flags)
 	}
 }
 
-func TestNewRefusesAbsurdVotes(t *testing.T) {
+func TestNewRejectsOutOfRangeVotes(t *testing.T) {
 	if _, err := New(Config{Self: 1, Votes: MaxVotes + 1}); err == nil {
 		t.Error("accepted")
 	}

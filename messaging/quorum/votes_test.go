@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A member whose votes nobody knows helps no partition to quorum, and does not forget
-// its own.
-func TestAMemberWithoutAWordHasNoVotes(t *testing.T) {
+// A member whose Info is missing contributes no votes, but still remembers its own.
+func TestMemberWithoutInfoHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
 	if err != nil {
@@ -24,7 +23,7 @@ func TestAMemberWithoutAWordHasNoVotes(t *testing.T) {
 	}
 	c.Synced(8, ids, map[messaging.NodeID]Info{1: one})
 	if r := c.Result(); r.Quorate || r.TotalVotes != 1 {
-		t.Errorf("without the word of node 2: %+v", r)
+		t.Errorf("without Info from node 2: %+v", r)
 	}
 	c.Synced(12, ids, map[messaging.NodeID]Info{2: one})
 	if c.Info().Votes != 1 {
@@ -32,9 +31,10 @@ func TestAMemberWithoutAWordHasNoVotes(t *testing.T) {
 	}
 }
 
-// Two nodes have as many votes as a node may, together more than the file expects.
-// Where the expected votes were cut to what one may have, each was quorate alone.
-func TestTheMostVotesAreCountedOnOneSideOnly(t *testing.T) {
+// Two nodes each have the maximum number of votes, so their total exceeds the
+// configured expected votes. If the expected votes were capped at MaxVotes, each node
+// would be quorate on its own.
+func TestMaximumVotesDoNotMakeBothHalvesQuorate(t *testing.T) {
 	b := newBench()
 	for id := messaging.NodeID(1); id <= 2; id++ {
 		c, err := New(Config{Self: id, Votes: MaxVotes, ExpectedVotes: MaxVotes})
@@ -45,7 +45,7 @@ func TestTheMostVotesAreCountedOnOneSideOnly(t *testing.T) {
 	}
 	both := []messaging.NodeID{1, 2}
 	b.view(both)
-	b.view(both) // what they have learned is told
+	b.view(both) // announce the raised expected votes
 	b.view(both[:1])
 	b.view(both[1:])
 	if one, two := b.cores[1].Result(), b.cores[2].Result(); one.Quorate || two.Quorate || one.ExpectedVotes != 2*MaxVotes {

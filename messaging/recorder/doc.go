@@ -1,27 +1,27 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package recorder keeps the newest inputs of a pure core, so that what a daemon
-// did can be played again, bit for bit, far from the cluster where it happened.
+// Package recorder is a flight recorder for pure cores. It keeps their most recent
+// inputs, so that a daemon's behavior can be replayed exactly, away from the cluster.
 //
 // # Model
 //
-// A core is a function of state, event and time. A [Recorder] holds two
-// segments in memory. A segment is the core's whole state at its beginning and
-// every event since, with its time and a checksum of what the core answered.
-// When the newer segment is full, the older one is dropped and a new one begins:
-// so there are always between one and two segments of the past, however long
-// the daemon runs, and each of them can be replayed by itself.
+// A core is a function of its state, an event and the time. A [Recorder] holds two
+// segments in memory. A segment is a snapshot of the core's state, followed by every
+// later event with its time and a checksum of the core's output. When the newer segment
+// is full, the older one is dropped and a new one starts. The recorder therefore always
+// has between one and two segments of history, and each segment can be replayed on its
+// own.
 //
-// Time does not bound what is kept, bytes do: at rest the default of 4 MiB a
-// segment reaches back hours, under full load seconds.
+// The history is limited by size, not by time. The default of 4 MiB per segment covers
+// hours on an idle ring and seconds under full load.
 //
 // # Files
 //
-// [Recorder.Dump] gives the bytes of a file, [Read] reads them and refuses what
-// is not one, is cut off or was changed, saying which. A file holds what the
-// daemon's clients sent each other in the clear: keep it like a core dump.
+// [Recorder.Dump] returns the content of a recording file. [Read] parses it, and
+// returns a specific error if the file is not a recording or is truncated or corrupt. A
+// file contains client messages in plaintext, so protect it like a core dump.
 //
-// The package knows no core. Package tape next to it records and replays those of
-// the messaging layer.
+// The package knows nothing about particular cores. Subpackage tape records and replays
+// those of the messaging layer.
 package recorder

@@ -13,31 +13,31 @@ import (
 	"time"
 )
 
-// The faults of a file.
+// Errors returned when reading a file.
 var (
 	ErrNoRecording = errors.New("recorder: not a recording of this program")
-	ErrVersion     = errors.New("recorder: a recording of another version: the program that wrote it can read it")
-	ErrCutOff      = errors.New("recorder: the file is cut off or was changed")
+	ErrVersion     = errors.New("recorder: the recording is from another version; read it with the program that wrote it")
+	ErrCutOff      = errors.New("recorder: the file is truncated or corrupt")
 	ErrTooBig      = errors.New("recorder: the file is larger than any recording")
-	ErrBroken      = errors.New("recorder: the checksum is right but the contents make no sense")
+	ErrBroken      = errors.New("recorder: the checksum is correct, but the content is invalid")
 )
 
-// A Recording is a file that was read.
+// A Recording is a parsed recording file.
 type Recording struct {
 	Header   Header
 	Segments []Segment
-	// Final is the cores' state at the dump.
+	// Final is the state of the cores at the time of the dump.
 	Final []byte
 }
 
-// A Segment is the core's state at a time and the events since.
+// A Segment is a snapshot of the core's state and the events that followed it.
 type Segment struct {
 	At      time.Duration
 	State   []byte
 	Records []Record
 }
 
-// A Record is one event. Sum is the checksum of what the core answered.
+// A Record is one event. Sum is the checksum of the core's output.
 type Record struct {
 	At    time.Duration
 	Event []byte
@@ -53,7 +53,7 @@ func Read(from io.Reader) (*Recording, error) {
 	return Parse(b)
 }
 
-// Parse reads the bytes of a file. The recording refers to b.
+// Parse parses the content of a file. The recording aliases b.
 func Parse(b []byte) (*Recording, error) {
 	start := len(magic) + len(version)
 	switch {
@@ -74,7 +74,7 @@ func Parse(b []byte) (*Recording, error) {
 	return rec, nil
 }
 
-// A parser takes values from the front of b and remembers a fault.
+// A parser consumes values from the front of b and remembers whether decoding failed.
 type parser struct {
 	b   []byte
 	bad bool
@@ -112,7 +112,7 @@ func (p *parser) take(n uint64) []byte {
 
 func (p *parser) bytes() []byte { return p.take(p.uvarint()) }
 
-// maxSegments bounds the segments of a file; a recorder has two.
+// maxSegments limits the number of segments in a file. A recorder writes at most two.
 const maxSegments = 16
 
 func (p *parser) recording() *Recording {
@@ -135,7 +135,7 @@ func (p *parser) recording() *Recording {
 	return r
 }
 
-// minRecord is the least that a record takes.
+// minRecord is the minimum size of an encoded record.
 const minRecord = 1 + 1 + 1
 
 func (p *parser) segment() Segment {

@@ -9,39 +9,38 @@ import (
 	"time"
 )
 
-// Bounds of a recorder.
+// Size limits.
 const (
-	// DefaultSegment is the size at which a segment is full, in bytes of events.
+	// DefaultSegment is the default size of a segment, in bytes of events.
 	DefaultSegment = 4 << 20
-	// MinSegment is the least size of a segment.
+	// MinSegment is the minimum size of a segment.
 	MinSegment = 4 << 10
-	// MaxFile bounds a file that is read.
+	// MaxFile is the maximum size of a file that can be read.
 	MaxFile = 256 << 20
 )
 
-// A Header tells what was recorded.
+// A Header describes a recording.
 type Header struct {
-	Cores   string // what was recorded, "messaging"
-	Layout  uint32 // of the cores' state and of their events: others cannot be read
+	Cores   string // name of the recorded cores, such as "messaging"
+	Layout  uint32 // checksum of the state and event types, which a reader must match
 	Node    uint32
-	Program string    // that recorded; another build may replay differently
-	Wall    time.Time // of the dump
-	Why     string    // what the dump was made for
+	Program string    // the program that recorded; other builds may replay differently
+	Wall    time.Time // time of the dump
+	Why     string    // reason for the dump
 }
 
-// A Recorder keeps the newest events of one core. It is not safe for concurrent
-// use: it belongs to the goroutine that owns the core. A nil Recorder records
-// nothing.
+// A Recorder keeps the most recent events of one core. It is not safe for concurrent
+// use and belongs to the goroutine that owns the core. A nil Recorder records nothing.
 type Recorder struct {
 	size     int
 	old, new segment
 	began    bool
-	head     []byte // memory for an event
+	head     []byte // scratch buffer for encoding an event
 }
 
-// A segment in memory: the encoded records behind the state.
+// A segment holds a state snapshot and the encoded records that follow it.
 type segment struct {
-	at      time.Duration // of the state, and of the first record's difference
+	at      time.Duration // time of the snapshot; the first record's time is relative to it
 	last    time.Duration
 	state   []byte
 	records []byte
@@ -50,18 +49,17 @@ type segment struct {
 	count   uint64
 }
 
-// A kept body is not copied: it belongs between the records before it and those
-// behind.
+// A kept is an event body that is referenced instead of copied into records.
 type kept struct {
-	at   int // in records
+	at   int // offset in records where the body belongs
 	body []byte
 }
 
-// leastKept is the size from which a body is kept rather than copied.
+// leastKept is the size from which a body is referenced instead of copied.
 const leastKept = 256
 
-// New makes a recorder whose segments are full at size bytes, at least
-// MinSegment; 0 is DefaultSegment.
+// New creates a recorder whose segments hold size bytes, but at least MinSegment. A
+// size of 0 selects DefaultSegment.
 func New(size int) *Recorder {
 	if size == 0 {
 		size = DefaultSegment
@@ -69,26 +67,26 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// stateShare is how many times as large as its state a segment gets at least,
-// so that a core with much in its queues is not copied all the time; but no more
-// than twice its size, or a burst of large messages would be kept for hours.
+// A segment grows to at least stateShare times the size of its snapshot, so that a core
+// with full queues is not copied constantly. It never grows beyond maxGrowth times the
+// configured size, or a burst of large messages would stay in memory for hours.
 const (
 	stateShare = 4
 	maxGrowth  = 2
 )
 
-// Due tells whether the core's state is wanted, by Begin, before the next event.
+// Due reports whether the caller must call Begin before the next event.
 func (r *Recorder) Due() bool {
 	return r != nil && (!r.began || r.new.size >= min(max(r.size, stateShare*len(r.new.state)), maxGrowth*r.size))
 }
 
-// Begin starts a segment. appendState adds the core's state to a slice.
+// Begin starts a segment. appendState appends the core's state to a slice.
 func (r *Recorder) Begin(now time.Duration, appendState func([]byte) []byte) {
 	if r == nil {
 		return
 	}
 	r.began = true
-	r.old, r.new = r.new, r.old // the older one's memory is used again
+	r.old, r.new = r.new, r.old // reuse the buffers of the older segment
 	s := &r.new
 	s.at, s.last, s.count = now, now, 0
 	s.state = appendState(r.reuse(s.state))
@@ -97,8 +95,8 @@ func (r *Recorder) Begin(now time.Duration, appendState func([]byte) []byte) {
 	s.bodies = s.bodies[:0]
 }
 
-// maxSlack is how many times larger than a segment a buffer may be that is kept
-// for the next one: a single huge message must not stay for ever.
+// maxSlack limits the capacity of a reused buffer to this multiple of the segment size,
+// so that the memory of one huge message is eventually freed.
 const maxSlack = 4
 
 func (r *Recorder) reuse(b []byte) []byte {
@@ -108,9 +106,9 @@ func (r *Recorder) reuse(b []byte) []byte {
 	return b[:0]
 }
 
-// Event records an event that the core has answered. Its form is what appendEvent
-// adds to a slice and the body that it returns, which follows; the body is kept
-// and must not change any more.
+// Event records an event that the core has processed. appendEvent appends the head of
+// the encoded event to a slice, and returns it with the body that follows. The recorder
+// may retain the body, so it must not be modified.
 func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body []byte), sum uint32) {
 	if r == nil || !r.began {
 		return
@@ -118,7 +116,7 @@ func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body
 	s := &r.new
 	before := len(s.records)
 	head, body := appendEvent(r.head[:0])
-	// The clock may go back a little between events: a signed difference.
+	// The difference is signed, because the clock may go back slightly between events.
 	b := binary.AppendVarint(s.records, int64(now-s.last))
 	b = binary.AppendUvarint(b, uint64(sum))
 	b = binary.AppendUvarint(b, uint64(len(head)+len(body)))
@@ -135,7 +133,7 @@ func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body
 	s.count++
 }
 
-// appendRecords adds a segment's records with their bodies to b.
+// appendRecords appends a segment's records, including their bodies, to b.
 func (s *segment) appendRecords(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(s.size))
 	from := 0
@@ -146,7 +144,7 @@ func (s *segment) appendRecords(b []byte) []byte {
 	return append(b, s.records[from:]...)
 }
 
-// Span gives how far back the recording goes and how many events it holds.
+// Span returns the start time of the recording and the number of events in it.
 func (r *Recorder) Span() (from time.Duration, events uint64) {
 	if r == nil || !r.began {
 		return 0, 0
@@ -157,7 +155,7 @@ func (r *Recorder) Span() (from time.Duration, events uint64) {
 	return r.new.at, r.new.count
 }
 
-// magic begins a file; the version of its form follows.
+// A file starts with magic, followed by the format version.
 var (
 	magic   = []byte("QRREC\x00")
 	version = []byte("2\n")
@@ -165,7 +163,7 @@ var (
 
 var table = crc32.MakeTable(crc32.Castagnoli)
 
-// Dump gives the bytes of a file. final is the core's state now.
+// Dump returns the content of a recording file. final is the core's current state.
 func (r *Recorder) Dump(h Header, final []byte) []byte {
 	var segments []*segment
 	if r != nil && r.began {

@@ -21,13 +21,13 @@ func state(s string) func([]byte) []byte {
 	return func(b []byte) []byte { return append(b, s...) }
 }
 
-// event is the form of an event with a body.
+// event returns an encoder for an event with a body.
 func event(head, body string) func([]byte) ([]byte, []byte) {
 	return func(b []byte) ([]byte, []byte) { return append(b, head...), []byte(body) }
 }
 
-// The last events stay, in order, with their times; a file has the state that
-// was true before the first of them.
+// The most recent events must be kept in order with their times, together with the
+// state before the first of them.
 func TestARecordingHoldsTheNewestEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := New(MinSegment)
@@ -79,7 +79,7 @@ func TestARecordingHoldsTheNewestEvents(t *testing.T) {
 func TestANilRecorderRecordsNothing(t *testing.T) {
 	var r *Recorder
 	if r.Due() {
-		t.Error("it wants a state")
+		t.Error("Due returned true")
 	}
 	r.Event(0, nil, 0)
 	if _, n := r.Span(); n != 0 {
@@ -99,8 +99,8 @@ func sample() []byte {
 	return r.Dump(Header{Cores: "ring", Node: 1, Program: "p", Why: "w"}, []byte("final"))
 }
 
-// Whichever byte is changed, and wherever the file ends, it is refused.
-func TestAChangedOrCutFileIsRefused(t *testing.T) {
+// A file must be rejected if any byte is changed or if it is truncated at any point.
+func TestCorruptOrTruncatedFileIsRejected(t *testing.T) {
 	good := sample()
 	for i := range good {
 		for _, mask := range []byte{1, 0x80, 0xff} {
@@ -122,7 +122,7 @@ func TestAChangedOrCutFileIsRefused(t *testing.T) {
 	}
 }
 
-// Nor does a program guess what the recording of another version means.
+// A recording in another format version must be rejected rather than misread.
 func TestARecordingOfAnotherVersionIsRefused(t *testing.T) {
 	old := sample()
 	old[len(magic)]--
@@ -132,8 +132,9 @@ func TestARecordingOfAnotherVersionIsRefused(t *testing.T) {
 	}
 }
 
-// A huge message is recorded, and its memory is given back when it is past.
-func TestAHugeEventDoesNotStayForEver(t *testing.T) {
+// A huge message must be recorded, and its memory must be freed when its segment is
+// dropped.
+func TestHugeEventIsEventuallyFreed(t *testing.T) {
 	r := New(MinSegment)
 	huge := make([]byte, 100*MinSegment)
 	add := func(now time.Duration, b []byte) {
@@ -174,7 +175,7 @@ func BenchmarkEvent(b *testing.B) {
 	}
 }
 
-func TestALargeStateDoesNotMakeASegmentGrowWithoutEnd(t *testing.T) {
+func TestSegmentGrowthIsBoundedWithLargeState(t *testing.T) {
 	r := New(MinSegment)
 	r.Begin(0, func(b []byte) []byte { return append(b, make([]byte, 100*MinSegment)...) })
 	events := 0

@@ -1,34 +1,33 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package reload is the pure core of a change of the configuration that happens
-// on all nodes of the ring or on none.
+// Package reload changes the configuration atomically, on all nodes of the ring or on
+// none. It is a pure state machine.
 //
-// # One round
+// # Rounds
 //
-// A node is asked to reload. It reads its own file and multicasts Prepare, with
-// what its file says about the whole cluster. Each member, at the delivery of
-// Prepare, reads and checks its own file and multicasts its Vote: the digest of
-// what the file says, and all faults. The round is decided where the last
-// member's vote stands in the total order: every member counts the same votes at
-// the same place, so there is no third message, and the death of the node that
-// was asked leaves nobody in doubt. All files valid and equal: [Commit] on all.
-// Otherwise [Drop] on all, with every node's reasons in the answer.
+// The node that is asked to reload (the origin) reads its configuration file and
+// multicasts Prepare with the file's cluster-wide settings. When Prepare is delivered,
+// each member reads and validates its own file and multicasts a Vote with the digest of
+// its settings and any errors. The round is decided when the last vote is delivered.
+// All members count the same votes at the same point in the total order, so no third
+// message is needed, and a crash of the origin leaves no member in doubt. If all files
+// are valid and equal, every member emits [Commit]. Otherwise every member emits
+// [Drop], and the origin's answer lists each node's errors.
 //
-// What a node must be able to do before others may count on it (take a new key,
-// listen at a new address) it does before its vote: a commit proves that all
-// nodes can.
+// Before it votes, a node prepares everything that the others will rely on, such as
+// accepting a new key or listening on a new address. A commit therefore proves that all
+// nodes are ready.
 //
-// # The ring changes
+// # Ring changes
 //
-// A round lives within one configuration of the ring and dies with it: messages
-// of a round name the configuration, and none counts in another. So after a
-// change nobody commits late. One gap is left, and no protocol closes it: a node
-// that parts from the others right where the decisive vote is delivered may not
-// have it. Each committed change therefore has a number, which nodes tell each
-// other with the digest whenever they meet ([Stamp]); one that is behind reads
-// its file again and follows if that is the change it missed ([Behind]), and
-// says so in the log if it is not ([Differs]).
+// A round belongs to one ring and is aborted when that ring ends. Its messages carry
+// the ring ID and are ignored on any other ring, so no node commits late. One gap
+// remains that no protocol can close: a node that is partitioned just as the deciding
+// vote is delivered may miss it. Committed changes are therefore numbered, and nodes
+// exchange their number and digest ([Stamp]) whenever they form a ring. A node that is
+// behind rereads its file ([Behind]). It applies the file if that is the change it
+// missed, and logs a warning otherwise ([Differs]).
 //
-// The package reads no file and keeps no time: its shell does both.
+// The package does not read files or keep time. Its shell does both.
 package reload

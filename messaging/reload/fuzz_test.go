@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// FuzzDeliver lets node 1 of three hear messages that the others may not send. An
-// input has four bytes for each: sender, kind, round, digest (0 for a fault). A
-// change is carried out only if this node has voted for it and all votes are equal.
+// FuzzDeliver delivers arbitrary messages to node 1 of three. Each message takes four
+// bytes of input: sender, kind, round and digest (0 for an invalid file). A change may
+// be committed only if all nodes, including this one, voted for the same digest.
 func FuzzDeliver(f *testing.F) {
 	f.Add([]byte{2, 1, 2, 7, 1, 2, 2, 7, 2, 2, 2, 7, 3, 2, 2, 7})
 	f.Add([]byte{1, 1, 1, 7, 1, 2, 1, 7, 2, 2, 1, 7, 3, 2, 1, 8})
@@ -37,7 +37,7 @@ func FuzzDeliver(f *testing.F) {
 			}
 			for _, a := range c.Deliver(from, m) {
 				if _, ok := a.(*Commit); ok && (votes[1] == 0 || votes[1] != votes[2] || votes[1] != votes[3]) {
-					t.Fatalf("a change is carried out though the votes are %v", votes)
+					t.Fatalf("a change was committed although the votes are %v", votes)
 				}
 			}
 			if c.open != open {

@@ -13,37 +13,37 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of what a vote says.
+// Limits on the errors in a vote.
 const (
-	MaxFaults = 32  // of one node
-	MaxFault  = 512 // bytes of one fault
+	MaxFaults = 32  // errors per node
+	MaxFault  = 512 // bytes per error
 )
 
-// Errors of a reload, besides [messaging.ErrRefused]. All mean that nothing was
-// changed on any node.
+// Errors of a reload, in addition to [messaging.ErrRefused]. All of them mean that
+// nothing was changed on any node.
 var (
-	// ErrBusy: another reload is under way.
+	// ErrBusy indicates that another reload is in progress.
 	ErrBusy = fmt.Errorf("%w: another reload is under way", messaging.ErrAgain)
-	// ErrRing: the membership changed, or is changing.
+	// ErrRing indicates that the membership changed or is changing.
 	ErrRing = fmt.Errorf("%w: the membership changed meanwhile, nothing was changed", messaging.ErrAgain)
-	// ErrTime: a node did not answer.
-	ErrTime = fmt.Errorf("%w: patience ended", messaging.ErrRefused)
+	// ErrTime indicates that a node did not answer in time.
+	ErrTime = fmt.Errorf("%w: timed out", messaging.ErrRefused)
 )
 
-// A Digest stands for what a file says about the whole cluster.
+// A Digest is a hash of the cluster-wide settings in a configuration file.
 type Digest [32]byte
 
-// String gives the first bytes, for logs.
+// String returns the first bytes, for logs.
 func (d Digest) String() string { return hex.EncodeToString(d[:4]) }
 
-// A Stamp says which configuration a node runs: how many changes ago it was read
-// first, and its digest.
+// A Stamp identifies the configuration that a node is running, by the number of
+// committed changes and its digest.
 type Stamp struct {
 	Number uint64
 	Digest []byte
 }
 
-// A Kind tells messages apart.
+// A Kind is the type of a Message.
 type Kind uint8
 
 // The kinds of messages.
@@ -53,8 +53,8 @@ const (
 	Cancel  Kind = 3
 )
 
-// A Round names one attempt: who was asked, its count, and the configuration of
-// the ring in which it lives.
+// A Round identifies one reload attempt by its origin, the origin's attempt counter and
+// the ring ID.
 type Round struct {
 	Origin messaging.NodeID
 	Count  uint64
@@ -66,56 +66,56 @@ type Round struct {
 type Message struct {
 	Kind   Kind
 	Round  Round
-	Digest []byte   // of Prepare and Vote; empty where the file is not valid
-	Faults []string // of Vote
-	// Text is what the origin's file says, so that others can name what differs.
-	// It is empty where it would be too long.
+	Digest []byte   // for Prepare and Vote; empty if the file is invalid
+	Faults []string // errors in the file, for Vote
+	// Text holds the origin's settings, so that other nodes can report what differs. It
+	// is empty if it would be too long.
 	Text []byte
 }
 
-// A Result is what the shell found in the node's own file.
+// A Result is the outcome of reading this node's configuration file.
 type Result struct {
 	Digest Digest
-	Faults []string // empty where the file is valid
+	Faults []string // empty if the file is valid
 	Text   []byte
 }
 
 // An Action is one output of the core.
 type Action interface{ action() }
 
-// Read asks for the node's own file; the answer is [Core.Read]. Theirs is the
-// origin's Text, empty at the origin itself: where the digests differ the faults
-// should tell what does.
+// Read asks the shell to read this node's file and call [Core.Read]. Theirs is the
+// origin's Text, and is empty on the origin itself. If the digests differ, the result's
+// Faults should describe the difference.
 type Read struct {
 	Round  Round
 	Theirs []byte
-	Digest []byte // of the origin; empty where its file is not valid
+	Digest []byte // the origin's digest; empty if its file is invalid
 }
 
-// Submit asks to multicast a message in the total order.
+// Submit asks the shell to multicast a message in the total order.
 type Submit struct{ Message Message }
 
-// Commit applies what was read last: the round, or the catching up, is done.
+// Commit applies the configuration that was read last. It ends a round or a catch-up.
 type Commit struct{ Number uint64 }
 
-// Drop forgets what was read last.
+// Drop discards the configuration that was read last.
 type Drop struct{ Reasons []string }
 
-// Answer ends the call that began the round.
+// Answer completes the call that started the round.
 type Answer struct{ Err error }
 
-// Behind asks to read the file because the others run a newer configuration;
-// the answer is [Core.Follow].
+// Behind asks the shell to read the file and call [Core.Follow], because other nodes
+// run a newer configuration.
 type Behind struct {
 	Node  messaging.NodeID
 	Stamp Stamp
 }
 
-// Differs reports that this node runs another configuration than one of its
-// peers and cannot help it.
+// Differs reports that this node's configuration differs from a peer's and that it
+// cannot catch up.
 type Differs struct{ Node messaging.NodeID }
 
-// Patience asks to call [Core.Expired] for the round after a while.
+// Patience starts the round's timeout. When it expires, the shell calls [Core.Expired].
 type Patience struct{ Round Round }
 
 func (*Read) action()     {}
@@ -127,31 +127,31 @@ func (*Behind) action()   {}
 func (*Differs) action()  {}
 func (*Patience) action() {}
 
-// A Core is one node's part. It is not safe for concurrent use.
+// A Core is the reload state of one node. It is not safe for concurrent use.
 type Core struct {
 	self    messaging.NodeID
 	stamp   Stamp
-	high    uint64 // highest number of the members
+	high    uint64 // highest Stamp.Number among the members
 	ring    messaging.RingID
 	members []messaging.NodeID // empty while the ring changes
 	count   uint64
 
-	asked *Round // what a local caller waits for
-	own   Result // what this node read for it
-	open  *Round // prepared on all members
+	asked *Round // the round that a local caller is waiting for
+	own   Result // this node's file, as read for asked
+	open  *Round // the round whose Prepare has been delivered
 	votes map[messaging.NodeID]Message
-	catch *Stamp // read again for this
+	catch *Stamp // the configuration that this node is catching up with
 }
 
-// New makes the core of a node that runs a configuration with that digest.
+// New creates the core for a node whose running configuration has the given digest.
 func New(self messaging.NodeID, running Digest) *Core {
 	return &Core{self: self, stamp: Stamp{Digest: running[:]}}
 }
 
-// Stamp is what this node tells the others.
+// Stamp returns the stamp that this node announces to the others.
 func (c *Core) Stamp() Stamp { return c.stamp }
 
-// Ask begins a round for a local caller.
+// Ask starts a round for a local caller.
 func (c *Core) Ask() []Action {
 	switch {
 	case c.asked != nil || c.open != nil || c.catch != nil:
@@ -164,13 +164,13 @@ func (c *Core) Ask() []Action {
 	return []Action{&Read{Round: *c.asked}}
 }
 
-// Wants tells whether a file read for the round is still of use. The shell
-// prepares what it read only then, and hands it over with [Core.Read].
+// Wants reports whether the round still needs this node's file. Only then should the
+// shell stage the configuration and call [Core.Read].
 func (c *Core) Wants(r Round) bool {
 	return c.open != nil && *c.open == r && !c.voted(c.self) || c.open == nil && c.asked != nil && *c.asked == r
 }
 
-// Read takes what the shell found in the node's own file.
+// Read handles the result of reading this node's file.
 func (c *Core) Read(r Round, res Result) []Action {
 	switch {
 	case !c.Wants(r):
@@ -197,10 +197,10 @@ func vote(r Round, res Result) Message {
 	return m
 }
 
-// Deliver takes one ordered message.
+// Deliver handles one message in the total order.
 func (c *Core) Deliver(from messaging.NodeID, m Message) []Action {
 	if m.Round.Rep != c.ring.Rep || m.Round.Seq != c.ring.Seq || !slices.Contains(c.members, from) {
-		return nil // of a configuration that is gone: it counts nowhere
+		return nil // the message belongs to an earlier ring
 	}
 	switch m.Kind {
 	case Prepare:
@@ -222,7 +222,7 @@ func (c *Core) Deliver(from messaging.NodeID, m Message) []Action {
 	return nil
 }
 
-// prepare opens a round, at all members alike.
+// prepare opens a round. All members do so at the same point.
 func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
 	if from != m.Round.Origin {
 		return nil
@@ -235,13 +235,13 @@ func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
 		c.asked = nil
 		return []Action{&Answer{ErrBusy}}
 	}
-	c.catch = nil // the round brings what was missed
+	c.catch = nil // the round replaces the catch-up
 	c.open, c.votes = &m.Round, map[messaging.NodeID]Message{}
 	if mine {
 		return []Action{&Submit{vote(m.Round, c.own)}}
 	}
 	out := []Action{&Read{Round: m.Round, Theirs: m.Text, Digest: m.Digest}}
-	if c.asked != nil { // the other one was first
+	if c.asked != nil { // the other node's round came first
 		c.asked = nil
 		out = append(out, &Answer{ErrBusy})
 	}
@@ -263,7 +263,7 @@ func (c *Core) silent() string {
 	return strings.Join(out, ", ")
 }
 
-// decide ends a round in which everybody voted.
+// decide ends a round in which all members have voted.
 func (c *Core) decide() []Action {
 	var reasons []string
 	first := c.votes[c.open.Origin]
@@ -290,7 +290,7 @@ func (c *Core) decide() []Action {
 	return out
 }
 
-// end gives a round up.
+// end aborts a round.
 func (c *Core) end(err error, reasons []string) []Action {
 	if reasons == nil {
 		reasons = []string{err.Error()}
@@ -307,29 +307,29 @@ func (c *Core) end(err error, reasons []string) []Action {
 	return out
 }
 
-// Expired tells that the patience with a round is at its end.
+// Expired handles the timeout of a round.
 func (c *Core) Expired(r Round) []Action {
 	switch {
 	case c.open != nil && *c.open == r:
 		return []Action{&Submit{Message{Kind: Cancel, Round: r}}}
 	case c.asked != nil && *c.asked == r:
-		// Its Prepare may still be on its way: the Cancel that follows ends the
-		// round that it opens.
+		// The Prepare may still be in flight. If so, the Cancel that follows it ends
+		// the round.
 		c.asked = nil
-		return []Action{&Submit{Message{Kind: Cancel, Round: r}}, &Drop{}, &Answer{fmt.Errorf("%w: the ring took no message", ErrTime)}}
+		return []Action{&Submit{Message{Kind: Cancel, Round: r}}, &Drop{}, &Answer{fmt.Errorf("%w: the ring did not deliver the request", ErrTime)}}
 	}
 	return nil
 }
 
-// Changing tells that the ring has a new configuration that is not synchronised
-// yet: an open round is over.
+// Changing reports a new ring that has not been synchronized yet. It aborts any open
+// round.
 func (c *Core) Changing(ring messaging.RingID) []Action {
 	c.ring, c.members = ring, nil
 	return c.end(ErrRing, nil)
 }
 
-// Synced tells that the configuration of the ring is in force, and what each
-// member told.
+// Synced reports that the ring is synchronized, with the stamp that each member
+// announced.
 func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps map[messaging.NodeID]Stamp) []Action {
 	c.ring, c.members = ring, slices.Sorted(slices.Values(members))
 	best, at := c.stamp, c.self
@@ -354,15 +354,15 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// Catching tells whether the answer to b is still of use.
+// Catching reports whether the catch-up requested by b is still needed.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }
 
-// Follow takes the file that was read because this node is behind.
+// Follow handles the result of reading the file for a Behind action.
 func (c *Core) Follow(b Behind, res Result) []Action {
 	if !c.Catching(b) {
-		return nil // a round, or another configuration, came between
+		return nil // a round or a ring change intervened
 	}
 	c.catch = nil
 	if len(res.Faults) > 0 || !bytes.Equal(res.Digest[:], b.Stamp.Digest) {
@@ -372,5 +372,5 @@ func (c *Core) Follow(b Behind, res Result) []Action {
 	return []Action{&Commit{b.Stamp.Number}}
 }
 
-// Open tells whether a round is under way here, for the map.
+// Open reports whether a round is in progress on this node.
 func (c *Core) Open() bool { return c.open != nil || c.asked != nil }

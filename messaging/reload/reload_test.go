@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A cluster is a number of cores and the total order between them.
+// A cluster is a set of cores connected by a totally ordered queue.
 type cluster struct {
 	cores   map[messaging.NodeID]*Core
 	ring    map[messaging.NodeID]messaging.RingID
@@ -54,7 +54,7 @@ func name(d Digest) string { return word(d[:]) }
 
 func word(d []byte) string { return strings.TrimRight(string(d), "\x00") }
 
-// act notes what one node's core wants.
+// act executes and logs the actions of one node's core.
 func (c *cluster) act(id messaging.NodeID, as []Action) {
 	p := func(format string, args ...any) {
 		fmt.Fprintf(&c.out, "%d: "+format+"\n", append([]any{id}, args...)...)
@@ -101,7 +101,7 @@ func (c *cluster) install(ring messaging.RingID, members []messaging.NodeID) {
 	}
 }
 
-// read gives a node its file.
+// read completes a node's pending file read with res.
 func (c *cluster) read(id messaging.NodeID, res Result) {
 	if r := c.reads[id]; r != nil {
 		delete(c.reads, id)
@@ -118,8 +118,8 @@ func (c *cluster) read(id messaging.NodeID, res Result) {
 	}
 }
 
-// deliver hands the oldest message to the nodes of its sender's ring, or only
-// to some.
+// deliver delivers the oldest message to the nodes on its sender's ring. If only is not
+// nil, it delivers to just those nodes.
 func (c *cluster) deliver(only []messaging.NodeID) {
 	if len(c.queue) == 0 {
 		c.out.WriteString("no message\n")
@@ -150,7 +150,7 @@ func ids(t *testing.T, d *datadriven.TestData, key string) []messaging.NodeID {
 	return out
 }
 
-// TestRounds runs the commands of testdata; see the files.
+// TestRounds runs the scripts in testdata/cases.
 func TestRounds(t *testing.T) {
 	datadriven.Walk(t, "testdata/cases", func(t *testing.T, path string) {
 		var c *cluster
@@ -186,7 +186,7 @@ func TestRounds(t *testing.T) {
 				for _, id := range nodes {
 					c.read(id, res)
 				}
-			case "restart": // with another file
+			case "restart": // with a different file
 				var digest string
 				d.ScanArgs(t, "digest", &digest)
 				for _, id := range nodes {
@@ -210,9 +210,8 @@ func TestRounds(t *testing.T) {
 	})
 }
 
-// TestAllOrNone: whatever happens within one configuration of the ring, all its
-// members run the same configuration after each delivery, a node that did not
-// vote for it does not run it, and nobody stays in a round for ever.
+// After each delivery, all members of a ring must run the same configuration, and no
+// node may stay in a round forever.
 func TestAllOrNone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "nodes")
@@ -251,12 +250,12 @@ func TestAllOrNone(t *testing.T) {
 					delete(c.waiting, id)
 					c.act(id, c.cores[id].Expired(w.Round))
 				}
-			case 8: // the same members, a new ring: an open round dies
+			case 8: // a new ring with the same members aborts an open round
 				seq++
 				c.install(messaging.RingID{Rep: 1, Seq: seq}, all)
 			}
 		}
-		// The end: everything is delivered, everybody's patience ends.
+		// Finally, deliver all messages and fire all timeouts.
 		for _, id := range all {
 			if c.reads[id] != nil {
 				c.read(id, Result{Digest: digestOf("z")})
@@ -279,7 +278,7 @@ func TestAllOrNone(t *testing.T) {
 		}
 		for _, id := range all {
 			if c.cores[id].Open() {
-				t.Fatalf("node %d is in a round for ever:\n%s", id, c.out.String())
+				t.Fatalf("node %d is stuck in a round:\n%s", id, c.out.String())
 			}
 		}
 	})

@@ -19,25 +19,26 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// A Bus is what is served: a bus with its administration.
+// A Bus is the interface that the server exposes: a bus and its administrative
+// operations.
 type Bus interface {
 	messaging.Bus
 	messaging.Admin
 }
 
-// A batcher is a group that can give several events at once.
+// A batcher is a group that can return several events at once.
 type batcher interface {
 	NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error)
 }
 
-// Bounds of one batch of deliveries.
+// Limits on one batch of deliveries.
 const (
 	batchEvents = 256
 	batchBytes  = wire.MaxPart
 )
 
-// Methods says who may call what. Looking is for the group of the operators;
-// changing votes and stopping the node is for root.
+// Methods returns the access level that each method requires. Operators may read the
+// status, but changing votes or stopping the node requires root.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		pb.Bus_Join_FullMethodName:             ipc.AccessWrite,
@@ -58,7 +59,7 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// New returns a gRPC server; open makes a client of the engine for a process.
+// New returns a gRPC server. open creates a client of the engine for a process.
 func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log, options...)
 	pb.RegisterBusServer(s, &service{open: open, shared: open(0), administers: s.Administers})
@@ -68,7 +69,7 @@ func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ip
 type service struct {
 	pb.UnimplementedBusServer
 	open   func(pid uint32) Bus
-	shared Bus // for calls that join nothing
+	shared Bus // for calls that do not join a group
 	// administers reports whether the caller is root or the daemons' user.
 	administers func(ctx context.Context) bool
 }
@@ -84,7 +85,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 		return fmt.Errorf("%w: the first request must join", messaging.ErrInvalid)
 	}
 	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords) && !s.administers(stream.Context()) {
-		return status.Errorf(codes.PermissionDenied, "messaging: group %q is the cluster's own, only root and user %s may join it", name, ipc.UserName)
+		return status.Errorf(codes.PermissionDenied, "messaging: group %q is reserved for the cluster; only root and user %s may join it", name, ipc.UserName)
 	}
 	var pid uint32
 	if cred, ok := ipc.PeerCred(stream.Context()); ok && cred.PID > 0 {
@@ -101,7 +102,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	if err := stream.Send(&pb.JoinResponse{Self: wire.FromMember(g.Self())}); err != nil {
 		return err
 	}
-	// The reader ends with the stream, at the latest when this function returns.
+	// This goroutine ends with the stream, at the latest when this function returns.
 	ms := newMemberStream(stream)
 	go func() { cancel(serveRequests(ctx, ms, g)) }()
 	err = serveEvents(ctx, ms, g)
@@ -111,10 +112,10 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	return err
 }
 
-// errLeft ends a stream whose member left on purpose.
+// errLeft ends the stream of a member that asked to leave.
 var errLeft = fmt.Errorf("server: left: %w", messaging.ErrClosed)
 
-// A memberStream carries what a member sends and is delivered.
+// A memberStream carries a member's requests and deliveries.
 type memberStream struct {
 	grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinResponse]
 	direct bool // messages are encoded by package wire
@@ -125,8 +126,8 @@ func newMemberStream(s grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinResponse]
 	return memberStream{s, ok && ipc.IsDirect(g.ServerStream)}
 }
 
-// A request is one that is read into memory of the pool. Nobody keeps its body:
-// multicast messages are copies.
+// A request is read into a pooled buffer. That is safe because Multicast copies the
+// body.
 type request struct {
 	wire.Request
 	ipc.Memory
@@ -149,8 +150,8 @@ func (s memberStream) deliver(ds wire.Deliveries) error {
 	return s.Send(ds.Proto())
 }
 
-// serveRequests multicasts what the client sends, in order; it returns why that
-// ended.
+// serveRequests multicasts the client's messages in order. It returns the error that
+// ended the loop.
 func serveRequests(ctx context.Context, stream memberStream, g messaging.Group) error {
 	var parts []byte
 	var r request
@@ -186,7 +187,7 @@ func serveRequests(ctx context.Context, stream memberStream, g messaging.Group) 
 	}
 }
 
-// serveEvents sends what the group delivers.
+// serveEvents sends the group's events to the client.
 func serveEvents(ctx context.Context, stream memberStream, g messaging.Group) error {
 	for {
 		evs, err := nextEvents(ctx, g)
@@ -215,7 +216,7 @@ func nextEvents(ctx context.Context, g messaging.Group) ([]messaging.Event, erro
 	return []messaging.Event{ev}, err
 }
 
-// fit tells how many events go into one response.
+// fit returns how many events fit in one response.
 func fit(ds wire.Deliveries) int {
 	size := 0
 	for i, d := range ds {
@@ -245,7 +246,7 @@ func (s *service) WatchQuorum(_ *pb.WatchQuorumRequest, stream grpc.ServerStream
 	}
 }
 
-// Status answers with the node's status.
+// Status returns the node's status.
 func (s *service) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
 	st, err := s.shared.Status(ctx)
 	if err != nil {
@@ -254,7 +255,7 @@ func (s *service) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusRe
 	return wire.FromStatus(st), nil
 }
 
-// Cmap answers with keys.
+// Cmap returns the keys with a prefix.
 func (s *service) Cmap(ctx context.Context, req *pb.CmapRequest) (*pb.CmapResponse, error) {
 	entries, err := s.shared.Cmap(ctx, req.GetPrefix())
 	if err != nil {
@@ -282,7 +283,7 @@ func (s *service) SetVotes(ctx context.Context, req *pb.SetVotesRequest) (*pb.Se
 	return &pb.SetVotesResponse{}, s.shared.SetVotes(ctx, messaging.NodeID(req.GetNode()), req.GetVotes())
 }
 
-// Groups answers with the groups.
+// Groups returns the groups and their members.
 func (s *service) Groups(ctx context.Context, _ *pb.GroupsRequest) (*pb.GroupsResponse, error) {
 	gs, err := s.shared.Groups(ctx)
 	if err != nil {
@@ -291,7 +292,7 @@ func (s *service) Groups(ctx context.Context, _ *pb.GroupsRequest) (*pb.GroupsRe
 	return wire.FromGroups(gs), nil
 }
 
-// Reload makes all nodes change to what their files say, or none.
+// Reload reloads the configuration on all nodes or on none.
 func (s *service) Reload(ctx context.Context, _ *pb.ReloadRequest) (*pb.ReloadResponse, error) {
 	r, err := s.shared.Reload(ctx)
 	if err != nil {
@@ -328,25 +329,25 @@ func (s *service) WatchCmap(req *pb.WatchCmapRequest, stream grpc.ServerStreamin
 	}
 }
 
-// batchChanges bounds the changes of keys in one response.
+// batchChanges limits the number of key changes in one response.
 const batchChanges = 4096
 
-// ClearStats begins counters anew.
+// ClearStats resets counters.
 func (s *service) ClearStats(ctx context.Context, req *pb.ClearStatsRequest) (*pb.ClearStatsResponse, error) {
 	return &pb.ClearStatsResponse{}, s.shared.ClearStats(ctx, req.GetPart())
 }
 
-// KillNode makes another node's daemon end.
+// KillNode makes another node's daemon exit.
 func (s *service) KillNode(ctx context.Context, req *pb.KillNodeRequest) (*pb.KillNodeResponse, error) {
 	return &pb.KillNodeResponse{}, s.shared.KillNode(ctx, messaging.NodeID(req.GetNode()))
 }
 
-// ReopenLogs opens log files anew.
+// ReopenLogs reopens the log files.
 func (s *service) ReopenLogs(ctx context.Context, _ *pb.ReopenLogsRequest) (*pb.ReopenLogsResponse, error) {
 	return &pb.ReopenLogsResponse{}, s.shared.ReopenLogs(ctx)
 }
 
-// Dump writes what was recorded.
+// Dump writes the flight recorder's data to a file.
 func (s *service) Dump(ctx context.Context, _ *pb.DumpRequest) (*pb.DumpResponse, error) {
 	path, err := s.shared.Dump(ctx)
 	return &pb.DumpResponse{Path: path}, err

@@ -16,7 +16,7 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// errJoined ends a join that reached the bus.
+// errJoined is returned by a join that reached the bus.
 var errJoined = errors.New("joined")
 
 type bus struct{ Bus }
@@ -36,9 +36,9 @@ func (j joining) Recv() (*pb.JoinRequest, error) {
 	return &pb.JoinRequest{Step: &pb.JoinRequest_Join{Join: &pb.Join{Group: j.group}}}, nil
 }
 
-// An application that may use process groups has no part in the cluster's own: a
-// member of them reads the configuration, and has the others wait for it.
-func TestTheClustersGroupsAreForItsAdministrators(t *testing.T) {
+// An application that may use process groups must not join the cluster's own groups.
+// Their members can read the configuration and make the other members wait.
+func TestReservedGroupsRequireAdministrator(t *testing.T) {
 	for _, administers := range []bool{true, false} {
 		s := &service{open: func(uint32) Bus { return bus{} }, administers: func(context.Context) bool { return administers }}
 		for group, own := range map[string]bool{messaging.GroupCIB: true, messaging.GroupController: true, "shop": false, "cib2": false} {

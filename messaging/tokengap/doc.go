@@ -1,18 +1,19 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package tokengap keeps the longest times that a node waited for the token of its
-// ring, and says which token timeout they call for.
+// Package tokengap records the longest times that a node has waited for the token and
+// recommends a token timeout based on them.
 //
-// A [Record] is fed by the engine with its own monotonic time. It has no clock, and
-// keeps one gap for each of the last hours beside the longest of all.
+// The engine feeds a [Record] with monotonic timestamps; the package has no clock of
+// its own. A Record keeps the longest gap overall and the longest gap in each recent
+// hour.
 //
-// # How long the timeout should be
+// # Choosing the timeout
 //
-// [Least] is twice the longest gap, and a timeout below one and a half times of it is
-// [Short]: the rule that Linux-HA gave for heartbeat's deadtime, which is the same
-// trade (its FAQ, on heavy load). What was seen in some weeks is not
-// the worst that there is, and a longer timeout costs as much at each real death. The
-// distance between the two factors also keeps advice that was followed from being given
-// again: an idle ring rests longer with a longer timeout, which makes all gaps longer.
+// [Least] recommends twice the longest gap, and [Short] warns about a timeout below 1.5
+// times that gap. This is the rule that the Linux-HA FAQ gives for heartbeat's deadtime
+// under heavy load, which involves the same trade-off: a few weeks of observation do
+// not show the worst case, but a longer timeout delays the detection of every real
+// failure. The margin between the two factors also prevents repeated advice. A longer
+// timeout makes an idle ring hold the token longer, which lengthens all gaps.
 package tokengap

@@ -5,24 +5,24 @@ package tokengap
 
 import "time"
 
-// Hours is how many hours have a longest gap of their own.
+// Hours is the number of hours for which the longest gap is kept separately.
 const Hours = 24
 
-// A Gap is a time without the token, and when it ended.
+// A Gap is a period without the token: its length and the time at which it ended.
 type Gap struct{ Length, End time.Duration }
 
-// A Record has the longest gaps of a node. The zero value is ready.
+// A Record tracks the longest token gaps of a node. The zero value is ready to use.
 type Record struct {
-	since   time.Duration // what is before is forgotten
+	since   time.Duration // start of the recording period
 	worst   Gap
-	hours   [Hours]Gap // by the hour in which they ended, modulo Hours
+	hours   [Hours]Gap // indexed by the hour in which the gap ended, modulo Hours
 	last    time.Duration
-	waiting bool          // for the token after the last one
-	broken  time.Duration // the gap in which the ring was given up
-	fresh   time.Duration // the longest since Take
+	waiting bool          // a gap has been in progress since last
+	broken  time.Duration // the gap that caused the ring to be abandoned
+	fresh   time.Duration // the longest gap since the last Take
 }
 
-// Token notes that the ring's token was accepted.
+// Token records that a token was accepted.
 func (r *Record) Token(now time.Duration) {
 	if r.waiting {
 		r.note(now, now-r.last)
@@ -30,8 +30,8 @@ func (r *Record) Token(now time.Duration) {
 	r.last, r.waiting = now, true
 }
 
-// Break notes that the ring is no more; late tells that it was given up because the
-// token did not come.
+// Break records the end of a ring. late indicates that the ring was abandoned because
+// of a token timeout.
 func (r *Record) Break(now time.Duration, late bool) {
 	if r.waiting && late {
 		r.broken = now - r.last
@@ -39,8 +39,9 @@ func (r *Record) Break(now time.Duration, late bool) {
 	r.waiting = false
 }
 
-// Formed notes the next ring. If it has all members of the one before, nobody had
-// died: the token was late for at least as long as it was waited for.
+// Formed records that the next ring was formed. all indicates that it contains every
+// member of the previous ring. In that case no node had died, so the wait that ended
+// the previous ring counts as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.broken > 0 && all {
 		r.note(now, r.broken)
@@ -60,21 +61,21 @@ func (r *Record) note(now, gap time.Duration) {
 
 func hourOf(t time.Duration) int { return int(t / time.Hour) }
 
-// Worst is the longest gap, of no length if there was none.
+// Worst returns the longest gap, or a zero Gap if there was none.
 func (r *Record) Worst() Gap { return r.worst }
 
-// Take gives the longest gap since it was called last.
+// Take returns the longest gap since the previous call.
 func (r *Record) Take() time.Duration {
 	gap := r.fresh
 	r.fresh = 0
 	return gap
 }
 
-// Since is when the record began.
+// Since returns the start of the recording period.
 func (r *Record) Since() time.Duration { return r.since }
 
-// Recent are the longest gaps of the present hour and of those before, the newest
-// first. Hours without any are left out.
+// Recent returns the longest gap of the current hour and of each earlier hour, newest
+// first. Hours without a gap are omitted.
 func (r *Record) Recent(now time.Duration) []Gap {
 	var out []Gap
 	for h := hourOf(now); h >= 0 && h > hourOf(now)-Hours; h-- {
@@ -85,18 +86,18 @@ func (r *Record) Recent(now time.Duration) []Gap {
 	return out
 }
 
-// Clear begins anew.
+// Clear discards all gaps and starts a new recording period.
 func (r *Record) Clear(now time.Duration) {
 	*r = Record{since: now, last: r.last, waiting: r.waiting}
 }
 
-// step is what the advice is rounded up to.
+// step is the multiple to which Least rounds up.
 const step = 50 * time.Millisecond
 
-// Least is the shortest token timeout that leaves room above the longest gap.
+// Least returns the recommended minimum token timeout for the given longest gap.
 func Least(worst time.Duration) time.Duration {
 	return (2*worst + step - 1) / step * step
 }
 
-// Short tells whether a token timeout leaves too little room.
+// Short reports whether a token timeout is too close to the longest gap.
 func Short(token, worst time.Duration) bool { return 2*token < 3*worst }

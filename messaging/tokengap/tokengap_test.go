@@ -12,7 +12,7 @@ import (
 
 const ms = time.Millisecond
 
-func TestWhichTimeoutTheLongestGapCallsFor(t *testing.T) {
+func TestRecommendedTokenTimeout(t *testing.T) {
 	for _, tc := range []struct {
 		token, worst, least time.Duration
 		short               bool
@@ -35,15 +35,15 @@ func TestWhichTimeoutTheLongestGapCallsFor(t *testing.T) {
 	}
 }
 
-// Who follows the advice is not asked for more by the same delays: of each gap the
-// ring's rest grows with the timeout, by the share that it has by default.
-func TestAdviceThatWasFollowedIsNotGivenAgain(t *testing.T) {
+// After the recommendation is applied, the same delays must not trigger it again, even
+// though the default hold time grows with the timeout and lengthens each gap.
+func TestRecommendationIsStableOnceApplied(t *testing.T) {
 	const rest = 0.8 / 4.2
 	for worst := 667 * ms; worst <= 3000*ms; worst += ms {
 		next := Least(worst)
 		then := worst + time.Duration(rest*float64(next-1000*ms))
 		if Short(next, then) {
-			t.Fatalf("a gap of %v asks for a token of %v, and then of %v for more", worst, next, then)
+			t.Fatalf("a gap of %v recommends a token timeout of %v, which is too short for the resulting gap of %v", worst, next, then)
 		}
 	}
 }
@@ -63,7 +63,7 @@ func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
 	if diff := cmp.Diff([]Gap{{100 * ms, at(3, 101*ms)}, {900 * ms, at(1, 901*ms)}, {300 * ms, at(0, 301*ms)}}, r.Recent(at(3, time.Minute))); diff != "" {
 		t.Error(diff)
 	}
-	pair(24, ms, 50*ms) // in the place of hour 0
+	pair(24, ms, 50*ms) // replaces hour 0
 	if diff := cmp.Diff([]Gap{{50 * ms, at(24, 51*ms)}, {100 * ms, at(3, 101*ms)}, {900 * ms, at(1, 901*ms)}}, r.Recent(at(24, time.Minute))); diff != "" {
 		t.Error(diff)
 	}
@@ -82,9 +82,9 @@ func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
 	}
 }
 
-// The time between two rings is no gap, unless the ring was given up for a token that
-// was late, and all its members are there again.
-func TestARingThatWasGivenUpForNothingCounts(t *testing.T) {
+// The time between two rings is not a gap, unless the ring was abandoned because of a
+// late token and all of its members came back.
+func TestSpuriousTokenTimeoutCountsAsGap(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		late, all bool
@@ -97,7 +97,7 @@ func TestARingThatWasGivenUpForNothingCounts(t *testing.T) {
 		var r Record
 		r.Token(5 * ms)
 		r.Break(1005*ms, tc.late)
-		r.Break(1500*ms, tc.late) // a ring that did not come about
+		r.Break(1500*ms, tc.late) // a ring that failed to form
 		r.Formed(2000*ms, tc.all)
 		r.Token(2001 * ms)
 		r.Formed(2002*ms, true)

@@ -15,17 +15,17 @@ import (
 // *ForceGather, *Exclude.
 type Event interface{ event() }
 
-// Start begins the protocol. SavedRingSeq is the highest ring sequence number
-// that this node ever persisted, 0 where there is none. Ring ids must never be
-// used twice: where the file was lost pass something that only grows, such as
-// the wall clock's seconds shifted left by 8. Durable is up to where the shell
-// has stored numbers for this start already, 0 if it has not.
+// Start starts the protocol. SavedRingSeq is the highest ring sequence number that this
+// node has ever persisted, or 0 if there is none. Ring IDs must never be reused, so if
+// the saved number was lost, pass a value that only increases, such as the Unix time
+// shifted left by 8 bits. Durable is the highest number that the shell has already
+// persisted for this start, or 0 if it has persisted none.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
-// Recv is one packet that another node sent. Packet is plaintext: the shell
-// has opened the seal, which also proved From. Packets read in one batch are
-// to be handed over with tokens last (a token may overtake data). The core keeps
-// Packet: it must not change any more.
+// Recv is a packet received from another node. Packet is plaintext: the shell has
+// already decrypted it and authenticated From. Within a batch of packets, the shell
+// should pass tokens last, because a token can overtake data. The core retains Packet,
+// so the caller must not modify it.
 type Recv struct {
 	From   messaging.NodeID
 	Packet []byte
@@ -34,56 +34,57 @@ type Recv struct {
 // Timer is the expiry of a timer that SetTimer started.
 type Timer struct{ ID TimerID }
 
-// Submit queues one message of the application (at most messaging.MaxMessage
-// plus 4 KiB; the core packs and fragments). It is refused by Core.Room before
-// it is submitted: the shell asks first. Body belongs to the core from here on.
+// Submit queues an application message of at most messaging.MaxMessage plus 4 KiB. The
+// core packs and fragments messages as needed. The shell must first check with
+// Core.Room that the message fits in the queue. The core takes ownership of Body.
 type Submit struct {
 	Body []byte
-	// Flow names the sender among those of this node. Messages of one flow keep
-	// their order. A small one may be sent before those of other flows that wait,
-	// if none of its own does: see Core.Quick. Those of flow 0 keep their place.
+	// Flow identifies the local sender. Messages of one flow stay in order. A small
+	// message may overtake queued messages of other flows if its own flow has none
+	// queued; see Core.Quick. Messages of flow 0 never overtake.
 	Flow uint64
-	// Sync marks a message of the synchronisation after a regular
-	// configuration. With Config.HoldForSync such messages go out at once while
-	// others wait for SyncDone; those not yet sent when the next regular
-	// configuration comes are dropped, since they speak of the one before.
+	// Sync marks a message as part of the synchronization that follows a regular
+	// configuration. With Config.HoldForSync, sync messages are sent immediately while
+	// other messages wait for SyncDone. Sync messages that are still queued at the next
+	// regular configuration are stale and are dropped.
 	Sync bool
 }
 
-// SuspectDown is the link layer's evidence that peers are dead: all that are
-// found so at a time, since a node that hears nobody at all must not accuse one
-// peer before another that believes it.
+// SuspectDown reports peers that the link layer considers dead. Peers that went silent
+// together must be reported in one event. Otherwise a node that can no longer receive
+// anything would accuse one peer first, and the other peers would believe it.
 type SuspectDown struct{ Nodes []messaging.NodeID }
 
-// SuspectCleared takes a SuspectDown back, or tells that a node is in reach for
-// the first time: it is then greeted at once. A packet from the node takes a
-// suspicion back too.
+// SuspectCleared withdraws a SuspectDown, or reports that a node is reachable for the
+// first time. The core contacts the node immediately. Any packet from the node also
+// clears the suspicion.
 type SuspectCleared struct{ Node messaging.NodeID }
 
-// Leave announces an orderly departure; afterwards the core does nothing more.
+// Leave announces a clean departure. The core ignores all later events.
 type Leave struct{}
 
-// SyncDone tells that the layer above has finished its synchronisation after
-// the latest regular configuration.
+// SyncDone reports that the layer above has finished synchronizing after the latest
+// regular configuration.
 type SyncDone struct{}
 
-// ForceGather makes an operational ring agree on its membership anew, at an
-// administrator's word.
+// ForceGather makes an operational ring renegotiate its membership, at an
+// administrator's request.
 type ForceGather struct{}
 
-// Exclude makes an operational ring go on without members that are heard, but with
-// whom the layer above cannot work. They may come back, after longer and longer
-// pauses if that happens often.
+// Exclude removes members from an operational ring because the layer above cannot work
+// with them, although they are reachable. They may rejoin, with increasing backoff if
+// they are excluded repeatedly.
 type Exclude struct{ Nodes []messaging.NodeID }
 
-// Reconfigure changes timers and limits of a running core, not Self and Speaks. A
-// Config that New would refuse is ignored with a notice. Nodes should get the
-// same values soon one after the other; membership does not move by it.
+// Reconfigure changes the timers and limits of a running core. Self and Speaks cannot
+// be changed. An invalid Config is ignored and produces a Notice. All nodes should
+// receive the same values at about the same time. The membership is not affected.
 type Reconfigure struct{ Config Config }
 
-// Persisted answers PersistRingSeq: the number is durable. The core asks long
-// before it needs it, so that the shell may take its time and other events go on
-// meanwhile; only a ring whose number is not durable yet is not agreed to.
+// Persisted is the response to PersistRingSeq and reports that Seq is durable. The core
+// asks well before it needs the number, so the shell may respond late and deliver other
+// events in the meantime. The core does not agree to a ring until that ring's number is
+// durable.
 type Persisted struct{ Seq uint64 }
 
 func (*Persisted) event()      {}
@@ -102,44 +103,44 @@ func (*Exclude) event()        {}
 // TimerID names a timer of the core.
 type TimerID uint8
 
-// An Action is one output of the core. Actions are to be carried out in the
-// order given.
+// An Action is an output of the core. The shell must execute actions in order.
 type Action interface{ action() }
 
-// Send transmits a packet to one node, or to all other nodes if To is 0. The
-// core delivers to itself without the shell. Packet is read only: the core may
-// keep it to send it again, so it must be sealed into another buffer.
+// Send transmits a packet to one node, or to all other nodes if To is 0. The core
+// handles packets to itself internally. The core may retain Packet for retransmission,
+// so the shell must encrypt it into a separate buffer.
 type Send struct {
 	To     messaging.NodeID
 	Packet []byte
-	// Token marks token and commit token packets, which go out after data.
+	// Token marks tokens and commit tokens, which must be sent after data packets.
 	Token bool
 }
 
-// SetTimer starts or restarts a timer. The core knows its deadlines itself: an
-// expiry that comes early, late or twice does no harm, and a timer that moves
-// is set again only when it has to fire earlier than before.
+// SetTimer starts or restarts a timer. The core tracks its own deadlines, so an early,
+// late or duplicate expiry is harmless. The core resets a running timer only if the
+// deadline moves earlier.
 type SetTimer struct {
 	ID    TimerID
 	After time.Duration
 }
 
-// StopTimer cancels a timer; one that does not run is fine.
+// StopTimer cancels a timer. It has no effect if the timer is not running.
 type StopTimer struct{ ID TimerID }
 
-// PersistRingSeq asks to store the highest ring sequence number durably; the
-// answer is *Persisted, which need not come at once.
+// PersistRingSeq asks the shell to store the highest ring sequence number durably. The
+// shell responds with *Persisted, possibly later.
 type PersistRingSeq struct{ Seq uint64 }
 
-// Deliver hands one application message up, in total order. Ring is the
-// configuration that the message was sent in. Body is read only and may be kept.
+// Deliver passes an application message to the layer above, in total order. Ring is the
+// configuration in which the message was sent. The receiver may retain Body but must
+// not modify it.
 type Deliver struct {
 	From messaging.NodeID
 	Ring messaging.RingID
 	Body []byte
 }
 
-// ConfKind tells the two kinds of configuration of extended virtual synchrony.
+// ConfKind distinguishes the two kinds of configuration in extended virtual synchrony.
 type ConfKind uint8
 
 // The kinds of configuration.
@@ -148,26 +149,30 @@ const (
 	Regular      ConfKind = 2
 )
 
-// ConfChange installs a configuration. A node's first one is a Regular; then
-// Transitional and Regular alternate. The Transitional's members are those that
-// come along from the old configuration, Left is what the new one lost; the
-// messages between it and the Regular are the rest of the old configuration.
-// The Regular's Joined holds the members that do not come along: a node that
-// was away for long stands in the one's Left and the other's Joined.
+// ConfChange installs a configuration. A node's first configuration is Regular; after
+// that, Transitional and Regular alternate.
+//
+// In a Transitional configuration, Members are the nodes that move together from the
+// old ring to the new one, and Left are the other members of the old ring. The messages
+// delivered between it and the next Regular configuration are the remaining messages of
+// the old ring.
+//
+// In a Regular configuration, Joined are the members that did not come from the old
+// ring. A node that was on another ring in between appears both in Left and in Joined.
 type ConfChange struct {
 	Kind    ConfKind
 	Ring    messaging.RingID
 	Members []messaging.NodeID
 	Joined  []messaging.NodeID
 	Left    []messaging.NodeID
-	// LeftClean are those of Left that announced their departure.
+	// LeftClean is the subset of Left that announced its departure.
 	LeftClean []messaging.NodeID
-	// Version, of a Regular, is the highest version of the protocol that all members
-	// speak: it is in use on this ring.
+	// Version is the protocol version used on this ring: the highest one that all
+	// members support. It is set only for a Regular configuration.
 	Version protocol.Version
 }
 
-// Notice is a remarkable event for log and statistics, with a constant name.
+// Notice reports a noteworthy event for logging and statistics. Name is a constant.
 type Notice struct {
 	Name string // e.g. "state_changed", "token_retransmitted"
 	From string
@@ -183,17 +188,18 @@ func (*Deliver) action()        {}
 func (*ConfChange) action()     {}
 func (*Notice) action()         {}
 
-// The core itself:
+// Summary of the core's API:
 //
 //	func New(cfg Config) (*Core, error)
 //	func (c *Core) Step(now time.Duration, ev Event) []Action
-//	func (c *Core) Room(size int) bool      // may a message of that size be submitted now
-//	func (c *Core) State() State            // gather, commit, recovery, operational
-//	func (c *Core) Stats() Stats            // counters and gauges, a copy
-//	func (c *Core) Ring() messaging.RingID  // the installed ring
-//	func (c *Core) Members() []messaging.NodeID // its members, sorted, a copy
-//	func (c *Core) Digest() uint64          // of the whole state, to compare replays
+//	func (c *Core) Room(size int) bool          // whether a message of that size can be submitted
+//	func (c *Core) State() State                // gather, commit, recovery or operational
+//	func (c *Core) Stats() Stats                // a copy of the counters and gauges
+//	func (c *Core) Ring() messaging.RingID      // the installed ring
+//	func (c *Core) Members() []messaging.NodeID // a sorted copy of its members
+//	func (c *Core) Digest() uint64              // a hash of the state, for comparing replays
 //
-// now is monotonic time that counts suspend, from any fixed origin. Step never
-// blocks. The slice that it returns, and the actions in it, are valid until the
-// next Step; what an action's slices hold (Packet, Body, Members …) stays valid.
+// The now argument is monotonic time, including time spent suspended, since any fixed
+// origin. Step never blocks. The returned slice and its actions are valid until the
+// next Step. The slices inside an action (Packet, Body, Members and so on) remain valid
+// after that.

@@ -10,12 +10,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// ErrArchive is the fault of bytes that are no archived state or event.
+// ErrArchive is returned for data that is not a valid serialized state or event.
 var ErrArchive = errors.New("totem: not an archived state or event")
 
-// An archive writes values to bytes or reads them back. One list of fields
-// serves both directions, so that the two cannot differ. Reading never panics
-// and allocates no more than a small multiple of what the bytes hold.
+// An archive serializes or deserializes values. The same list of fields is used in both
+// directions, so encoder and decoder cannot diverge. Decoding never panics and
+// allocates at most a small multiple of the input size.
 type archive struct {
 	b    []byte
 	load bool
@@ -47,7 +47,7 @@ type number interface {
 	~int | ~int64 | ~uint8 | ~uint32 | ~uint64
 }
 
-// num carries an integer; negative ones take ten bytes.
+// num encodes or decodes an integer. Negative values take ten bytes.
 func num[T number](a *archive, p *T) {
 	v := uint64(*p)
 	a.u64(&v)
@@ -84,7 +84,8 @@ func (a *archive) flags(ps ...*bool) {
 	}
 }
 
-// count carries the length of a list; each entry takes at least one byte.
+// count encodes or decodes the length of a list whose entries take at least one byte
+// each.
 func (a *archive) count(n, limit int) int {
 	v := uint64(n)
 	a.u64(&v)
@@ -95,7 +96,7 @@ func (a *archive) count(n, limit int) int {
 	return int(v)
 }
 
-// bytes carries a byte slice and whether it is nil.
+// bytes encodes or decodes a byte slice, preserving nil.
 func (a *archive) bytes(p *[]byte) {
 	v := uint64(0)
 	if *p != nil {
@@ -125,7 +126,7 @@ func (a *archive) ring(ps ...*messaging.RingID) {
 	}
 }
 
-// list carries nodes in any order.
+// list encodes or decodes an unsorted list of nodes.
 func (a *archive) list(p *[]messaging.NodeID) {
 	n := a.count(len(*p), MaxNodes)
 	if a.load {
@@ -136,7 +137,7 @@ func (a *archive) list(p *[]messaging.NodeID) {
 	}
 }
 
-// nodes carries sets of nodes, which ascend.
+// nodes encodes or decodes sorted sets of nodes.
 func (a *archive) nodes(ps ...*nodeSet) {
 	for _, p := range ps {
 		n := a.count(len(*p), MaxNodes)

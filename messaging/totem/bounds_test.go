@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// span gives n node ids from first on.
+// span returns n consecutive node IDs, starting at first.
 func span(first messaging.NodeID, n int) (out nodeSet) {
 	for i := range n {
 		out = append(out, first+messaging.NodeID(i))
@@ -22,9 +22,9 @@ func span(first messaging.NodeID, n int) (out nodeSet) {
 	return out
 }
 
-// A broken member may name any nodes. What this node says of them must stay what
-// the others can read, or it never gets into a ring again.
-func TestNodesThatABrokenMemberNamesStayWithinBounds(t *testing.T) {
+// A faulty member can list arbitrary nodes. This node's JOINs must remain decodable, or
+// it could never join a ring again.
+func TestNodeSetsStayBoundedWithFaultyMember(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
 	seq := c.ring.Seq
@@ -37,7 +37,7 @@ func TestNodesThatABrokenMemberNamesStayWithinBounds(t *testing.T) {
 			for _, a := range c.Step(s.w.Now(), &Recv{From: 3, Packet: j.Append(nil)}) {
 				if send, ok := a.(*Send); ok {
 					if _, err := wire.DecodeJoin(send.Packet); err != nil {
-						t.Fatalf("the others cannot read what follows: %v", err)
+						t.Fatalf("other nodes cannot decode the resulting JOIN: %v", err)
 					}
 				}
 			}
@@ -48,9 +48,9 @@ func TestNodesThatABrokenMemberNamesStayWithinBounds(t *testing.T) {
 	}
 }
 
-// A packet may name any origin. Who is not on the ring cannot have sent it, and
-// must not get memory of its own.
-func TestMessagesOfOriginsThatAreNotOnTheRingAreSkipped(t *testing.T) {
+// A packet can claim any origin. A non-member cannot have sent it, so no memory may be
+// allocated for that origin.
+func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
 	var q pack.Queue
@@ -61,16 +61,16 @@ func TestMessagesOfOriginsThatAreNotOnTheRingAreSkipped(t *testing.T) {
 		c.Step(s.w.Now(), &Recv{From: 3, Packet: m.Append(nil)})
 	}
 	if c.cur.delivered < 1000 {
-		t.Fatalf("only %d packets were looked at", c.cur.delivered)
+		t.Fatalf("only %d packets were processed", c.cur.delivered)
 	}
 	if len(c.assemblies) > 3 {
-		t.Errorf("%d origins have messages under way on a ring of three", len(c.assemblies))
+		t.Errorf("%d origins have partial messages on a ring of three nodes", len(c.assemblies))
 	}
 }
 
-// In the largest cluster one half may not hear the other. To find who can be on a
-// ring together must not take so long that the token is lost over it.
-func TestTheLargestClusterPartsInTime(t *testing.T) {
+// In a cluster of the maximum size, one half may be unable to hear the other. Computing
+// the best ring must be fast enough not to cause a token timeout.
+func TestCliqueIsFastForLargestCluster(t *testing.T) {
 	c, err := New(DefaultConfig(1, MaxNodes))
 	if err != nil {
 		t.Fatal(err)
@@ -94,8 +94,8 @@ func TestTheLargestClusterPartsInTime(t *testing.T) {
 	}
 }
 
-// Node ids fill 32 bits, and their difference does not fit an int everywhere.
-func TestReportsOfTheHighestNodeIdsAreFound(t *testing.T) {
+// Node IDs use all 32 bits, so their difference overflows an int on some platforms.
+func TestReportsHandleLargeNodeIDs(t *testing.T) {
 	var c Core
 	ids := nodeSet{1, 2, 1<<31 - 1, 1 << 31, 1<<32 - 1}
 	for i := range ids {
@@ -103,21 +103,20 @@ func TestReportsOfTheHighestNodeIdsAreFound(t *testing.T) {
 	}
 	for i, n := range ids {
 		if c.reports[i].node != n || !c.reports[i].deaf.has(7) {
-			t.Fatalf("report %d is of node %d", i, c.reports[i].node)
+			t.Fatalf("report %d belongs to node %d", i, c.reports[i].node)
 		}
 	}
 	for _, n := range ids {
 		c.reports.note(n, nil)
 	}
 	if len(c.reports) != 0 {
-		t.Errorf("%d reports stay", len(c.reports))
+		t.Errorf("%d reports remain, want 0", len(c.reports))
 	}
 }
 
-// Who stays of a set is what the rule says, word by word: of those that lack
-// somebody the one that lacks most goes, of equals the highest, until nobody lacks
-// anybody.
-func TestWhoLacksMostGoes(t *testing.T) {
+// Compare clique with a direct implementation of its rule: remove the node with the
+// most broken connections (the highest ID on a tie) until none are left.
+func TestCliqueRemovesLeastConnectedNode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Core{self: 1}
 		some := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) messaging.NodeID {
@@ -145,7 +144,7 @@ func TestWhoLacksMostGoes(t *testing.T) {
 			want = want.minus(nodeSet{worst})
 		}
 		if got := c.clique(set); !got.equal(want) {
-			t.Fatalf("%v stay of %v, want %v", got, set, want)
+			t.Fatalf("clique = %v for %v, want %v", got, set, want)
 		}
 	})
 }

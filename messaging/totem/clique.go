@@ -11,32 +11,34 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Two nodes of which one does not hear the other cannot be on one ring, though
-// both may hear all others. Without a rule who stays, whoever complains first
-// wins, the other comes back over a common neighbour, and the ring is broken up
-// for ever. So JOIN and merge detect say whom their sender does not hear; a ring
-// lets nobody in who cannot hear all its members, or whom they cannot hear,
-// unless the ring becomes better by it: larger, or of lower ids. As rings only
-// get better, this ends, and where what is heard stays the same it ends alike.
+// Two nodes cannot share a ring if one cannot hear the other, even if both can hear all
+// other nodes. Without a rule about which one stays, the first to complain would win,
+// the other would rejoin through a common neighbor, and the ring would be re-formed
+// forever. JOIN and merge detect packets therefore list the nodes that their sender
+// cannot hear. A ring admits a newcomer that lacks two-way connectivity with some
+// member only if the resulting ring is better: larger, or of equal size with lower node
+// IDs. Because each change improves the ring, the process terminates, and the same
+// connectivity always produces the same rings.
 //
-// What was said may be a moment old: node 1 died and node 2 said so; now node 1
-// is back and node 3 hears it first. So a newcomer waits for a Token before a
-// member has to go for it. When node 2 hears it too, it says so at once.
+// A report can be slightly out of date. For example, node 2 reports that node 1 is
+// dead, then node 1 restarts and node 3 hears it first. A newcomer therefore waits for
+// one token timeout before a member is evicted in its favor. That gives node 2 time to
+// hear node 1 and withdraw its report.
 
-// A report is what another node said last about whom it does not hear.
+// A report is another node's latest list of the nodes that it cannot hear.
 type report struct {
 	node messaging.NodeID
 	deaf nodeSet
 }
 
-// A doubt is a newcomer that some member does not hear, or that does not hear
-// some member.
+// A doubt tracks a newcomer that lacks two-way connectivity with some member.
 type doubt struct {
 	node        messaging.NodeID
 	since, last time.Duration
 }
 
-// doubted tells whether a newcomer has been in doubt for long enough to act.
+// doubted records that newcomer n lacks full connectivity, and reports whether that has
+// been true for at least a token timeout.
 func (c *Core) doubted(n messaging.NodeID) bool {
 	for i := range c.doubts {
 		d := &c.doubts[i]
@@ -55,7 +57,7 @@ func (c *Core) doubted(n messaging.NodeID) bool {
 	return false
 }
 
-// refused gives the newcomers that are not let in now.
+// refused returns the newcomers that are currently denied admission.
 func (c *Core) refused() (set nodeSet) {
 	for i := range c.doubts {
 		if d := &c.doubts[i]; c.now-d.last <= c.cfg.Token && !c.memb.has(d.node) {
@@ -65,8 +67,8 @@ func (c *Core) refused() (set nodeSet) {
 	return set
 }
 
-// ask makes all nodes say anew whom they do not hear: what keeps a newcomer out
-// may be over, and the word of it lost.
+// ask requests fresh connectivity reports from all nodes. The problem that keeps a
+// newcomer out may be over, and the packet that said so may have been lost.
 func (c *Core) ask() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
@@ -75,7 +77,7 @@ func (c *Core) ask() {
 	c.callForMerge(true)
 }
 
-// answer is what ask asks for.
+// answer responds to another node's ask with a connectivity report.
 func (c *Core) answer() {
 	if c.state == Operational && c.now-c.answered >= c.cfg.Token/4 {
 		c.answered = c.now
@@ -109,8 +111,8 @@ func (r *reports) archive(a *archive) {
 	}
 }
 
-// apart gives for each node of a set which others do not hear it, or are not heard
-// by it, and how many these are; by their places in the set.
+// apart returns which pairs of nodes in set lack two-way connectivity, and for each
+// node the number of such pairs. Both results are indexed by position in set.
 func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
 	pairs, lacks = make([][]bool, len(set)), make([]int, len(set))
 	for i := range pairs {
@@ -138,8 +140,9 @@ func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
 	return pairs, lacks
 }
 
-// clique takes nodes out of a set until all that stay hear each other: each time
-// the one that lacks most, of equals the highest.
+// clique removes nodes from set until all remaining nodes can hear each other. Each
+// step removes the node with the most broken connections; ties remove the highest node
+// ID.
 func (c *Core) clique(set nodeSet) nodeSet {
 	pairs, lacks := c.apart(set)
 	var gone nodeSet
@@ -163,9 +166,9 @@ func (c *Core) clique(set nodeSet) nodeSet {
 	}
 }
 
-// admits tells whether a ring with a newcomer, and with those that come with it,
-// is better than the present one. Members for which there is no place on it are
-// failed then.
+// admits reports whether adding the newcomer from, together with others, yields a
+// better ring than the current one. If so, it marks the members that do not fit into
+// that ring as failed.
 func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -191,8 +194,8 @@ func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// agreesToPart tells whether a newcomer's word that members of mine failed is
-// what I would say myself of a ring of us all.
+// agreesToPart reports whether this node would also drop the members that a newcomer
+// lists as failed, if it computed the best ring from both sets of nodes.
 func (c *Core) agreesToPart(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {
@@ -207,7 +210,8 @@ func (c *Core) agreesToPart(from messaging.NodeID, proc, failed nodeSet) bool {
 	return best.has(c.self) && best.better(c.memb)
 }
 
-// better orders rings: more members, or lower ones.
+// better reports whether s is a better ring than o: larger, or of equal size with lower
+// node IDs.
 func (s nodeSet) better(o nodeSet) bool {
 	if len(s) != len(o) {
 		return len(s) > len(o)

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// createRing makes the commit token of the next ring; I am its lowest member.
+// createRing creates the commit token for the next ring. This node is the ring's lowest
+// member.
 func (c *Core) createRing(members nodeSet) {
 	seq := c.maxRingSeq + 4
 	if c.waitsForDisk(seq) {
@@ -25,21 +26,21 @@ func (c *Core) createRing(members nodeSet) {
 	c.enterCommit(ct)
 }
 
-// onCommit takes the commit token on its first and second round.
+// onCommit handles the commit token in its first and second rotation.
 func (c *Core) onCommit(ct *wire.Commit) {
 	members := commitNodes(ct)
 	if c.state == Gather {
 		if c.heardOf(ct.Ring.Seq); c.waitsForDisk(ct.Ring.Seq) {
-			return // it is sent again, and may be durable then
+			return // the token will be retransmitted; the number may be durable by then
 		}
 	}
 	full := ct.Filled == len(ct.Members)
 	switch {
 	case c.state == Gather && !full && ct.Members[ct.Filled].Node == c.self &&
 		ct.Ring.Seq > c.ring.Seq && members.subsetOf(c.candidates()):
-		// Its creator had my consent to just these members. If I have heard of
-		// more nodes since, they can join the ring when it is there; to refuse
-		// would cost all who went along the timeout of a token.
+		// This node agreed to exactly these members when the token was created. Nodes
+		// discovered since then can join once the ring is installed. Refusing now would
+		// cost every member that has already committed a token timeout.
 		c.enterCommit(ct)
 	case c.state == Commit && full && ct.Ring == c.ring && members.equal(c.newMemb):
 		c.enterRecovery(ct)
@@ -60,12 +61,12 @@ func commitNodes(ct *wire.Commit) nodeSet {
 	return nodes
 }
 
-// enterCommit agrees to the ring, writes where this node stands on its old one
-// and passes the commit token on.
+// enterCommit agrees to the ring, records this node's progress on its old ring in the
+// commit token, and forwards the token.
 func (c *Core) enterCommit(ct *wire.Commit) {
 	if ct.Speaks = ct.Speaks.And(c.cfg.Speaks); !ct.Speaks.Valid() {
-		// Two members that do not understand each other, and have not told yet.
-		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" speak no version of the protocol that all do")
+		// Two members have no protocol version in common and have not reported it yet.
+		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" have no protocol version in common")
 		return
 	}
 	c.stats.CommitEntered++
@@ -84,16 +85,17 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 	c.passCommit(ct)
 }
 
-// bury remembers a ring that was agreed to and is given up.
+// bury records that a ring that this node had agreed to has been abandoned.
 func (c *Core) bury(ring messaging.RingID) {
 	if ring == c.oldRing {
-		return // until the next one is installed
+		return // it stays in use until the next ring is installed
 	}
 	c.deadRings[c.deadNext%len(c.deadRings)] = ring
 	c.deadNext++
 }
 
-// passCommit sends the commit token to the next member and keeps it.
+// passCommit forwards the commit token to the next member and stores it for
+// retransmission.
 func (c *Core) passCommit(ct *wire.Commit) {
 	ct.TokenSeq++
 	c.lastCommitSeq = ct.TokenSeq
@@ -106,7 +108,8 @@ func (c *Core) passCommit(ct *wire.Commit) {
 	c.awaitSign()
 }
 
-// originateToken starts the ring: the commit token came round twice.
+// originateToken sends the first regular token, after the commit token has completed
+// two rotations.
 func (c *Core) originateToken() {
 	t := &wire.Token{Ring: c.ring, TokenSeq: 1, Retransmit: len(c.retrans) > 0, AruAddr: c.self}
 	c.setRetrans = t.Retransmit

@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// maxSelfVisits bounds the visits of a token that a ring of one passes to
-// itself within one step; the rest goes through the shell's event queue.
+// maxSelfVisits limits how often a single-node ring passes the token to itself within
+// one step. Further visits go through the shell's event queue.
 const maxSelfVisits = 16
 
-// A Core is the protocol of one node.
+// A Core is the protocol state machine of one node.
 type Core struct {
 	cfg   Config
 	self  messaging.NodeID
@@ -30,67 +30,67 @@ type Core struct {
 	started, left bool
 	state         State
 	timers        [numTimers]timer
-	lastStep      time.Duration // to notice that this process was not running
-	flushUntil    time.Duration // after a pause: JOIN packets are stale till then
-	forgiven      time.Duration // by which the token timer was prolonged since the last token
-	graceUsed     bool          // the token timer was prolonged since the last token
-	patient       bool          // the token is late, but nobody is silent
+	lastStep      time.Duration // time of the last step, for detecting pauses
+	flushUntil    time.Duration // after a pause, JOINs are dropped until then
+	forgiven      time.Duration // token timer extension since the last token
+	graceUsed     bool          // the post-pause grace period has been used
+	patient       bool          // the token timer was extended by Patience
 
-	// Membership. ring is the newest ring this node agreed to, installed or
-	// not; oldRing is the installed one.
+	// Membership. ring is the newest ring that this node has agreed to, whether or not
+	// it is installed. oldRing is the installed ring.
 	ring, oldRing messaging.RingID
-	deadRings     [4]messaging.RingID // left or never born: nobody is in them
+	deadRings     [4]messaging.RingID // abandoned rings, whose packets are stale
 	deadNext      int
-	memb          nodeSet // of oldRing
-	newMemb       nodeSet // of ring, in commit and recovery
-	transMemb     nodeSet // those of memb that come along to newMemb
+	memb          nodeSet // members of oldRing
+	newMemb       nodeSet // members of ring, in commit and recovery
+	transMemb     nodeSet // members of oldRing that move on to ring
 	proc, failed  nodeSet
-	consensus     nodeSet       // nodes whose JOIN says what mine says
-	announced     nodeSet       // nodes that said they leave
-	suspects      nodeSet       // nodes that the link layer holds for dead
-	maxRingSeq    uint64        // highest ring sequence ever heard of
-	reserved      uint64        // ring sequences up to here were asked to be persisted
-	durable       uint64        // ring sequences up to here are persisted
-	diskWait      int           // how often more of them were needed
-	reports       reports       // whom others do not hear
-	doubts        []doubt       // newcomers in the light of that
-	asked         time.Duration // when I asked for more of it
-	answered      time.Duration // when I answered such a question
-	joins         int           // expiries of the join timer since the last ring
+	consensus     nodeSet       // nodes whose JOIN matches ours
+	announced     nodeSet       // nodes that announced that they are leaving
+	suspects      nodeSet       // nodes that the link layer considers dead
+	maxRingSeq    uint64        // highest ring sequence number seen
+	reserved      uint64        // highest number requested to be persisted
+	durable       uint64        // highest number known to be persisted
+	diskWait      int           // times that a needed number was not durable
+	reports       reports       // which nodes the other nodes cannot hear
+	doubts        []doubt       // newcomers without full connectivity
+	asked         time.Duration // when this node last requested reports
+	answered      time.Duration // when this node last answered such a request
+	joins         int           // join timer expiries since the last ring
 	failedToRecv  bool
 	lastCommitSeq uint64
 	originated    bool
 	penalties     penalties
-	version       protocol.Version // in use on ring, once its members have said what they speak
+	version       protocol.Version // protocol version of ring, once negotiated
 
 	// Ordering.
-	cur, next *msgSet // messages of oldRing; of ring while in recovery
+	cur, next *msgSet // messages of oldRing, and of ring in recovery
 	token     wire.Token
-	tokenSeq  uint64 // of the last accepted token
+	tokenSeq  uint64 // TokenSeq of the last accepted token
 	lastSeq   uint64 // token.Seq of the last accepted token
-	unchanged int    // tokens in a row that did not move it
+	unchanged int    // consecutive tokens with the same Seq
 	lastAru   uint64
-	aruCount  int           // tokens in a row whose aru I keep down
-	aruSince  time.Duration // since when
-	lastMine  uint64        // newest message of the ring that I sent
-	spoke     time.Duration // when I sent messages last
-	stayEnd   time.Duration // until when the token may stay here between messages
-	held      bool          // the token rests, here or at who sent last
-	wanted    bool          // somebody wants the token not to rest at my next visit
-	stored    []byte        // the token or commit token that I sent last
+	aruCount  int           // consecutive tokens whose aru this node held back
+	aruSince  time.Duration // when aruCount started counting
+	lastMine  uint64        // sequence number of this node's last message
+	spoke     time.Duration // when this node last sent a message
+	stayEnd   time.Duration // deadline for keeping the token between messages
+	held      bool          // the token is held, here or by the last sender
+	wanted    bool          // a hold cancel arrived; do not hold the next token
+	stored    []byte        // the last token or commit token sent
 	storedTo  messaging.NodeID
-	storedSeq uint64        // its Seq
-	passedAt  time.Duration // when it was passed on first
-	arrived   bool          // there is proof that it arrived
-	lossy     int           // visits for which tokens are sent again soon, since one was lost
-	loop      []byte        // a token from me to myself
+	storedSeq uint64        // Seq of the stored token
+	passedAt  time.Duration // when the stored token was first sent
+	arrived   bool          // the stored token is known to have arrived
+	lossy     int           // remaining visits with fast token retransmission
+	loop      []byte        // a token that this node sends to itself
 	flow      flow
 
-	resent      int // packets sent again for others, see blame
+	resent      int // packets retransmitted for others; see blame
 	resentSince time.Duration
 
 	// Recovery.
-	retrans    []uint64 // messages of the old ring that are mine to send
+	retrans    []uint64 // old-ring messages that this node must retransmit
 	setRetrans bool
 	flagCount  int
 	rotations  int
@@ -98,13 +98,13 @@ type Core struct {
 
 	// The application's messages.
 	queue, syncQueue pack.Queue
-	quick            pack.Queue // goes before queue
-	quickRun         int        // packets in a row that had nothing of queue, which waited
+	quick            pack.Queue // small messages that are sent ahead of queue
+	quickRun         int        // consecutive packets in which quick starved queue
 	waitSync         bool
 	assemblies       map[messaging.NodeID]*pack.Assembly
 }
 
-// New makes the core of one node. It does nothing before Start.
+// New creates the core for one node. The core ignores all events before Start.
 func New(cfg Config) (*Core, error) {
 	cfg.Derive()
 	if err := cfg.validate(); err != nil {
@@ -118,14 +118,15 @@ func New(cfg Config) (*Core, error) {
 	}, nil
 }
 
-// Vital tells whether what the core has sent on an event had better not be lost:
-// while a ring is formed, and what was sent before and seems to be lost.
+// Vital reports whether the packets sent in response to an event should be protected
+// against loss. That is true while a ring is being formed and for token
+// retransmissions.
 func (c *Core) Vital(on Event) bool {
 	t, ok := on.(*Timer)
 	return c.state != Operational || ok && t.ID == TimerRetransmit
 }
 
-// Step takes one event and gives the actions that follow from it.
+// Step processes one event and returns the resulting actions.
 func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.out.reset()
 	if c.left {
@@ -179,7 +180,7 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	return c.out.acts
 }
 
-// reconfigure takes new settings. Running timers end as they were set.
+// reconfigure applies new settings. Running timers keep their deadlines.
 func (c *Core) reconfigure(cfg Config) {
 	cfg.Self, cfg.Speaks = c.self, c.cfg.Speaks
 	cfg.Derive()
@@ -188,7 +189,7 @@ func (c *Core) reconfigure(cfg Config) {
 		return
 	}
 	if cfg.MTU < c.cfg.MTU {
-		c.queue.Admit(&c.quick) // they may not fit into packets any more
+		c.queue.Admit(&c.quick) // the messages may no longer fit in one packet
 	}
 	c.cfg = cfg
 	if !cfg.HoldForSync {
@@ -209,8 +210,8 @@ func (c *Core) start(ev *Start) {
 	c.enterGather("start")
 }
 
-// Numbers of ring ids are persisted ahead and meanwhile, so that no write lies
-// in the path of a membership change.
+// Ring sequence numbers are reserved ahead of time and persisted in the background, so
+// that a membership change does not wait for a disk write.
 const (
 	reserveAhead = 4096
 	reserveLow   = 1024
@@ -233,27 +234,28 @@ func (c *Core) persisted(seq uint64) {
 	c.checkConsensus()
 }
 
-// diskPatience is how often a number is missed before it is worth a notice.
-const diskPatience = 3
+// diskWaitsBeforeNotice is how often the core has to wait for a durable ring number
+// before it emits a notice.
+const diskWaitsBeforeNotice = 3
 
-// waitsForDisk tells whether the number of a ring is not durable yet.
+// waitsForDisk reports whether ring number seq is not yet durable, and counts the wait.
 func (c *Core) waitsForDisk(seq uint64) bool {
 	if seq <= c.durable {
 		return false
 	}
-	if c.diskWait++; c.diskWait == diskPatience {
+	if c.diskWait++; c.diskWait == diskWaitsBeforeNotice {
 		c.notice("waiting_for_disk", "", "", "the number of the next ring is not durable yet")
 	}
 	return true
 }
 
-// heardOf takes note of a ring number.
+// heardOf records a ring number that was seen, and reserves more numbers if needed.
 func (c *Core) heardOf(seq uint64) {
 	c.maxRingSeq = max(c.maxRingSeq, seq)
 	c.reserve()
 }
 
-// receive takes a packet from another node, or a token from this one.
+// receive handles a packet from another node, or a token from this node.
 func (c *Core) receive(from messaging.NodeID, packet []byte) {
 	t, err := wire.TypeOf(packet)
 	if err != nil {
@@ -304,7 +306,7 @@ func (c *Core) receive(from messaging.NodeID, packet []byte) {
 	}
 }
 
-// reject counts a packet that cannot be read.
+// reject counts a malformed packet.
 func (c *Core) reject(from messaging.NodeID, err error) {
 	c.stats.Malformed++
 	if c.stats.Malformed == 1 || c.stats.Malformed%1000 == 0 {
@@ -312,7 +314,8 @@ func (c *Core) reject(from messaging.NodeID, err error) {
 	}
 }
 
-// leave tells the others that this node goes, twice since packets get lost.
+// leave announces this node's departure. The packet is sent twice in case one copy is
+// lost.
 func (c *Core) leave() {
 	j := wire.Join{
 		RingSeq: c.ring.Seq, Leave: true,
@@ -343,16 +346,16 @@ func (c *Core) notice(name, from, to, why string) {
 	c.out.add(&Notice{Name: name, From: from, To: to, Why: why})
 }
 
-// State tells where the protocol is.
+// State returns the current protocol state.
 func (c *Core) State() State { return c.state }
 
-// Ring gives the installed ring; its Seq is 0 before the first.
+// Ring returns the installed ring. Its Seq is 0 until the first ring is installed.
 func (c *Core) Ring() messaging.RingID { return c.oldRing }
 
-// Members gives the members of the installed ring, sorted.
+// Members returns the members of the installed ring, sorted.
 func (c *Core) Members() []messaging.NodeID { return slices.Clone(c.memb) }
 
-// members gives the nodes among which a token goes round now.
+// members returns the nodes among which the token currently circulates.
 func (c *Core) members() nodeSet {
 	if c.state == Commit || c.state == Recovery {
 		return c.newMemb
@@ -360,7 +363,7 @@ func (c *Core) members() nodeSet {
 	return c.memb
 }
 
-// active gives the messages of the ring whose token goes round now.
+// active returns the message set of the ring whose token currently circulates.
 func (c *Core) active() *msgSet {
 	if c.state == Recovery {
 		return c.next

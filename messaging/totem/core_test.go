@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// formedScript gives nodes on one ring.
+// formedScript returns a script whose nodes have formed one ring.
 func formedScript(t testing.TB, nodes int, change func(*Config)) *script {
 	t.Helper()
 	s := newScript(nodes, change)
@@ -32,7 +32,7 @@ func formedScript(t testing.TB, nodes int, change func(*Config)) *script {
 	return s
 }
 
-func TestConfigFaultsAreReportedAllAtOnce(t *testing.T) {
+func TestConfigErrorsAreReportedTogether(t *testing.T) {
 	cfg := DefaultConfig(0, 3)
 	cfg.Token, cfg.Join, cfg.Window, cfg.MTU = time.Millisecond, 0, 0, 10
 	_, err := New(cfg)
@@ -46,7 +46,7 @@ func TestConfigFaultsAreReportedAllAtOnce(t *testing.T) {
 	}
 }
 
-// The formulas of corosync for its defaults, and ours.
+// Check the derived timers for corosync's default token timeouts and for ours.
 func TestDerivedTimersFollowCorosyncsFormulas(t *testing.T) {
 	for _, c := range []struct{ token, retransmit, hold, consensus int }{
 		{3000, 714, 561, 3600}, {3650, 869, 685, 4380}, {1000, 238, 180, 1200}, {1125, 267, 203, 1350},
@@ -64,7 +64,7 @@ func TestDerivedTimersFollowCorosyncsFormulas(t *testing.T) {
 	}
 }
 
-// Row 21: only monotonic time counts, and even that may repeat.
+// Time that goes backward must be ignored, even though the clock is monotonic.
 func TestClockThatGoesBackHasNoEffect(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
@@ -100,8 +100,8 @@ func TestTimersThatComeEarlyAreSetAgain(t *testing.T) {
 	}
 }
 
-// Row 23 of what is bounded: a member that receives nothing holds the others'
-// release back; they stop before they run out of room, and go on after it.
+// A member that receives nothing prevents the others from releasing messages. Senders
+// must stop before their buffers overflow, and resume when it catches up.
 func TestSendersStopForAMemberThatLags(t *testing.T) {
 	s := formedScript(t, 3, func(c *Config) {
 		c.FailToReceive, c.Token, c.MaxMessages, c.Window, c.SendQueue = 1<<30, 10*time.Second, 200, 500, 64<<20
@@ -117,7 +117,7 @@ func TestSendersStopForAMemberThatLags(t *testing.T) {
 	s.w.Run(s.w.Now()+5*time.Second, nil)
 	st := s.cores[0].Stats()
 	if st.Unreleased > maxUnreleased || st.Unreleased < maxUnreleased-2000 || st.QueuedMessages == 0 {
-		t.Fatalf("%d packets kept, %d wait; the bound is %d", st.Unreleased, st.QueuedMessages, maxUnreleased)
+		t.Fatalf("%d packets retained, %d messages queued; the limit is %d", st.Unreleased, st.QueuedMessages, maxUnreleased)
 	}
 	s.drops = nil
 	s.w.Run(s.w.Now()+60*time.Second, nil)
@@ -133,29 +133,29 @@ func TestRoomAdmitsAnySizeToAQueueThatIsHalfEmpty(t *testing.T) {
 	s := formedScript(t, 2, func(c *Config) { c.SendQueue = 4000 })
 	c := s.cores[0]
 	if !c.Room(MaxBody) || c.Room(MaxBody+1) {
-		t.Error("the largest message is not what fits")
+		t.Error("the size limit is not MaxBody")
 	}
-	s.cores[0].waitSync = true // so that it stays
+	s.cores[0].waitSync = true // keep the messages queued
 	c.Step(s.w.Now(), &Submit{Body: make([]byte, 1000)})
 	if !c.Room(MaxBody) {
-		t.Error("a queue that is less than half full takes no large message")
+		t.Error("a queue that is less than half full refuses a large message")
 	}
 	c.Step(s.w.Now(), &Submit{Body: make([]byte, 500)})
 	if c.Room(1000) || !c.Room(900) {
-		t.Error("the queue's bound does not hold")
+		t.Error("the queue limit is not enforced")
 	}
 	for range 5 {
 		c.Step(s.w.Now(), &Submit{Body: make([]byte, MaxBody)})
 	}
 	if c.queue.Bytes() > maxQueued {
-		t.Errorf("%d bytes wait", c.queue.Bytes())
+		t.Errorf("%d bytes are queued", c.queue.Bytes())
 	}
 }
 
-func TestThoseWhoPassOthersLetThemHaveTheirTurn(t *testing.T) {
+func TestQuickMessagesDoNotStarveQueue(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]
-	c.waitSync = true // so that all stays
+	c.waitSync = true // keep the messages queued
 	c.Step(s.w.Now(), &Submit{Body: make([]byte, 5000)})
 	c.waitSync = false
 	flow, packets, size := uint64(0), 0, c.payloadSize()-10 // each fills a packet
@@ -165,17 +165,17 @@ func TestThoseWhoPassOthersLetThemHaveTheirTurn(t *testing.T) {
 			c.submit(&Submit{Flow: flow, Body: make([]byte, size)})
 		}
 		if packets > 2*maxQuickRun {
-			t.Fatal("messages that pass others keep them from being sent")
+			t.Fatal("quick messages starve the regular queue")
 		}
 		c.fill(nil)
 	}
 	if packets < maxQuickRun {
-		t.Errorf("the message that waits was sent after %d packets", packets)
+		t.Errorf("the queued message was sent after only %d packets", packets)
 	}
 }
 
-// A message of the largest size passes, cut into many packets.
-func TestTheLargestMessagePasses(t *testing.T) {
+// A message of the maximum size is fragmented and delivered intact.
+func TestLargestMessageIsDelivered(t *testing.T) {
 	if testing.Short() {
 		t.Skip("64 MiB")
 	}
@@ -203,7 +203,7 @@ func TestTheLargestMessagePasses(t *testing.T) {
 	}
 	s.w.Run(s.w.Now()+10*time.Second, nil)
 	if !slices.Equal(got, body) {
-		t.Errorf("%d bytes came of %d", len(got), len(body))
+		t.Errorf("received %d of %d bytes", len(got), len(body))
 	}
 }
 
@@ -216,7 +216,7 @@ func TestReconfigureChangesTimersAndKeepsTheRing(t *testing.T) {
 	for i, c := range s.cores {
 		s.step(i, &Reconfigure{Config: bad})
 		if c.cfg.Token != s.cfg.Token {
-			t.Errorf("node %d took a bad configuration", i+1)
+			t.Errorf("node %d accepted an invalid configuration", i+1)
 		}
 		s.step(i, &Reconfigure{Config: cfg})
 	}
@@ -230,7 +230,7 @@ func TestReconfigureChangesTimersAndKeepsTheRing(t *testing.T) {
 	s.hosts[2].Crash()
 	s.w.Run(s.w.Now()+1500*time.Millisecond, nil)
 	if s.cores[0].State() != Operational {
-		t.Error("the old token timeout still counts")
+		t.Error("the old token timeout is still in effect")
 	}
 }
 
@@ -243,9 +243,9 @@ func TestStepAfterLeaveDoesNothing(t *testing.T) {
 	}
 }
 
-// The origin of a message is what its sender says: a broken member could make the
-// others keep something for each of four billion nodes.
-func TestMessagesOfStrangersAreSkipped(t *testing.T) {
+// The sender chooses the origin field. A faulty member must not be able to make the
+// others allocate state for each of four billion node IDs.
+func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]
 	for i := range 100 {
@@ -253,12 +253,12 @@ func TestMessagesOfStrangersAreSkipped(t *testing.T) {
 		c.Step(s.w.Now(), &Recv{From: 2, Packet: m.Append(nil)})
 	}
 	if st := c.Stats(); st.Delivered != 1 || st.Malformed != 99 || len(c.assemblies) != 1 {
-		t.Errorf("%d delivered, %d refused, %d senders are kept", st.Delivered, st.Malformed, len(c.assemblies))
+		t.Errorf("%d delivered, %d rejected, %d reassembly buffers", st.Delivered, st.Malformed, len(c.assemblies))
 	}
 }
 
-// What a step gives lies in memory that the next one uses again, but what the
-// actions point at stays.
+// The next step reuses the memory of the returned actions, but the bodies that they
+// point to must remain valid.
 func TestBodiesAndPacketsStayValid(t *testing.T) {
 	s := formedScript(t, 1, nil)
 	c := s.cores[0]
@@ -283,7 +283,7 @@ func TestBodiesAndPacketsStayValid(t *testing.T) {
 	}
 }
 
-// Properties of message sets against a map.
+// Compare a message set with a map as its model.
 func TestMessageSetHoldsWhatWasPut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newMsgSet(messaging.RingID{Rep: 1, Seq: 4})
@@ -316,12 +316,12 @@ func TestMessageSetHoldsWhatWasPut(t *testing.T) {
 			}
 		}
 		if s.has(s.aru+1) || s.room(s.released+maxUnreleased+1) != nil {
-			t.Fatal("aru or bound")
+			t.Fatal("aru is wrong, or the size limit is not enforced")
 		}
 	})
 }
 
-// The sum of what all send in one rotation stays within the window.
+// The packets that all nodes send in one rotation must not exceed the window.
 func TestFlowControlKeepsTheWindow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(1, 3)
@@ -356,7 +356,7 @@ func TestFlowControlKeepsTheWindow(t *testing.T) {
 	})
 }
 
-func TestPenaltiesEndByThemselves(t *testing.T) {
+func TestPenaltiesExpire(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var p penalties
 		now := time.Duration(0)
@@ -365,12 +365,12 @@ func TestPenaltiesEndByThemselves(t *testing.T) {
 			p.evicted(messaging.NodeID(rapid.IntRange(1, 3).Draw(t, "node")), now, 2*time.Second)
 		}
 		if p.closed(now+penaltyMax) || len(p) > 3 {
-			t.Fatalf("still closed: %+v", p)
+			t.Fatalf("a penalty has not expired: %+v", p)
 		}
 	})
 }
 
-// bench is a ring without a network: packets are handed over at once, tokens
+// bench runs a ring without a network. Packets are delivered immediately, with tokens
 // after data.
 func bench(b *testing.B, nodes, size, senders int) {
 	s := formedScript(b, nodes, func(c *Config) { c.MTU = 8900 })

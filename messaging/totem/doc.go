@@ -1,43 +1,48 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package totem is the Totem single-ring protocol: membership and totally
-// ordered multicast with extended virtual synchrony, as a pure function of
-// state, event and time.
+// Package totem implements the Totem single-ring protocol, which provides membership
+// and totally ordered multicast with extended virtual synchrony. It is a pure state
+// machine.
 //
 // # Model
 //
-// The members of a ring pass a token in the order of their ids. Whoever has it
-// numbers and multicasts its waiting messages; everybody delivers by number.
-// When the token is lost or somebody foreign is heard, the members go through
-// four states: gather (agree who is in), commit (tell each other where they
-// stand), recovery (hand round the old ring's messages that some have and
-// others lack), operational (install the new ring and go on).
+// The members of a ring pass a token around in the order of their node IDs. The token
+// holder assigns sequence numbers to its queued messages and multicasts them, and every
+// member delivers messages in sequence order. When the token is lost or a node outside
+// the ring is heard, the members go through four states:
 //
-// Events go into [Core.Step], actions come out of it, to be carried out in
-// order. The core has no goroutine, clock, randomness, socket, disk or log; the
-// same events give the same actions. One goroutine owns it.
+//   - gather: agree on the next membership;
+//   - commit: exchange how much of the old ring's traffic each member has received;
+//   - recovery: retransmit the old ring's messages that some members are missing;
+//   - operational: install the new ring and resume normal operation.
+//
+// [Core.Step] takes an event and returns actions, which the caller (the shell) must
+// execute in order. The core uses no goroutines, clocks, randomness or I/O, so the same
+// events always produce the same actions. It is not safe for concurrent use.
 //
 // # Guarantees
 //
-// No message is delivered twice or without having been sent. Any two nodes
-// deliver their common messages in the same order. A node delivers what it
-// sent, unless it crashes. Nodes that go together from one configuration to
-// the next have delivered the same messages in between. A message is delivered
-// whole, in the configuration that it was sent in or the transitional one
-// after it: one that is cut when the configuration changes is sent anew in the
-// next. Ring ids only grow at a node, also over restarts, and one ring id has
-// one list of members.
+// A message is delivered at most once, and only if it was sent. Any two nodes deliver
+// their common messages in the same order. A node delivers its own messages unless it
+// crashes. Nodes that move together from one configuration to the next have delivered
+// the same messages in between. A message is delivered whole, either in the
+// configuration in which it was sent or in the following transitional configuration. If
+// only some fragments of a message were sent before a configuration change, the whole
+// message is sent again in the next configuration. On each node, ring IDs increase
+// monotonically, even across restarts, and a ring ID identifies exactly one member
+// list.
 //
-// # What differs from corosync
+// # Differences from corosync
 //
-// Sequence numbers are 64 bits wide. Messages are filed by ring id. A node
-// hears itself without the network. Only counters of accepted tokens move.
-// Recovered messages enter the old ring's set as they come. The lowest member
-// known to have a message sends it for all in recovery. Evidence that a node is
-// dead ([SuspectDown]) replaces the consensus timeout. Constants that count
-// rotations also want time to pass.
+//   - Sequence numbers are 64 bits wide.
+//   - Messages are stored by ring ID.
+//   - A node delivers its own messages without using the network.
+//   - Only accepted tokens update the counters.
+//   - Recovered messages are added to the old ring's message set as they arrive.
+//   - In recovery, a message is retransmitted by the lowest member known to have it.
+//   - Evidence that a node is dead ([SuspectDown]) avoids the consensus timeout.
+//   - Limits that count token rotations also require a minimum time to pass.
 //
-// The package knows nothing of links, keys, groups, votes or configuration
-// files.
+// The package knows nothing about links, keys, groups, votes or configuration files.
 package totem

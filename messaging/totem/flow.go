@@ -5,19 +5,20 @@ package totem
 
 import "github.com/quorate/quorate/messaging/totem/wire"
 
-// flow is a node's part of the ring's flow control. The token carries sums over
-// one rotation, each node adds the difference to its last visit.
+// flow is a node's flow control state. The token carries totals for one rotation, and
+// each node adjusts them by the difference from its previous visit.
 type flow struct {
-	sent     int  // packets at the last visit, or so far at this one
-	again    bool // this visit has sent before
-	backlog  int  // packets that waited at the last visit
-	backlogN int  // packets that wait at this one
+	sent     int  // packets sent in the last visit, or so far in this one
+	again    bool // packets were already sent in this visit
+	backlog  int  // packets queued at the last visit
+	backlogN int  // packets queued at this visit
 }
 
-// arrived begins a visit.
+// arrived starts a new token visit.
 func (f *flow) arrived() { f.again = false }
 
-// allowed gives how many packets may go out now. A visit may send several times.
+// allowed returns how many packets may be sent now. It may be called several times in
+// one visit.
 func (f *flow) allowed(t *wire.Token, backlog int, cfg *Config) int {
 	most := cfg.MaxMessages
 	if f.again {
@@ -33,7 +34,7 @@ func (f *flow) allowed(t *wire.Token, backlog int, cfg *Config) int {
 	return n
 }
 
-// update writes what was sent into the token.
+// update records the number of packets sent in the token.
 func (f *flow) update(t *wire.Token, sent int) {
 	if f.again {
 		sent += f.sent

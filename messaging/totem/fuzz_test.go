@@ -13,19 +13,19 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A moment is the state of a node just as its protocol has come to a new state,
-// and what it received next, in the form that plays takes.
+// A moment is a snapshot of a node taken just after a protocol state change, together
+// with the packets that it received next, in the input format of plays.
 type moment struct {
 	state []byte
 	at    time.Duration
 	next  []byte
 }
 
-// maxNext bounds what a moment keeps of what came next, in bytes.
+// maxNext limits the size of moment.next, in bytes.
 const maxNext = 400
 
-// moments follows one of three nodes: a ring is formed, messages get lost, a
-// member dies, and comes back.
+// moments takes snapshots of one of three nodes while a ring forms, messages are lost,
+// and a member crashes and restarts.
 func moments(t testing.TB) (out []moment) {
 	t.Helper()
 	s := newScript(3, func(c *Config) { c.MTU = minMTU })
@@ -66,12 +66,13 @@ func moments(t testing.TB) (out []moment) {
 
 const numStates = Recovery + 1
 
-// What an event of an input is, in the lower half of its first byte; the upper
-// half is the time since the last one, in hundredths of a second. Two more bytes
-// tell from whom or what, and how long the text is that follows.
+// Event kinds in a fuzz input. The low four bits of an event's first byte are the kind,
+// and the high four bits are the time since the previous event, in units of 10 ms. The
+// second byte is the sender or timer, and the third is the length of the data that
+// follows.
 const (
-	playPacket = iota // of any ring
-	playOwn           // of the ring of now
+	playPacket = iota // a packet of any ring
+	playOwn           // a packet of the current ring
 	playTimer
 	playSubmit
 	playSuspect
@@ -81,7 +82,7 @@ const (
 	numPlays
 )
 
-// event makes an event of an input.
+// event decodes one event of a fuzz input.
 func event(c *Core, what, who byte, text []byte) Event {
 	switch what & 0x0f % numPlays {
 	case playTimer:
@@ -106,15 +107,15 @@ func event(c *Core, what, who byte, text []byte) Event {
 	return &Recv{From: messaging.NodeID(who), Packet: near(text)}
 }
 
-// near keeps the number of a message, or of a token's last one, below 256: room for
-// thousands takes a hundred times as long as all the rest.
+// near limits the sequence number in a message or token to less than 256. Allocating
+// thousands of slots would make the fuzz target a hundred times slower.
 func near(packet []byte) []byte {
 	at := 0
 	if len(packet) > 2 {
 		switch wire.Type(packet[1]) {
 		case wire.TypeMcast:
 			at = 16
-			near(packet[min(wire.McastOverhead, len(packet)):]) // a copy of an old ring's
+			near(packet[min(wire.McastOverhead, len(packet)):]) // a wrapped old-ring packet
 		case wire.TypeToken:
 			at = 24
 		}
@@ -128,8 +129,8 @@ func near(packet []byte) []byte {
 // maxPlayed bounds the events of one input.
 const maxPlayed = 32
 
-// plays lets a node in one of the states go on with anything: it must neither
-// panic nor grow nor loop, and what becomes of it can be recorded.
+// plays restores a snapshot and feeds it arbitrary events. The core must not panic,
+// loop or grow without limit, and its final state must be serializable.
 func plays(t testing.TB, from []moment, data []byte) {
 	t.Helper()
 	if len(data) == 0 {
@@ -157,10 +158,10 @@ func plays(t testing.TB, from []moment, data []byte) {
 	state := c.AppendState(nil)
 	again, err := Restore(state)
 	if err != nil {
-		t.Fatalf("a state that was reached is refused: %v", err)
+		t.Fatalf("cannot restore a reachable state: %v", err)
 	}
 	if !bytes.Equal(again.AppendState(nil), state) {
-		t.Fatal("a restored state differs from itself")
+		t.Fatal("the restored state differs from the original")
 	}
 }
 
@@ -169,14 +170,15 @@ func bounded(t testing.TB, c *Core, acts []Action) {
 		t.Fatalf("%d actions", len(acts))
 	}
 	if len(c.cur.slots) > maxUnreleased || len(c.proc) > MaxNodes || c.Stats().Unreleased > maxUnreleased {
-		t.Fatalf("it grows: %d slots, %d nodes", len(c.cur.slots), len(c.proc))
+		t.Fatalf("unbounded growth: %d slots, %d nodes", len(c.cur.slots), len(c.proc))
 	}
 	if len(c.assemblies) > len(c.memb) {
-		t.Fatalf("messages of %d senders are put together in a ring of %d", len(c.assemblies), len(c.memb))
+		t.Fatalf("%d reassembly buffers on a ring of %d nodes", len(c.assemblies), len(c.memb))
 	}
 }
 
-// playSeeds has what came next in each moment.
+// playSeeds returns one seed input per snapshot, containing the packets that followed
+// it.
 func playSeeds(from []moment) (out [][]byte) {
 	for i, m := range from {
 		out = append(out, append([]byte{byte(i)}, m.next...))
@@ -184,8 +186,8 @@ func playSeeds(from []moment) (out [][]byte) {
 	return out
 }
 
-// FuzzCore lets a node that is a member of a ring, or is about to be, go on with
-// events that are true, changed or made up.
+// FuzzCore feeds genuine, mutated and random events to a node that is on a ring or is
+// joining one.
 func FuzzCore(f *testing.F) {
 	from := moments(f)
 	for _, s := range playSeeds(from) {

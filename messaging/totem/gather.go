@@ -11,12 +11,12 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// freshJoins is for how many join intervals a node that hears nobody listens
-// before it is content with a ring of its own. Its first JOIN may go out before
-// the links have met the others, so the second must have time for an answer.
+// freshJoins is the number of join intervals that a node waits for other nodes before
+// it forms a single-node ring. The first JOIN may be sent before the links are up, so
+// the second one needs time to be answered.
 const freshJoins = 2
 
-// enterGather starts, or starts again, to agree on the next membership.
+// enterGather starts or restarts the negotiation of the next membership.
 func (c *Core) enterGather(why string) {
 	c.stats.GatherEntered++
 	c.setState(Gather, why)
@@ -30,7 +30,7 @@ func (c *Core) enterGather(why string) {
 		}
 	}
 	if max(len(c.proc), len(c.failed)) > MaxNodes {
-		c.proc, c.failed = nodeSet{c.self}, nil // a broken member made them up
+		c.proc, c.failed = nodeSet{c.self}, nil // a faulty member sent bogus node IDs
 	}
 	c.consensus = nodeSet{c.self}
 	c.stopTimer(TimerToken)
@@ -42,7 +42,7 @@ func (c *Core) enterGather(why string) {
 	c.checkConsensus()
 }
 
-// startJoin sends a JOIN now or, with SendJoin, a little later.
+// startJoin sends a JOIN, after a random delay if SendJoin is set.
 func (c *Core) startJoin() {
 	c.setTimer(TimerJoin, c.cfg.Join)
 	if c.cfg.SendJoin > 0 {
@@ -54,7 +54,7 @@ func (c *Core) startJoin() {
 
 func (c *Core) sendJoin() {
 	if c.state != Gather || c.waitsForDisk(c.maxRingSeq+4) {
-		return // who cannot keep his word must not give it
+		return // do not propose a ring that this node cannot commit to yet
 	}
 	c.stats.JoinsSent++
 	j := wire.Join{RingSeq: c.ring.Seq, Proc: c.proc, Failed: c.failed, Deaf: c.suspects}
@@ -70,23 +70,23 @@ func (c *Core) joinExpired() {
 	c.checkConsensus()
 }
 
-// onJoin takes another node's proposal.
+// onJoin handles another node's membership proposal.
 func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.stats.JoinsReceived++
 	if c.now < c.flushUntil {
-		c.stats.Foreign++ // it waited while this process did not run
+		c.stats.Foreign++ // stale: it was queued while this process was paused
 		return
 	}
 	c.heardOf(j.RingSeq)
 	c.reports.note(from, j.Deaf)
 	switch c.state {
 	case Operational:
-		// One that rejects me, or one sent before this ring was made: late.
+		// Ignore a JOIN that rejects this node or that predates the current ring.
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A restarted node brings a higher ring number. It is made durable first,
-		// then the ring stops for the newcomer; JOIN is sent again till then.
+		// A restarted node has a higher ring number. Persist that number before
+		// interrupting the ring for the newcomer, which keeps sending JOINs meanwhile.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.ignored(from, c.now) || !c.admits(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
 		}
@@ -98,7 +98,7 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.processJoin(from, j)
 }
 
-// processJoin merges a proposal into mine.
+// processJoin merges another node's proposal into this node's proposal.
 func (c *Core) processJoin(from messaging.NodeID, j *wire.Join) {
 	if j.Leave {
 		c.departed(from)
@@ -109,46 +109,47 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join) {
 	if !c.failed.has(from) {
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// Proposals that cannot be merged must not be answered each time: two
-	// nodes that insist would storm. The consensus timer parts them.
+	// Do not answer every proposal that cannot be merged, or two nodes that disagree
+	// would cause a packet storm. The consensus timeout separates them.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
-	// After the merge the proposals may be the same; if so the sender agrees
-	// already and need not say so again.
+	// If the proposals are equal after the merge, the sender already agrees and does
+	// not need to send another JOIN.
 	if c.state == Gather && proc.equal(c.proc) && failed.equal(c.failed) {
 		c.consensus = c.consensus.with(from)
 		c.checkConsensus()
 	}
 }
 
-// departed handles the goodbye of a node.
+// departed handles a node's announcement that it is leaving.
 func (c *Core) departed(n messaging.NodeID) {
 	if c.announced.has(n) && c.failed.has(n) {
-		return // said twice
+		return // duplicate announcement
 	}
 	c.announced = c.announced.with(n)
 	c.proc, c.failed = c.proc.with(n), c.failed.with(n)
 	c.enterGather("leave of " + nodeName(n))
 }
 
-// mergeJoin adds what is new in a proposal and tells whether there was any.
+// mergeJoin merges a proposal into this node's sets and reports whether they changed.
 func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) bool {
 	proc, failed := c.proc.union(theirProc), c.failed
 	theirs := theirFailed.minus(failed)
 	switch {
 	case max(len(proc), len(failed)+len(theirs)) > MaxNodes:
-		// No ring has so many nodes: others could not read what I say of them.
+		// No ring is this large, and other nodes could not decode a JOIN with these
+		// sets.
 		proc, failed = c.proc, failed.with(from)
 	case theirs.has(c.self):
-		// It rejects me, so I cannot be on a ring with it.
+		// The sender rejects this node, so the two cannot share a ring.
 		failed = failed.with(from)
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.agreesToPart(from, theirProc, theirs):
-		// Only a member of my last ring may tell me which of its members
-		// failed: a confused newcomer must not evict members. As it would
-		// insist, it has to wait.
+		// Only members of this node's last ring may declare other members of that ring
+		// failed; a confused newcomer must not evict them. The newcomer would keep
+		// insisting, so it is left out for now.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -158,10 +159,11 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	return changed
 }
 
-// candidates are the members of the ring that would be formed now.
+// candidates returns the members of the ring that would be formed now.
 func (c *Core) candidates() nodeSet { return c.proc.minus(c.failed) }
 
-// checkConsensus commits to a ring if all agree and it is mine to create.
+// checkConsensus creates the next ring if all candidates agree and this node is the
+// lowest of them.
 func (c *Core) checkConsensus() {
 	if c.state != Gather {
 		return
@@ -185,8 +187,9 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// consensusExpired gives up on the nodes that do not agree; if all do, it waits
-// once more, for the commit token; after that (again) it starts anew.
+// consensusExpired marks the nodes that have not agreed as failed and restarts
+// gathering. If all nodes agree, it first waits one token timeout for the commit token;
+// again is true when that wait has expired too.
 func (c *Core) consensusExpired(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -206,7 +209,7 @@ func (c *Core) consensusExpired(why string, again bool) {
 	c.enterGather(why)
 }
 
-// onMergeDetect hears of another ring.
+// onMergeDetect handles the announcement of another ring.
 func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
 	c.reports.note(from, m.Deaf)
 	if m.Ask {
@@ -223,16 +226,16 @@ func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
 	c.stats.Foreign++
 	for _, dead := range c.deadRings {
 		if ring == dead {
-			return // late: a ring that I was to be in cannot be alive without me
+			return // stale: this node abandoned that ring, so it no longer exists
 		}
 	}
 	if nodeSet(m.Refused).has(c.self) {
-		return // it would not answer
+		return // that ring would ignore this node
 	}
 	switch c.state {
 	case Operational:
 		if c.memb.has(from) && ring.Seq < c.ring.Seq {
-			return // late
+			return // stale
 		}
 		if !c.memb.has(from) && (c.waitsForDisk(ring.Seq+4) || c.penalties.ignored(from, c.now) || !c.admits(from, m.Members)) {
 			return
@@ -251,8 +254,8 @@ func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
 	c.enterGather("merge detect from " + nodeName(from))
 }
 
-// suspect takes the link layer's word that nodes are dead: they need not be
-// waited for.
+// suspect handles the link layer's report that nodes are dead, so that the protocol
+// does not wait for them.
 func (c *Core) suspect(dead []messaging.NodeID) {
 	var concerned nodeSet
 	for _, n := range dead {
@@ -266,14 +269,14 @@ func (c *Core) suspect(dead []messaging.NodeID) {
 		}
 	}
 	if len(concerned) > 0 {
-		c.lossy = 0 // it was no way that lost the tokens
+		c.lossy = 0 // the tokens were lost to a dead node, not a lossy link
 		c.failed = c.failed.union(concerned)
 		c.enterGather("links to " + concerned.names() + " are down")
 	}
 }
 
-// exclude leaves members out of the next ring at the word of the layer above. As
-// they are not suspected, install counts it as an eviction.
+// exclude leaves members out of the next ring at the request of the layer above. They
+// are not suspected of being dead, so install counts this as an eviction.
 func (c *Core) exclude(unfit []messaging.NodeID) {
 	out := c.memb.filter(func(n messaging.NodeID) bool { return n != c.self && slices.Contains(unfit, n) })
 	if c.state == Operational && len(out) > 0 {
@@ -282,7 +285,7 @@ func (c *Core) exclude(unfit []messaging.NodeID) {
 	}
 }
 
-// countsOn tells whether a node has a part in what this one is doing.
+// countsOn reports whether node n takes part in the current ring or negotiation.
 func (c *Core) countsOn(n messaging.NodeID) bool {
 	switch c.state {
 	case Operational:
@@ -295,8 +298,8 @@ func (c *Core) countsOn(n messaging.NodeID) bool {
 	return false
 }
 
-// heard is the link layer's word that a node is in reach, be it again or for
-// the first time. It should not have to wait for the next JOIN or merge detect.
+// heard handles the link layer's report that a node has become reachable. It contacts
+// the node immediately instead of waiting for the next JOIN or merge detect.
 func (c *Core) heard(n messaging.NodeID) {
 	c.unsuspect(n)
 	switch {
@@ -305,13 +308,13 @@ func (c *Core) heard(n messaging.NodeID) {
 	case c.state == Operational && !c.memb.has(n) && c.memb[0] == c.self:
 		c.sendMergeDetect()
 	case c.state == Operational && !c.memb.has(n) && !c.penalties.closed(c.now):
-		// The representative speaks for its ring, but it is the one who was deaf
-		// that has to take that back.
+		// Normally only the representative announces the ring, but this node must
+		// withdraw its own report that it cannot hear n.
 		c.callForMerge(false)
 	}
 }
 
-// callForMerge tells all who hear it of this ring.
+// callForMerge broadcasts a merge detect packet that announces this ring.
 func (c *Core) callForMerge(ask bool) {
 	m := wire.MergeDetect{Ring: c.ring, Members: c.memb, Deaf: c.suspects, Refused: c.refused(), Ask: ask}
 	c.out.send(0, m.Append(make([]byte, 0, m.Size())), false)
@@ -319,15 +322,16 @@ func (c *Core) callForMerge(ask bool) {
 
 func (c *Core) unsuspect(n messaging.NodeID) { c.suspects = c.suspects.minus(nodeSet{n}) }
 
-// sendMergeDetect tells other rings of this one, busy or idle. Only the
-// representative does: a ring that cannot hear it could not merge anyway.
+// sendMergeDetect announces this ring to other rings, whether it is busy or idle. Only
+// the representative does this, because a ring that cannot hear the representative
+// could not merge anyway.
 func (c *Core) sendMergeDetect() {
 	if c.state != Operational || c.memb[0] != c.self {
 		return
 	}
 	c.setTimer(TimerMerge, c.cfg.Merge)
 	if c.penalties.closed(c.now) {
-		return // do not call whom I would not let in
+		return // do not invite a node that would be refused
 	}
 	c.callForMerge(false)
 }

@@ -9,25 +9,25 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A slot is the place of one numbered message of a ring.
+// A slot holds the message with one sequence number.
 type slot struct {
 	packet   []byte // the whole Mcast packet, nil while it is missing
 	origin   messaging.NodeID
-	recovery bool // it is a recovery copy, not for the application
-	copied   bool // in this recovery somebody has sent a copy
+	recovery bool // a recovery copy, not delivered to the application
+	copied   bool // a member has retransmitted it in this recovery
 
-	misses    int           // token visits that found it missing
-	missSince time.Duration // when the first of them was
+	misses    int           // token visits at which it was missing
+	missSince time.Duration // time of the first such visit
 }
 
 // A msgSet holds the messages of one ring that may still be needed.
 type msgSet struct {
 	ring      messaging.RingID
-	slots     []slot // a power of two, by sequence number modulo its length
-	released  uint64 // everything up to here is gone
-	aru       uint64 // everything up to here was received
-	high      uint64 // the highest received
-	delivered uint64 // everything up to here was delivered, or is not to be
+	slots     []slot // ring buffer indexed by sequence number; length is a power of two
+	released  uint64 // all messages up to here have been freed
+	aru       uint64 // all messages up to here have been received
+	high      uint64 // highest sequence number received
+	delivered uint64 // all messages up to here have been delivered or skipped
 }
 
 const firstSlots = 64
@@ -36,7 +36,7 @@ func newMsgSet(ring messaging.RingID) *msgSet {
 	return &msgSet{ring: ring, slots: make([]slot, firstSlots)}
 }
 
-// at gives the slot of seq, nil if it lies outside of what is kept.
+// at returns the slot for seq, or nil if seq is outside the buffer.
 func (s *msgSet) at(seq uint64) *slot {
 	if seq <= s.released || seq > s.released+uint64(len(s.slots)) {
 		return nil
@@ -44,8 +44,8 @@ func (s *msgSet) at(seq uint64) *slot {
 	return &s.slots[seq&uint64(len(s.slots)-1)]
 }
 
-// room gives the slot of seq, growing the set up to maxUnreleased; nil if seq
-// is released or too far ahead.
+// room returns the slot for seq, growing the buffer up to maxUnreleased. It returns nil
+// if seq has been released or is too far ahead.
 func (s *msgSet) room(seq uint64) *slot {
 	if seq <= s.released || seq > s.released+maxUnreleased {
 		return nil
@@ -63,13 +63,13 @@ func (s *msgSet) room(seq uint64) *slot {
 	return s.at(seq)
 }
 
-// has tells whether message seq is held.
+// has reports whether message seq is held.
 func (s *msgSet) has(seq uint64) bool {
 	m := s.at(seq)
 	return m != nil && m.packet != nil
 }
 
-// put stores a message and tells whether it was new. The packet is kept.
+// put stores a message and reports whether it was new. It retains packet.
 func (s *msgSet) put(seq uint64, packet []byte, origin messaging.NodeID, recovery bool) bool {
 	m := s.room(seq)
 	if m == nil || m.packet != nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// nodeSet is a set of nodes, sorted. Operations give new slices, so that a set
-// handed out never changes.
+// nodeSet is a sorted set of nodes. It is immutable: operations return new slices.
 type nodeSet []messaging.NodeID
 
 func (s nodeSet) has(n messaging.NodeID) bool {
@@ -59,7 +58,7 @@ func (s nodeSet) subsetOf(o nodeSet) bool {
 
 func (s nodeSet) equal(o nodeSet) bool { return slices.Equal(s, o) }
 
-// after gives the member that follows n on the ring.
+// after returns the member that follows n on the ring.
 func (s nodeSet) after(n messaging.NodeID) messaging.NodeID {
 	i, found := slices.BinarySearch(s, n)
 	if found {
@@ -68,7 +67,7 @@ func (s nodeSet) after(n messaging.NodeID) messaging.NodeID {
 	return s[i%len(s)]
 }
 
-// names lists the members in words.
+// names formats the members for a message, such as "1 and 2".
 func (s nodeSet) names() string {
 	names := make([]string, len(s))
 	for i, n := range s {

@@ -5,8 +5,8 @@ package totem
 
 import "github.com/quorate/quorate/messaging"
 
-// An outbox collects the actions of one step. The frequent ones lie in slabs
-// that are used again, so that a step in quiet times allocates nothing.
+// An outbox collects the actions of one step. Frequent action types are stored in
+// reused slices, so that a typical step does not allocate.
 type outbox struct {
 	acts     []Action
 	sends    []Send
@@ -14,7 +14,7 @@ type outbox struct {
 	timers   []SetTimer
 }
 
-// maxSlab bounds what a slab keeps for the next step.
+// maxSlab limits the capacity that an outbox retains between steps.
 const maxSlab = 4096
 
 func (o *outbox) reset() {

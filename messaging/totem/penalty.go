@@ -9,29 +9,30 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that hears but is not heard (or the reverse) joins, is evicted, joins
-// again, without end, and each time the whole ring stands still. Who is evicted
-// often is therefore not let in at once. Whoever keeps another out does not
-// call for merges meanwhile: the other would stand still for an answer, count
-// that against him in turn, and the two might never be open at the same time.
+// A node with one-way connectivity would join, be evicted and rejoin forever, stalling
+// the whole ring each time. A node that is evicted often must therefore back off before
+// it is admitted again. While a node keeps another one out, it sends no merge detect
+// packets. Otherwise the other node would stall waiting for an answer and penalize this
+// node in turn, and their backoff periods might never end at the same time.
 const (
-	penaltyFree   = 4               // evictions in penaltyWindow that cost nothing
-	penaltyWindow = 2 * time.Minute // since the first of them
+	penaltyFree   = 4               // evictions per penaltyWindow without backoff
+	penaltyWindow = 2 * time.Minute // measured from the first eviction
 	penaltyMax    = 20 * time.Second
 )
 
 type penalty struct {
 	node  messaging.NodeID
 	count int
-	since time.Duration // the first eviction
-	last  time.Duration // the newest that counts, 0 once it was forgiven
+	since time.Duration // time of the first eviction
+	last  time.Duration // time of the last eviction, or 0 if it was canceled
 	until time.Duration
 }
 
-// penalties is kept sorted by insertion; it has at most one entry a node.
+// penalties has at most one entry per node, in insertion order.
 type penalties []penalty
 
-// evicted notes that a node was left out of a ring without a goodbye.
+// evicted records that a node was dropped from a ring without having announced its
+// departure.
 func (p *penalties) evicted(n messaging.NodeID, now, unit time.Duration) {
 	i := 0
 	for i < len(*p) && (*p)[i].node != n {
@@ -51,8 +52,8 @@ func (p *penalties) evicted(n messaging.NodeID, now, unit time.Duration) {
 	}
 }
 
-// dead takes back an eviction of a moment ago: the links say that the node was
-// gone altogether. Nodes that die and come back are no nuisance to the ring.
+// dead cancels a recent eviction of n, because the link layer reports that n was really
+// down. A node that crashes and restarts does not need backoff.
 func (p penalties) dead(n messaging.NodeID, now, moment time.Duration) {
 	for i := range p {
 		if e := &p[i]; e.node == n && e.last != 0 && now-e.last <= moment {
@@ -62,7 +63,7 @@ func (p penalties) dead(n messaging.NodeID, now, moment time.Duration) {
 	}
 }
 
-// ignored tells whether a node has to wait before it may join again.
+// ignored reports whether node n must still wait before it may rejoin.
 func (p penalties) ignored(n messaging.NodeID, now time.Duration) bool {
 	for i := range p {
 		if p[i].node == n {
@@ -72,7 +73,7 @@ func (p penalties) ignored(n messaging.NodeID, now time.Duration) bool {
 	return false
 }
 
-// closed tells whether anybody has to wait.
+// closed reports whether any node is in backoff.
 func (p penalties) closed(now time.Duration) bool {
 	for i := range p {
 		if now < p[i].until {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The kinds of archived events. A file of them outlives the program: never
-// number them anew.
+// The kinds of serialized events. These values are stored in files, so they must never
+// be renumbered.
 const (
 	kindStart          = 1
 	kindRecv           = 2
@@ -28,14 +28,15 @@ const (
 	kindExclude        = 12
 )
 
-// AppendEvent adds an event to b in a form that DecodeEvent reads.
+// AppendEvent appends the encoding of ev to b. DecodeEvent decodes it.
 func AppendEvent(b []byte, ev Event) []byte {
 	b, body := AppendEventHead(b, ev)
 	return append(b, body...)
 }
 
-// AppendEventHead is AppendEvent without the packet or message of the event, which
-// it returns: it follows the rest, and does not change any more.
+// AppendEventHead is like AppendEvent, but returns the event's packet or message
+// separately instead of copying it. The full encoding is head followed by body. The
+// body is immutable.
 func AppendEventHead(b []byte, ev Event) (head, body []byte) {
 	a := archive{b: b}
 	switch ev := ev.(type) {
@@ -79,7 +80,7 @@ func AppendEventHead(b []byte, ev Event) (head, body []byte) {
 	return a.b, body
 }
 
-// DecodeEvent reads what AppendEvent wrote. Packets and bodies are copies.
+// DecodeEvent decodes an event encoded by AppendEvent. It copies packets and bodies.
 func DecodeEvent(b []byte) (Event, error) {
 	if len(b) == 0 {
 		return nil, ErrArchive
@@ -148,14 +149,13 @@ func DecodeEvent(b []byte) (Event, error) {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// sumEdge is how much of the beginning and of the end of a packet or message
-// enters a checksum.
+// sumEdge is the number of bytes at each end of a packet or message that Sum includes.
 const sumEdge = 64
 
-// Sum gives a checksum of the actions of a step, to compare a replay with what
-// happened. It is cheap enough to be taken of every step: of what is long it
-// takes the length, the beginning and the end. What lies between came in with an
-// event, and stands in the core's state.
+// Sum returns a checksum of the actions of one step, for comparing a replay with the
+// original run. To be cheap enough for every step, it covers only the length, the
+// beginning and the end of long packets and messages. The bytes in between came from an
+// event and are covered by the core's state.
 func Sum(actions []Action) (sum uint32) {
 	var head [32]byte
 	put := func(kind byte, x uint32, y, z uint64, body []byte) {

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// enterRecovery knows where all members stand, and prepares to hand round the
-// messages of the old ring that some have and others lack.
+// enterRecovery uses the completed commit token to prepare the retransmission of
+// old-ring messages that some members are missing.
 func (c *Core) enterRecovery(ct *wire.Commit) {
 	c.stats.RecoveryEntered++
 	c.version = ct.Speaks.Newest
@@ -30,12 +30,12 @@ func (c *Core) enterRecovery(ct *wire.Commit) {
 	c.passCommit(ct)
 }
 
-// planRetrans lists the old ring's messages that are mine to send: those that
-// somebody may lack and that no lower member is known to have.
+// planRetrans lists the old-ring messages that this node must retransmit: those that
+// some member may be missing and that no lower member is known to have.
 func (c *Core) planRetrans(ct *wire.Commit) {
 	c.retrans = nil
 	low, high := c.cur.aru, c.cur.high
-	lower := uint64(0) // messages up to here a lower member has
+	lower := uint64(0) // a lower member has all messages up to here
 	for i := range ct.Members {
 		m := &ct.Members[i]
 		if !c.transMemb.has(m.Node) {
@@ -58,8 +58,8 @@ func (c *Core) planRetrans(ct *wire.Commit) {
 	}
 }
 
-// nextRetrans gives the next message to hand round, nil if there is none. What
-// another member has sent meanwhile is skipped.
+// nextRetrans returns the next message to retransmit, or nil if there is none. It skips
+// messages that another member has retransmitted in the meantime.
 func (c *Core) nextRetrans() *slot {
 	for len(c.retrans) > 0 {
 		m := c.cur.at(c.retrans[0])
@@ -71,8 +71,9 @@ func (c *Core) nextRetrans() *slot {
 	return nil
 }
 
-// recoverCopy files a recovered message of my old ring as soon as it comes, so
-// that a further attempt starts from there. Copies from other old rings pass.
+// recoverCopy stores a recovered message of this node's old ring as soon as it arrives,
+// so that progress is kept if recovery has to restart. Messages of other old rings are
+// ignored.
 func (c *Core) recoverCopy(packet []byte) {
 	m, err := wire.DecodeMcast(packet)
 	if err != nil {
@@ -88,10 +89,10 @@ func (c *Core) recoverCopy(packet []byte) {
 	}
 }
 
-// recoveryVisit is what a token visit does in recovery besides ordering. One
-// rotation with the flag clear says that nobody has anything left to send, the
-// next fixes the last message; two more with aru there say that all have all
-// and that all know it.
+// recoveryVisit handles the recovery-specific part of a token visit. One rotation with
+// the retransmit flag clear shows that no member has anything left to send. The next
+// rotation determines the last sequence number. Two more rotations with aru at that
+// number show that every member has all messages and knows that the others do.
 func (c *Core) recoveryVisit(t *wire.Token) {
 	if len(c.retrans) > 0 {
 		if !t.Retransmit {
@@ -118,8 +119,8 @@ func (c *Core) recoveryVisit(t *wire.Token) {
 	}
 }
 
-// install ends recovery. The order of what is delivered here is the contract
-// of extended virtual synchrony.
+// install completes recovery and installs the new ring. Extended virtual synchrony
+// dictates the order of the deliveries and configuration changes here.
 func (c *Core) install() {
 	first := c.oldRing == messaging.RingID{}
 	c.deliverContiguous() // still in the old regular configuration
@@ -130,8 +131,8 @@ func (c *Core) install() {
 			LeftClean: left.filter(c.announced.has),
 		})
 	}
-	// The rest of the old ring, over gaps. A message of a departed node behind
-	// a gap may depend on what is missing.
+	// Deliver the rest of the old ring's messages, skipping gaps. Messages of departed
+	// nodes are dropped after a gap, because they may depend on a missing message.
 	for c.cur.delivered < c.cur.high {
 		c.cur.delivered++
 		if m := c.cur.at(c.cur.delivered); m != nil && m.packet != nil && c.transMemb.has(m.origin) {

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A script is a ring of cores on a network whose every packet takes one
-// millisecond, driven by the commands of a test file. See run for them.
+// A script is a ring of cores driven by the commands in a test file. Every packet takes
+// one millisecond. The run method lists the commands.
 type script struct {
 	cfg   Config
 	w     *sim.World
@@ -28,19 +28,19 @@ type script struct {
 	hosts []*sim.Host
 	cores []*Core
 	disks []uint64
-	slow  []bool // disks that do not answer
+	slow  []bool // disks whose writes do not complete
 	out   strings.Builder
 	drops []*dropRule
 	show  map[string]bool // kinds of actions to print
 	gen   [][numTimers]int
-	// speaks is for nodes of another release.
+	// speaks overrides the protocol versions of nodes, to simulate other releases.
 	speaks map[int]protocol.Range
 }
 
-// A dropRule loses or doubles the next packets of a kind.
+// A dropRule drops or duplicates the next packets of one type.
 type dropRule struct {
 	typ      string
-	from, to int // 0: any
+	from, to int // 0 matches any node
 	count    int
 	double   bool
 }
@@ -155,16 +155,16 @@ func ints(args []string) (out []int) {
 	return out
 }
 
-// run carries out one line of a command:
+// run executes one script line. The commands are:
 //
-//	start N…            restart N [lost|saved=S]     crash N…       leave N
-//	run DURATION        submit N [flow=F] TEXT       bulk N COUNT SIZE
-//	cut A B             part N N / N N               heal
-//	drop TYPE COUNT [from=N] [to=N]                  double TYPE COUNT [from=N] [to=N]
-//	pause N             resume N                     suspect N X…   clear N X
-//	inject TO FROM TYPE key=value…                   show KIND…
-//	state               stats N FIELD…               syncdone N
-//	disk N slow|fast    reconfigure N setting=value…                 speaks N OLDEST NEWEST
+//	start N…   restart N [lost|saved=S]   crash N…   leave N
+//	run DURATION   submit N [flow=F] TEXT   bulk N COUNT SIZE
+//	cut A B   part N N / N N   heal
+//	drop TYPE COUNT [from=N] [to=N]   double TYPE COUNT [from=N] [to=N]
+//	pause N   resume N   suspect N X…   clear N X
+//	inject TO FROM TYPE key=value…   show KIND…
+//	state   stats N FIELD…   syncdone N
+//	disk N slow|fast   reconfigure N setting=value…   speaks N OLDEST NEWEST
 func (s *script) run(t *testing.T, line string) {
 	f := strings.Fields(line)
 	args := ints(f[1:])
@@ -293,8 +293,8 @@ func (s *script) run(t *testing.T, line string) {
 	}
 }
 
-// packet builds a packet from "TYPE key=value…"; what is not given comes from
-// the core's present ring.
+// packet builds a packet from "TYPE key=value…". Omitted fields are taken from the
+// core's current ring.
 func packet(t *testing.T, c *Core, f []string) []byte {
 	kv := map[string]string{}
 	for _, a := range f[1:] {
@@ -353,7 +353,7 @@ func packet(t *testing.T, c *Core, f []string) []byte {
 	return nil
 }
 
-// runScripts plays every file of a folder.
+// runScripts runs every script in a directory.
 func runScripts(t *testing.T, dir string) {
 	datadriven.Walk(t, dir, func(t *testing.T, path string) {
 		var s *script
@@ -390,7 +390,7 @@ func configure(t *testing.T, c *Config, d *datadriven.TestData) {
 	}
 }
 
-// set changes the setting of a name, if there is one.
+// set changes the named setting. It ignores unknown names.
 func set(t *testing.T, c *Config, name, value string) {
 	field := reflect.ValueOf(c).Elem().FieldByName(name)
 	if !field.IsValid() {
@@ -414,9 +414,10 @@ func set(t *testing.T, c *Config, name, value string) {
 	}
 }
 
-// TestSentences plays scripts named after the sentences that they check.
-func TestSentences(t *testing.T) { runScripts(t, "testdata/ring") }
+// TestRingScripts runs the scripts in testdata/ring. Each is named after the behavior
+// that it checks.
+func TestRingScripts(t *testing.T) { runScripts(t, "testdata/ring") }
 
-// TestCornerCases plays a script for each row of the table of what
-// implementers get wrong.
+// TestCornerCases runs the scripts for the corner cases listed in
+// docs/design/messaging-checks.md.
 func TestCornerCases(t *testing.T) { runScripts(t, "testdata/corner") }

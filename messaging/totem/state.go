@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/messaging/totem/pack"
 )
 
-// AppendState adds the whole state of the core to b. A core that Restore makes
-// of it goes on exactly as this one does.
+// AppendState appends the core's complete state to b. A core restored from it with
+// Restore behaves exactly like this one.
 func (c *Core) AppendState(b []byte) []byte {
 	a := archive{b: b}
 	c.archive(&a)
 	return a.b
 }
 
-// Restore makes a core from what AppendState wrote.
+// Restore creates a core from the output of AppendState.
 func Restore(state []byte) (*Core, error) {
 	a := archive{b: state, load: true}
 	var cfg Config
@@ -41,15 +41,15 @@ func Restore(state []byte) (*Core, error) {
 	return c, a.err
 }
 
-// Digest gives a hash of the whole state, to compare replays of the same events.
+// Digest returns a hash of the whole state, to compare replays of the same events.
 func (c *Core) Digest() uint64 {
 	h := fnv.New64a()
 	h.Write(c.AppendState(nil))
 	return h.Sum64()
 }
 
-// archive lists every field that outlives a step. Those that it leaves out are
-// memory that steps use again: out, token.
+// archive encodes or decodes every field that persists between steps. It omits out and
+// token, which are scratch buffers.
 func (c *Core) archive(a *archive) {
 	c.cfg.archive(a)
 	num(a, &c.now)
@@ -161,7 +161,7 @@ func (c *Core) archiveQueues(a *archive) {
 	}
 }
 
-// archiveSet carries a set of messages that may be nil.
+// archiveSet encodes or decodes a message set, which may be nil.
 func archiveSet(a *archive, s *msgSet) *msgSet {
 	there := s != nil
 	if a.flags(&there); !there {
@@ -176,7 +176,7 @@ func archiveSet(a *archive, s *msgSet) *msgSet {
 		a.fail()
 		return s
 	}
-	last := uint64(0) // slots behind high may count misses
+	last := uint64(0) // slots above high may have miss counts
 	for i := uint64(1); i <= uint64(len(s.slots)) && !a.load; i++ {
 		if m := s.at(s.released + i); m.packet != nil || m.misses > 0 || m.copied {
 			last = i
@@ -216,8 +216,8 @@ func (c *Config) archive(a *archive) {
 	nums(a, &c.Speaks.Oldest, &c.Speaks.Newest)
 }
 
-// plausible tells whether a restored state can be that of a core. What a core
-// relies on without looking is checked here, since a file may say anything.
+// plausible reports whether a restored state satisfies the invariants that the core
+// relies on. The state comes from a file and cannot be trusted.
 func (c *Core) plausible() bool {
 	ringed := c.state == Operational || c.state == Commit || c.state == Recovery || c.state == Gather
 	return ringed && c.cur != nil &&

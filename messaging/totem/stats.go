@@ -19,7 +19,7 @@ const (
 	Recovery    State = 4
 )
 
-// String gives the name of a state.
+// String returns the name of a state.
 func (s State) String() string {
 	switch s {
 	case Operational:
@@ -34,18 +34,19 @@ func (s State) String() string {
 	return fmt.Sprintf("state_%d", uint8(s))
 }
 
-// Stats are the counters of a core since its start, and gauges of now.
+// Stats holds a core's counters, which accumulate from its start, and its current
+// gauges.
 type Stats struct {
 	TokensReceived   uint64 // accepted
-	TokensDuplicate  uint64 // dropped, seen before
-	TokensForeign    uint64 // dropped, of another ring or in the wrong state
+	TokensDuplicate  uint64 // dropped as duplicates
+	TokensForeign    uint64 // dropped because of the wrong ring or state
 	TokenRetransmits uint64
 	TokenLost        uint64
 	McastSent        uint64 // packets
-	McastReceived    uint64 // packets, new ones
+	McastReceived    uint64 // packets, excluding duplicates
 	McastDuplicate   uint64
-	McastRetransmits uint64 // sent for others that lacked them
-	MessagesSent     uint64 // application messages taken
+	McastRetransmits uint64 // packets retransmitted for other members
+	MessagesSent     uint64 // application messages accepted
 	Delivered        uint64 // application messages
 	JoinsSent        uint64
 	JoinsReceived    uint64
@@ -56,20 +57,20 @@ type Stats struct {
 	HoldCancels      uint64 // sent
 	FailedToReceive  uint64
 	ConsensusLost    uint64 // consensus timeouts
-	Pauses           uint64 // times this process did not run
-	Malformed        uint64 // packets that cannot be read
-	Foreign          uint64 // packets dropped for their ring, state or sender
+	Pauses           uint64 // times that this process was paused
+	Malformed        uint64 // packets that could not be decoded
+	Foreign          uint64 // packets dropped because of their ring, state or sender
 
 	QueuedMessages int // waiting to be sent
 	QueuedBytes    int
-	Unreleased     int // message packets kept for others
+	Unreleased     int // packets retained for retransmission
 	Held           bool
-	RotationNanos  int64 // smoothed time of a rotation while messages flow
+	RotationNanos  int64 // smoothed rotation time while messages are being sent
 
-	lastToken time.Duration // the accepted token before, 0 while the ring idles
+	lastToken time.Duration // time of the last accepted token, 0 while idle
 }
 
-// Stats gives a copy of the counters and the gauges of now.
+// Stats returns a snapshot of the counters and gauges.
 func (c *Core) Stats() Stats {
 	s := c.stats
 	s.QueuedMessages = c.queue.Len() + c.quick.Len() + c.syncQueue.Len()

@@ -19,7 +19,7 @@ var timerNames = [numTimers]string{
 	TimerSendJoin: "send_join", TimerConsensus: "consensus", TimerMerge: "merge", TimerPause: "pause", TimerSelf: "self",
 }
 
-// String gives the name of a timer.
+// String returns the name of a timer.
 func (t TimerID) String() string {
 	if t >= numTimers {
 		return fmt.Sprintf("timer_%d", uint8(t))
@@ -27,7 +27,7 @@ func (t TimerID) String() string {
 	return timerNames[t]
 }
 
-// String gives the name of a kind of configuration.
+// String returns the name of a kind of configuration.
 func (k ConfKind) String() string {
 	switch k {
 	case Transitional:
@@ -79,7 +79,7 @@ func (c *ConfChange) String() string {
 	if len(c.LeftClean) > 0 {
 		s += " announced " + nodes(c.LeftClean)
 	}
-	if c.Version > 1 { // the first goes without saying
+	if c.Version > 1 { // version 1 is implied
 		s += fmt.Sprintf(" protocol %d", c.Version)
 	}
 	return s
@@ -96,7 +96,7 @@ func (n *Notice) String() string {
 	return s
 }
 
-// bodyString shows short printable bodies in full.
+// bodyString quotes a message body, truncating long ones.
 func bodyString(b []byte) string {
 	const show = 32
 	if len(b) <= show {

@@ -11,18 +11,18 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// maxQueued bounds what waits to be sent whatever the shell submits.
+// maxQueued is a hard limit on the queued bytes, in case the shell does not check Room.
 const maxQueued = 2 * MaxBody
 
-// payloadSize is the room for chunks in one packet. A packet of an old ring
-// must fit into one of the new ring as its payload.
+// payloadSize returns the space available for chunks in one packet. It leaves room for
+// a second header, because recovery wraps old-ring packets in new ones.
 func (c *Core) payloadSize() int { return c.cfg.MTU - 2*wire.McastOverhead }
 
-// messageCost is what a message counts in the send queue beside its bytes: the
-// time that it takes at all members does not follow from its size alone.
+// messageCost is added to the size of each message in the send queue, to account for
+// the per-message processing time on all members.
 const messageCost = 512
 
-// Room tells whether a message of that size may be submitted now.
+// Room reports whether a message of the given size can be submitted now.
 func (c *Core) Room(size int) bool {
 	if c.left || !c.started || size > MaxBody {
 		return false
@@ -31,15 +31,15 @@ func (c *Core) Room(size int) bool {
 	return waits < c.cfg.SendQueue/2 || waits+size+messageCost <= c.cfg.SendQueue
 }
 
-// Bounds of what goes before other messages: bytes that wait, and packets in a row
-// that have nothing of the others, which then have their turn.
+// Limits on messages that overtake others: the total bytes queued, and the number of
+// consecutive packets after which the regular queue gets a turn.
 const (
 	maxQuick    = 16 << 10
 	maxQuickRun = 32
 )
 
-// Quick tells whether a message of a flow would go before those that wait: it is
-// small, and none of its flow is among them.
+// Quick reports whether a message would overtake the queued messages. It does so if it
+// is small and its flow has no messages in the regular queue.
 func (c *Core) Quick(flow uint64, size int) bool {
 	return flow != 0 && c.queue.Len() > 0 && pack.Whole(size, c.payloadSize()) &&
 		c.quick.Bytes()+size <= maxQuick && c.quickRun < maxQuickRun && !c.queue.Holds(flow)
@@ -54,7 +54,7 @@ func (c *Core) submit(ev *Submit) {
 		q = &c.quick
 	}
 	if len(ev.Body) > MaxBody || q.Bytes()+len(ev.Body) > maxQueued {
-		c.notice("submit_refused", "", "", "message too large, or the shell did not ask for room")
+		c.notice("submit_refused", "", "", "message is too large, or the send queue is full")
 		return
 	}
 	c.stats.MessagesSent++
@@ -71,15 +71,15 @@ func (c *Core) syncDone() {
 	}
 }
 
-// sendable tells whether the application has anything to send now.
+// sendable reports whether any application message can be sent now.
 func (c *Core) sendable() bool {
 	return c.syncQueue.Len() > 0 || !c.waitSync && c.waits()
 }
 
-// waits tells whether messages wait that are not of the synchronisation.
+// waits reports whether any ordinary (non-sync) messages are queued.
 func (c *Core) waits() bool { return c.queue.Len() > 0 || c.quick.Len() > 0 }
 
-// backlog gives about how many packets wait.
+// backlog returns the approximate number of packets queued.
 func (c *Core) backlog() int {
 	if c.state == Recovery {
 		return len(c.retrans)
@@ -92,7 +92,7 @@ func (c *Core) backlog() int {
 	return (n + size - 1) / size
 }
 
-// fill adds the messages to a packet that are next to be sent.
+// fill appends the next queued messages to packet.
 func (c *Core) fill(packet []byte) []byte {
 	room := c.payloadSize()
 	if c.syncQueue.Len() > 0 {
@@ -113,7 +113,8 @@ func (c *Core) fill(packet []byte) []byte {
 	return packet
 }
 
-// nextPacket numbers and gives the next packet to send, nil if there is none.
+// nextPacket builds the next packet with sequence number seq. It returns nil if there
+// is nothing to send.
 func (c *Core) nextPacket(s *msgSet, seq uint64) []byte {
 	m := wire.Mcast{Ring: c.ring, Seq: seq, Origin: c.self}
 	var packet []byte
@@ -141,7 +142,7 @@ func (c *Core) nextPacket(s *msgSet, seq uint64) []byte {
 	return packet
 }
 
-// onMcast takes a numbered packet.
+// onMcast handles a multicast data packet.
 func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	var s *msgSet
 	switch {
@@ -150,9 +151,9 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// A foreign ring's message could call for a merge as well, but it comes
-		// late or over links that the ring's representative does not have. The
-		// representative speaks for its ring, see sendMergeDetect.
+		// A message from a foreign ring could trigger a merge, but it may be stale or
+		// may have come over a link that the ring's representative lacks. Only the
+		// representative announces a ring; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}
@@ -170,13 +171,13 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	}
 	if c.state == Operational {
 		if s.aru < s.high {
-			c.cancelHold() // the token brings what is missing, and may rest
+			c.cancelHold() // the token is needed to request the missing packets
 		}
 		c.deliverContiguous()
 	}
 }
 
-// deliverContiguous delivers what follows without a gap.
+// deliverContiguous delivers all received messages up to the first gap.
 func (c *Core) deliverContiguous() {
 	for c.cur.delivered < c.cur.aru {
 		c.cur.delivered++
@@ -186,10 +187,10 @@ func (c *Core) deliverContiguous() {
 	}
 }
 
-var errOrigin = errors.New("totem: message of a node that is not on its ring")
+var errOrigin = errors.New("totem: message from a node that is not a member of its ring")
 
-// deliver unpacks one packet. A malformed payload, or a wrong origin, is the same
-// at every member, so that all of them skip the same.
+// deliver unpacks and delivers one packet. Every member sees the same malformed payload
+// or invalid origin, so all of them skip the same messages.
 func (c *Core) deliver(ring messaging.RingID, m *slot) {
 	if m.recovery {
 		return

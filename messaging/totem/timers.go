@@ -7,30 +7,30 @@ import "time"
 
 // The timers of the core.
 const (
-	TimerToken      TimerID = iota // the token is lost
-	TimerRetransmit                // send the token again
-	TimerHold                      // the representative passes an idle token on
-	TimerJoin                      // send JOIN again
+	TimerToken      TimerID = iota // token timeout
+	TimerRetransmit                // retransmit the token
+	TimerHold                      // forward a held token
+	TimerJoin                      // retransmit the JOIN
 	TimerSendJoin                  // jitter before a JOIN
-	TimerConsensus                 // give up on silent nodes
-	TimerMerge                     // tell other rings of this one
-	TimerPause                     // notice when this process does not run
-	TimerSelf                      // go on with a ring of one
+	TimerConsensus                 // give up on unresponsive nodes
+	TimerMerge                     // announce this ring to other rings
+	TimerPause                     // detect pauses of this process
+	TimerSelf                      // resume token passing on a single-node ring
 	numTimers
 )
 
-// flushTime is how long JOIN packets are dropped after a pause: those waiting
+// flushTime is how long JOIN packets are dropped after a pause, because the ones queued
 // in the socket are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer is the core's view of one timer. The shell's copy may be earlier: it
-// is only set again when the deadline comes before it, which saves the shell
-// two timer operations for each token.
+// A timer is the core's state for one timer. The shell's timer may expire earlier,
+// because it is reset only when the deadline moves before its expiry. That saves two
+// timer operations per token.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
-	shell   bool          // the shell's timer runs
-	shellAt time.Duration // and expires then
+	shell   bool          // the shell's timer is running
+	shellAt time.Duration // when the shell's timer expires
 }
 
 func (c *Core) setTimer(id TimerID, after time.Duration) {
@@ -77,13 +77,13 @@ func (c *Core) expire(id TimerID) {
 	case TimerPause:
 		c.setTimer(TimerPause, c.cfg.Token/5)
 	case TimerSelf:
-		// The loop at the end of Step goes on.
+		// The loop at the end of Step does the work.
 	}
 }
 
-// notePause notices that this process did not run for a while: what waits in
-// its sockets is then older than it seems. TimerPause sees to it that a running
-// core takes a step at least every fifth of Token.
+// notePause detects that this process was paused, in which case the packets in its
+// sockets are older than they appear. TimerPause ensures that a running core takes a
+// step at least every Token/5.
 func (c *Core) notePause() {
 	gap := c.now - c.lastStep
 	c.lastStep = c.now
@@ -96,20 +96,19 @@ func (c *Core) notePause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// forgivable is the least bound of what is forgiven in one wait for the token: a
-// machine that is suspended or moved stands still for seconds, and so do all of a
-// cluster's on the same host. If the others went on meanwhile their packets say so.
+// forgivable is the minimum limit on how far pauses can extend one token timeout.
+// Suspending or migrating a virtual machine stops it for seconds, possibly together
+// with all other nodes on the same host. If the other nodes kept running, their packets
+// will show it.
 const forgivable = 4 * time.Second
 
-// forgive prolongs the wait for the token by time in which this process did not
-// run:
+// forgive extends the token timeout by the time for which this process was paused,
+// since the token could not have been received then. It prevents this failure:
 //
-//  1. A machine with too much to do stops all its programs for 0.9 s.
-//  2. They go on one by one. Node 1 waited for the token for 0.5 s before, so it
-//     would call the ring lost now, while node 2 that has the token waits for its
-//     turn.
-//
-// Of the time without a token that which it could not have come in does not count.
+//  1. An overloaded machine stalls all of its processes for 0.9 s.
+//  2. They resume one at a time. Node 1 had already waited 0.5 s for the token, so it
+//     declares the token lost, while node 2, which has the token, is still waiting to
+//     be scheduled.
 func (c *Core) forgive(d time.Duration) {
 	t := &c.timers[TimerToken]
 	d = min(d, max(c.cfg.Token, forgivable)-c.forgiven)
@@ -122,16 +121,16 @@ func (c *Core) forgive(d time.Duration) {
 
 // tokenLost handles the expiry of the token timer.
 func (c *Core) tokenLost() {
-	// After a pause of this process the token may lie in the socket behind the
-	// expiry: be patient once, for one part in five, before blaming the others.
+	// After a pause, the token may already be waiting in the socket. Wait once more,
+	// for a fifth of the timeout, before blaming the other nodes.
 	if c.flushUntil > c.now && !c.graceUsed && c.state != Gather {
 		c.graceUsed = true
 		c.setTimer(TimerToken, c.cfg.Token/5)
 		return
 	}
-	// Nobody is silent, or the shell would have said so, or will: all are slow. On a
-	// machine with too much to do each member may pass the token on in time, and
-	// the token be late all the same.
+	// The shell has not reported any silent node, so the members are merely slow. On an
+	// overloaded machine, every member can forward the token promptly and the whole
+	// rotation can still take too long.
 	if c.state == Operational && c.cfg.Patience > 0 && !c.patient {
 		c.patient = true
 		c.setTimer(TimerToken, c.cfg.Patience)

@@ -11,15 +11,15 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// onToken is one visit of the token.
+// onToken handles one visit of the token.
 func (c *Core) onToken(t *wire.Token) {
 	if (c.state != Operational && c.state != Recovery) || t.Ring != c.ring {
 		c.stats.TokensForeign++
 		return
 	}
 	if t.TokenSeq <= c.tokenSeq {
-		// Nothing may move before this test: a token that was sent again
-		// crosses the original.
+		// No state may change before this check, because a retransmitted token can
+		// arrive in addition to the original.
 		c.stats.TokensDuplicate++
 		return
 	}
@@ -27,8 +27,9 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.active()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Two visits: a member may have raised aru without knowing of one
-		// behind it that lacks more; it has lowered it by the second.
+		// Use the lower aru of the last two visits. A member may have raised aru
+		// without knowing that a later member is missing more, but that member has
+		// lowered it again by the second visit.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -57,8 +58,8 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// markAru writes into the token what this node has, if it has less than the
-// token says or if it was the one that said so.
+// markAru writes this node's aru into the token if it is lower than the token's, or if
+// this node or no node set the token's value.
 func (c *Core) markAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -68,7 +69,7 @@ func (c *Core) markAru(t *wire.Token, s *msgSet) {
 	}
 }
 
-// acceptToken does what each valid token does first.
+// acceptToken does the bookkeeping for every valid token.
 func (c *Core) acceptToken(t *wire.Token) {
 	c.stats.TokensReceived++
 	c.graceUsed, c.patient, c.forgiven = false, false, 0
@@ -88,16 +89,17 @@ func (c *Core) acceptToken(t *wire.Token) {
 	}
 }
 
-// holds decides whether the token stays here for a while. It stays with the node
-// that sent last, once that finds that everybody has everything: who sends one
-// message after the other then has the token when the next one comes. Before the
-// first message it is the representative. The others know only that the token may
-// rest by the time they have something. After a lone message it rests at once.
+// holds reports whether this node should hold the token for a while. The last sender
+// holds it once all members have received all messages, so that a node that sends
+// messages one after another already has the token for the next one. Before the first
+// message, the representative holds it. The other nodes only note that the token may be
+// held when they next want to send. After a lone message (see lone), the token is held
+// immediately.
 func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
 	if c.state == Operational && len(c.memb) == 1 {
-		c.held = !c.sendable() // alone there is nobody to wait for
+		c.held = !c.sendable() // no other node needs the token
 		return c.held
 	}
 	if c.state == Operational && c.sendable() || c.state == Recovery && t.Aru == t.Seq {
@@ -118,31 +120,34 @@ func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 	return c.held
 }
 
-// Who sends one message after the other, and nobody else does, keeps the token
-// between them: each then costs a packet instead of a rotation, and waits for none.
+// If only one node is sending, one message at a time, it keeps the token between
+// messages. Each message then costs one packet instead of a full rotation.
 const (
-	// maxStay bounds how long the token stays for the messages of one node: a
-	// member that lost the last of them learns it from the token.
+	// maxStay limits how long one node keeps the token for its messages. A member that
+	// lost the last message finds out only from the token.
 	maxStay = 20 * time.Millisecond
-	// streamGap is the time between two messages below which they are a stream.
-	// The token goes round meanwhile, and what comes until it is back shares packets.
+	// streamGap is the interval below which messages count as a stream. The token keeps
+	// circulating during a stream, so that messages submitted in the meantime share
+	// packets.
 	streamGap = 30 * time.Microsecond
 )
 
-// lone tells, when the token is here, whether what waits is one message of a node
-// that alone has anything to say, and everybody has what it said before.
+// lone reports whether exactly one message is queued, no other node has sent since this
+// node's last message, and all members have received everything. This node must have
+// the token.
 func (c *Core) lone(t *wire.Token) bool {
 	return c.state == Operational && len(c.memb) > 1 && !c.waitSync && c.queue.Len() == 1 && c.quick.Len() == 0 && c.syncQueue.Len() == 0 &&
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyUnchanged is the least number of rotations without messages before the
-// token rests although somebody lacks some: as long as a gap must be to be asked
-// for, since on a fast network many rotations pass before.
+// lossyUnchanged is the minimum number of idle rotations before the token is held while
+// a member is missing messages. A gap must reach a minimum age before it is requested,
+// and that takes many rotations on a fast network.
 const lossyUnchanged = 30
 
-// firstHold is how long a token rests first. Each rotation without messages
-// doubles it up to Hold: others may want it, and what they say of that may be lost.
+// firstHold is the initial hold time. It doubles with each idle rotation, up to Hold.
+// It starts short because another node may want the token and its hold cancel may be
+// lost.
 const firstHold = 4 * time.Millisecond
 
 func (c *Core) holdTime(t *wire.Token) time.Duration {
@@ -159,8 +164,8 @@ func (c *Core) holdTime(t *wire.Token) time.Duration {
 	return min(d, c.cfg.Hold)
 }
 
-// send serves requests, adds its own, and sends what waits, as far as flow
-// control allows.
+// send serves retransmission requests, adds this node's own requests, and sends queued
+// messages, as far as flow control allows.
 func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
 	allowed := c.flow.allowed(t, c.backlog(), &c.cfg)
 	resent = c.serve(t, s, allowed)
@@ -168,7 +173,7 @@ func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
 	allowed -= resent
 	c.request(t, s)
 	if s.released+maxUnreleased < t.Seq+uint64(allowed+c.cfg.Window) {
-		allowed = 0 // somebody lags far behind; wait, do not drop him
+		allowed = 0 // a member is far behind; wait for it instead of dropping it
 	}
 	for sent < allowed {
 		packet := c.nextPacket(s, t.Seq+1)
@@ -186,15 +191,15 @@ func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
 	return resent, sent
 }
 
-// serve sends again what others miss and takes it off the list.
+// serve retransmits requested messages and removes them from the token's list.
 func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
 	sent := 0
 	kept := t.Missing[:0]
 	for _, seq := range t.Missing {
 		switch {
 		case seq <= t.Aru || seq > t.Seq:
-			// Everybody has it, or nobody sent it: such an entry would circle
-			// for ever.
+			// Every member has this message, or it was never sent. Drop the request,
+			// which would otherwise circulate forever.
 		case s.has(seq) && sent < allowed:
 			c.out.send(0, s.at(seq).packet, false)
 			c.stats.McastRetransmits++
@@ -207,15 +212,15 @@ func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
 	return sent
 }
 
-// Whoever keeps losing messages is named once blameWorth of them were sent again
-// within blameTime: an administrator can do more with a name than with a list of
-// numbers for each loss.
+// A member that keeps losing messages is reported once blameWorth packets have been
+// retransmitted within blameTime. Its name is more useful to an administrator than a
+// list of sequence numbers for each loss.
 const (
 	blameTime  = 10 * time.Second
 	blameWorth = 100
 )
 
-// blame notes messages that were sent again while a member n keeps aru down.
+// blame counts the packets retransmitted while member n holds back the aru.
 func (c *Core) blame(n messaging.NodeID, resent int) {
 	if n == 0 || n == c.self || resent == 0 {
 		return
@@ -229,9 +234,9 @@ func (c *Core) blame(n messaging.NodeID, resent int) {
 	}
 }
 
-// request lists what this node misses, the oldest first, once a gap has
-// persisted for some visits and some time: the token overtakes data. It asks
-// again after the same time.
+// request adds this node's missing messages to the token, oldest first. Because the
+// token can overtake data, a gap is requested only after MissCount visits and MissTime.
+// The request is repeated after another MissTime.
 func (c *Core) request(t *wire.Token, s *msgSet) {
 	if s.aru >= t.Seq {
 		return
@@ -254,14 +259,14 @@ func (c *Core) request(t *wire.Token, s *msgSet) {
 		}
 		if share > 0 && len(t.Missing) < wire.MaxRetransmit && !slices.Contains(t.Missing, seq) {
 			t.Missing = append(t.Missing, seq)
-			m.missSince = c.now // what is sent again needs time to arrive
+			m.missSince = c.now // allow time for the retransmission to arrive
 			share--
 		}
 	}
 }
 
-// failsToReceive gives up on this node itself when it keeps the ring's aru
-// down for many rotations and for the time of a token loss.
+// failsToReceive declares this node failed, and returns true, if it has held back the
+// ring's aru for FailToReceive rotations and at least one token timeout.
 func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 	if t.AruAddr != c.self || t.Aru != lastAru {
 		c.aruCount = 0
@@ -275,15 +280,14 @@ func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 		return false
 	}
 	c.stats.FailedToReceive++
-	c.notice("failed_to_receive", nodeName(c.self), "", "this node lacks messages that do not come")
+	c.notice("failed_to_receive", nodeName(c.self), "", "this node keeps missing messages despite retransmission requests")
 	c.failedToRecv = true
 	c.failed = c.failed.with(c.self)
 	c.enterGather("failed to receive")
 	return true
 }
 
-// storeToken keeps the token for retransmission and passes it on, unless it rests
-// here.
+// storeToken stores the token for retransmission and forwards it unless hold is set.
 func (c *Core) storeToken(t *wire.Token, hold bool) {
 	c.stored = t.Append(make([]byte, 0, t.Size()))
 	c.storedTo = c.members().after(c.self)
@@ -307,33 +311,34 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// A token that nothing was heard of for TokenRetransmit is lost, for one that rests
-// would have come back by then. Where one is lost more will be, and Token has room
-// for few such waits: three nodes that lose 30 % of their packets would form a new
-// ring six times a minute, and at 50 % hardly ever have one. So for the next
-// lossyVisits the token is sent lossyShare times as often, and longer if that was
-// needed while it did not rest. A ring that loses nothing never comes to that.
+// If there is no sign of the token for TokenRetransmit, it was lost, because a held
+// token would have been released by then. One loss makes more losses likely, and the
+// token timeout allows only a few such waits: three nodes with 30% packet loss would
+// re-form the ring six times a minute, and with 50% they would hardly ever have one. So
+// after a loss, the token is retransmitted lossyShare times as often for the next
+// lossyVisits visits. Each further retransmission of a token that is not held restarts
+// that period. A ring without packet loss is unaffected.
 const (
 	lossyShare  = 8
 	lossyVisits = 32
 )
 
-// awaitSign begins to wait for a sign that the token arrived which was just passed on.
+// awaitSign starts waiting for evidence that the token just sent has arrived.
 func (c *Core) awaitSign() {
 	c.passedAt = c.now
-	c.setTimer(TimerRetransmit, c.patience())
+	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// patience is the time without a sign after which the token is sent again.
-func (c *Core) patience() time.Duration {
+// retransmitDelay returns how long to wait before retransmitting the token.
+func (c *Core) retransmitDelay() time.Duration {
 	if c.lossy > 0 {
 		return c.cfg.TokenRetransmit / lossyShare
 	}
 	return c.cfg.TokenRetransmit
 }
 
-// retransmitToken sends the token again unless there is proof that it arrived, or
-// it rests here.
+// retransmitToken retransmits the token unless it is known to have arrived or this node
+// is holding it.
 func (c *Core) retransmitToken() {
 	if c.stored == nil || c.state == Gather {
 		return
@@ -346,19 +351,19 @@ func (c *Core) retransmitToken() {
 			c.lossy = lossyVisits
 		}
 	}
-	c.setTimer(TimerRetransmit, c.patience())
+	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold passes on the token that rests here, unless it may stay for more of
-// this node's messages.
+// releaseHold forwards the token that this node is holding. If stay is set, the node
+// may keep the token for its further messages.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)
 	if c.stored == nil || (c.state != Operational && c.state != Recovery) {
 		return
 	}
 	if c.state == Operational && c.sendable() && wire.DecodeToken(c.stored, &c.token) == nil {
-		// The visit is not over until the token is passed on: what came
-		// meanwhile need not wait for the next.
+		// The visit lasts until the token is forwarded, so messages submitted during
+		// the hold can be sent now.
 		if c.flow.sent == 0 {
 			c.stayEnd = c.now + min(maxStay, c.cfg.Hold/2)
 		}
@@ -370,13 +375,13 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	c.held = c.storedSeq == 0 // it rests at who sent last: before it is back nowhere
+	c.held = c.storedSeq == 0 // only the last sender holds it, so no other node will
 	c.sendStored()
 	c.awaitSign()
 }
 
-// cancelHold gets a token that rests moving since there is something to send. If
-// the packet is lost the hold timer bounds the delay.
+// cancelHold releases a held token because there is something to send. If the hold
+// cancel packet is lost, the hold timer limits the delay.
 func (c *Core) cancelHold() {
 	if !c.held || c.state != Operational {
 		return
@@ -403,10 +408,10 @@ func (c *Core) onHoldCancel(h wire.HoldCancel) {
 		c.releaseHold(false)
 		return
 	}
-	c.wanted = true // it may be on its way to here
+	c.wanted = true // the token may be on its way to this node
 }
 
-// rotated smooths the time between two tokens of a busy ring.
+// rotated updates the smoothed rotation time of a busy ring.
 func (s *Stats) rotated(now time.Duration) {
 	if s.lastToken != 0 {
 		d := int64(now - s.lastToken)

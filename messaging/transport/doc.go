@@ -1,15 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package transport moves sealed packets between nodes.
+// Package transport carries encrypted packets between nodes.
 //
-// A [Wire] sends datagrams and hands received ones, in batches, to a [Handler].
-// [Open] makes the real one: a UDP socket per link, bound to the node's own
-// address, with recvmmsg and sendmmsg, and a multicast group where one is set.
-// The sockets survive their interface going down and up; an address may be
-// missing when they are opened. A kernel that answers "port unreachable" is
-// reported, because that is how a dead daemon on a living machine is known.
+// A [Wire] sends datagrams and passes received ones to a [Handler] in batches. [Open]
+// creates the UDP implementation. It uses one socket per link, bound to the node's own
+// address, with recvmmsg and sendmmsg, and joins a multicast group if one is
+// configured. The sockets survive their interface going down and up, and the address
+// need not exist when they are opened. "Port unreachable" errors are reported to the
+// handler, because they reveal a dead daemon on a running machine.
 //
-// Nothing here looks into a packet. Losing one is normal: errors are counted, not
-// returned. Package memnet has a wire within one process for tests.
+// The package never inspects packets. Packet loss is normal, so send errors are counted
+// rather than returned. Package memnet provides an in-process Wire for tests.
 package transport

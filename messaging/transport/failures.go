@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// failures count what went wrong, by place: up to maxAddrs of them.
+// failures counts send errors per path, for up to maxAddrs paths.
 type failures struct {
 	mu sync.Mutex
 	by map[Path]Failures // guarded by mu

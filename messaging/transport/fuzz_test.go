@@ -5,8 +5,8 @@ package transport
 
 import "testing"
 
-// FuzzControl reads control data as a kernel gives it: sizes are such that a
-// message can be cut by them, or a path have them.
+// FuzzControl parses arbitrary control data. Segment sizes must be positive, and MTUs
+// must be in range.
 func FuzzControl(f *testing.F) {
 	sized := make([]byte, segmentSpace)
 	putSegment(sized, 1400)

@@ -14,18 +14,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The calls below never wait, so short ones are made without telling Go's scheduler,
-// which would wake a thread of its own for each packet of a quiet ring: there that
-// cost more than the packet. While a long one runs, others may have the processor.
-// Package net waits where a socket has or takes nothing.
+// The system calls below never block. Short ones bypass Go's scheduler, which would
+// otherwise wake another thread for each packet of a quiet ring, at a higher cost than
+// the packet itself. Long ones go through the scheduler, so that other goroutines can
+// run meanwhile. Package net does the waiting when a socket is empty or full.
 
-// A call with more packets, or one that follows a receipt of more bytes, is long.
+// A send is long if it has more than shortTrain packets. A receive is long if the
+// previous one returned more than shortBytes.
 const (
 	shortTrain = 8
 	shortBytes = 16 << 10
 )
 
-// mmsg makes a system call for many messages.
+// mmsg calls sendmmsg or recvmmsg.
 func mmsg(trap, fd uintptr, hdrs []mmsghdr, long bool) (n int, errno unix.Errno) {
 	first, count := unsafe.Pointer(&hdrs[0]), uintptr(len(hdrs)) //nolint:gosec // as the kernel has it
 	for errno = unix.EINTR; errno == unix.EINTR; {
@@ -49,21 +50,22 @@ type mmsghdr struct {
 	n   uint32 // bytes sent or received
 }
 
-// A name is the memory of a socket address.
+// A name is a socket address in the kernel's format.
 type name [unix.SizeofSockaddrInet6]byte
 
-// A message is what one system call takes for one destination: a train of
-// packets, one after the other in memory of their own.
+// A message is one entry of a sendmmsg call: a run of packets to one destination, each
+// in its own buffer.
 type message struct {
 	to    *name
-	size  uint32 // of to
+	size  uint32 // length of the address in to
 	parts [][]byte
-	// segment is the length of the packets that the kernel is to cut the message
-	// into, 0 for none.
+	// segment is the size of the packets into which the kernel should split the
+	// message, or 0 for a single packet.
 	segment int
 }
 
-// A sender sends many messages with one call. It is for one goroutine.
+// A sender sends several messages with one system call. It is not safe for concurrent
+// use.
 type sender struct {
 	raw   syscall.RawConn
 	hdrs  []mmsghdr
@@ -71,8 +73,8 @@ type sender struct {
 	ctl   []byte
 	n     int
 	errno unix.Errno
-	wait  bool                  // while the socket is full
-	call  func(fd uintptr) bool // made once
+	wait  bool                  // block while the socket is full
+	call  func(fd uintptr) bool // s.try, stored to avoid an allocation per call
 }
 
 func newSender(raw syscall.RawConn) *sender {
@@ -86,15 +88,15 @@ func (s *sender) try(fd uintptr) bool {
 	return !s.wait || s.errno != unix.EAGAIN
 }
 
-// send gives how many messages were sent, all or up to one that failed. Where the
-// socket is full it waits, or gives EAGAIN.
+// send returns the number of messages sent before the first failure. If the socket is
+// full, it blocks if wait is set and returns EAGAIN otherwise.
 func (s *sender) send(ms []message, wait bool) (int, error) {
 	s.wait = wait
 	parts := 0
 	for i := range ms {
 		parts += len(ms[i].parts)
 	}
-	// Pointers into these are taken below: they must not move any more.
+	// Size these slices first, because the loop below takes pointers into them.
 	s.hdrs, s.iovs = grown(s.hdrs, len(ms)), grown(s.iovs, parts)
 	s.ctl = grown(s.ctl, len(ms)*segmentSpace)
 	iovs, ctl := s.iovs, s.ctl
@@ -116,7 +118,7 @@ func (s *sender) send(ms []message, wait bool) (int, error) {
 		iovs, ctl = iovs[len(m.parts):], ctl[segmentSpace:]
 	}
 	err := s.raw.Write(s.call)
-	clear(s.iovs) // the packets are not kept for the memory of this call
+	clear(s.iovs) // do not keep the packets reachable
 	if err == nil && s.errno != 0 {
 		err = s.errno
 	}
@@ -130,7 +132,8 @@ func grown[T any](s []T, n int) []T {
 	return make([]T, n, 2*n)
 }
 
-// A receiver receives many messages with one call. It is for one goroutine.
+// A receiver receives several messages with one system call. It is not safe for
+// concurrent use.
 type receiver struct {
 	raw   syscall.RawConn
 	hdrs  []mmsghdr
@@ -140,12 +143,12 @@ type receiver struct {
 	data  [][]byte
 	n     int
 	errno unix.Errno
-	long  bool                  // so was the last call
-	call  func(fd uintptr) bool // made once
+	long  bool                  // the last call returned more than shortBytes
+	call  func(fd uintptr) bool // r.try, stored to avoid an allocation per call
 	zones map[uint32]string
 }
 
-// newReceiver makes room for count messages of up to size bytes.
+// newReceiver allocates buffers for count messages of up to size bytes.
 func newReceiver(raw syscall.RawConn, count, size int) *receiver {
 	r := &receiver{
 		raw: raw, hdrs: make([]mmsghdr, count), iovs: make([]unix.Iovec, count), names: make([]name, count),
@@ -172,7 +175,7 @@ func (r *receiver) try(fd uintptr) bool {
 	return r.errno != unix.EAGAIN
 }
 
-// receive waits for messages and gives how many there are.
+// receive waits for messages and returns their number.
 func (r *receiver) receive() (int, error) {
 	if err := r.raw.Read(r.call); err != nil {
 		return 0, err
@@ -188,8 +191,8 @@ func (r *receiver) receive() (int, error) {
 	return r.n, nil
 }
 
-// message gives the i-th message: what came, its control data, and from where. It
-// is valid until the next call of receive.
+// message returns the data, control data and source of the i-th message. They are valid
+// until the next call to receive.
 func (r *receiver) message(i int) (data, control []byte, src netip.AddrPort) {
 	h := &r.hdrs[i]
 	return r.data[i][:h.n], r.ctl[i*controlSize:][:h.hdr.Controllen], r.source(&r.names[i])
@@ -203,8 +206,8 @@ func (r *receiver) source(n *name) netip.AddrPort {
 	return a
 }
 
-// addrPort gives the address without its zone. A socket address begins with its
-// family, in the machine's order; the port and the address follow in the network's.
+// addrPort returns the address without its zone. A socket address starts with the
+// family in host byte order, followed by the port and address in network byte order.
 func (n *name) addrPort() netip.AddrPort {
 	port := binary.BigEndian.Uint16(n[2:])
 	switch binary.NativeEndian.Uint16(n[:]) {
@@ -216,7 +219,7 @@ func (n *name) addrPort() netip.AddrPort {
 	return netip.AddrPort{}
 }
 
-// zone names an interface.
+// zone returns the name of the interface with the given index.
 func (r *receiver) zone(index uint32) string {
 	z, ok := r.zones[index]
 	if !ok {
@@ -229,7 +232,7 @@ func (r *receiver) zone(index uint32) string {
 	return z
 }
 
-// nameOf gives the socket address of a destination and its size.
+// nameOf returns the socket address of a destination and its size.
 func nameOf(to netip.AddrPort) (*name, uint32) {
 	n := &name{}
 	binary.BigEndian.PutUint16(n[2:], to.Port())

@@ -10,7 +10,7 @@ import (
 
 var _ Rewirer = (*UDP)(nil)
 
-// Stage opens those of the links that are not open yet.
+// Stage opens the links that are not open yet.
 func (u *UDP) Stage(links []LinkConfig) error {
 	stale := func(s *socket) bool { return !u.inUse(s) && !slices.Contains(links, s.cfg) }
 	errs := []error{u.closeSockets(stale)}
@@ -40,7 +40,7 @@ func (u *UDP) Stage(links []LinkConfig) error {
 	return errors.Join(errs...)
 }
 
-// inUse tells whether the socket's link is one that is sent on.
+// inUse reports whether the socket belongs to a link that is used for sending.
 func (u *UDP) inUse(s *socket) bool {
 	used := u.byLink[s.cfg.Link]
 	return used != nil && used.cfg == s.cfg
@@ -50,7 +50,7 @@ func (u *UDP) inUse(s *socket) bool {
 func (u *UDP) Switch(links []LinkConfig) {
 	clear(u.byLink)
 	for _, l := range links {
-		// The first socket of a link is the one to send on.
+		// The first socket of a link is its sending socket.
 		if i := slices.IndexFunc(u.socks, func(s *socket) bool { return s.cfg == l }); i >= 0 {
 			u.byLink[l.Link] = u.socks[i]
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A sourced sink tells where packets come from.
+// A sourced is a sink that also records the source of each packet.
 type sourced struct {
 	*sink
 }
@@ -37,7 +37,7 @@ func TestLinksMoveWhileTheWireRuns(t *testing.T) {
 		}
 	}
 	if err := u.Stage([]LinkConfig{{Link: 0, Bind: at(9)}}); err == nil {
-		t.Error("an address in use is staged")
+		t.Error("staging an address that is in use succeeded")
 	}
 	if err := u.Stage([]LinkConfig{fresh}); err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestLinksMoveWhileTheWireRuns(t *testing.T) {
 	}
 	send(p, at(2), "on")
 	expect(mine, "on", at(9))
-	// Staged and given up: the address is free again.
+	// Abandoning a staged link must release its address.
 	if err := u.Stage([]LinkConfig{fresh, old}); err != nil {
 		t.Fatal(err)
 	}

@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// controlSize is the room for the control data of one received message.
+// controlSize is the buffer size for the control data of one received message.
 const controlSize = 128
 
-// canSegment tells whether the kernel cuts one message into many packets
-// (UDP_SEGMENT), and asks it to join received ones (UDP_GRO), which it may do
-// without the other side's knowing.
+// canSegment reports whether the kernel supports segmentation offload (UDP_SEGMENT). It
+// also enables coalescing of received packets (UDP_GRO), which is invisible to the
+// sender.
 func canSegment(c *net.UDPConn) bool {
 	rc, err := c.SyscallConn()
 	if err != nil {
@@ -32,10 +32,10 @@ func canSegment(c *net.UDPConn) bool {
 	return ok
 }
 
-// segmentSpace is the size of the control data that names the packets' length.
+// segmentSpace is the size of a UDP_SEGMENT control message.
 var segmentSpace = unix.CmsgSpace(2)
 
-// putSegment writes that control data into b.
+// putSegment writes a UDP_SEGMENT control message into b.
 func putSegment(b []byte, size int) {
 	h := (*unix.Cmsghdr)(unsafe.Pointer(&b[0])) //nolint:gosec // the layout is the kernel's
 	h.Level, h.Type = unix.SOL_UDP, unix.UDP_SEGMENT
@@ -43,8 +43,8 @@ func putSegment(b []byte, size int) {
 	binary.NativeEndian.PutUint16(b[unix.CmsgLen(0):], uint16(size))
 }
 
-// segmentSize reads the packets' length from the control data of a received
-// message; a message without is one packet.
+// segmentSize returns the size of the packets in a coalesced message, from its control
+// data. A message without UDP_GRO data is a single packet.
 func segmentSize(oob []byte, whole int) int {
 	if len(oob) == 0 {
 		return max(whole, 1)
@@ -63,8 +63,9 @@ func segmentSize(oob []byte, whole int) int {
 	return max(whole, 1)
 }
 
-// refusesTrains tells whether an error means that this socket's way does not
-// take trains: a device without checksums, or packets above its MTU.
+// refusesTrains reports whether an error means that the route does not support
+// segmentation offload, for example because the device lacks checksum offload or the
+// packets exceed its MTU.
 func refusesTrains(err error) bool {
 	return errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EIO) || errors.Is(err, unix.EMSGSIZE) || errors.Is(err, unix.EOPNOTSUPP)
 }

@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bind makes a socket. It does so by hand because package net binds to the
-// wildcard address where a group is asked for, which collides with the unicast
-// socket of the same port.
+// bind creates and binds a socket. It does not use package net, which binds to the
+// wildcard address when given a multicast group and would collide with the unicast
+// socket on the same port.
 func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	family, sa := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(at.Port()), Addr: v4of(at.Addr())})
 	if at.Addr().Is6() {
@@ -29,7 +29,7 @@ func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 		return nil, err
 	}
 	f := os.NewFile(uintptr(fd), "udp "+at.String())
-	defer func() { _ = f.Close() }() // the connection has a descriptor of its own
+	defer func() { _ = f.Close() }() // the connection has its own copy of the descriptor
 	if err := setOptions(fd, at.Addr().Is4(), group); err != nil {
 		return nil, err
 	}
@@ -44,8 +44,8 @@ func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	return net.FilePacketConn(f)
 }
 
-// mark sets the code point of what a socket sends, which is the upper six bits
-// of a byte of the header.
+// mark sets the DSCP of outgoing packets, which is the upper six bits of the traffic
+// class byte.
 func mark(fd int, v4 bool, dscp int) error {
 	if v4 {
 		return unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TOS, dscp<<2)
@@ -60,8 +60,8 @@ func v4of(a netip.Addr) (b [4]byte) {
 	return b
 }
 
-// setOptions prepares a socket before it is bound: it may bind to an address
-// that is not there yet, and it hears what other kernels answer.
+// setOptions configures a socket before it is bound, so that it can bind to an address
+// that does not exist yet and receives ICMP errors.
 func setOptions(fd int, v4, group bool) error {
 	var errs []error
 	level, recverr, freebind, discover, probe := unix.SOL_IP, unix.IP_RECVERR, unix.IP_FREEBIND, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE
@@ -74,16 +74,16 @@ func setOptions(fd int, v4, group bool) error {
 		return errors.Join(append(errs, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1))...)
 	}
 	errs = append(errs, unix.SetsockoptInt(fd, level, recverr, 1))
-	// No kernel cuts our packets: where one is too large the link finds the size
-	// that passes, and packets are cut before they are sealed.
+	// Disable IP fragmentation. The link layer discovers the path MTU, and larger
+	// packets are split before they are encrypted.
 	errs = append(errs, unix.SetsockoptInt(fd, level, discover, probe))
-	// A hint to the queues of the machine, which may be refused.
+	// The priority is only a hint, so ignore errors.
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_PRIORITY, 6)
 	return errors.Join(errs...)
 }
 
-// enlarge asks for big kernel queues, beyond the system's limit where that is
-// allowed.
+// enlarge requests large socket buffers, exceeding the system limit if the process is
+// allowed to.
 func enlarge(c *net.UDPConn) {
 	_ = c.SetReadBuffer(socketBytes)
 	_ = c.SetWriteBuffer(socketBytes)
@@ -117,9 +117,8 @@ func interfaceOf(a netip.Addr) (*net.Interface, error) {
 	return nil, fmt.Errorf("no interface has the address %s", a)
 }
 
-// setMulticastSender chooses interface and reach of what a socket sends to its
-// group. Own packets come back only on the loopback interface, where several
-// nodes may share a machine.
+// setMulticastSender sets the interface and TTL for outgoing multicast. It enables
+// loopback only on the loopback interface, where several nodes may share a machine.
 func setMulticastSender(s *socket) error {
 	ifi, err := interfaceOf(s.cfg.Bind.Addr())
 	if err != nil {
@@ -134,8 +133,8 @@ func setMulticastSender(s *socket) error {
 	return errors.Join(p.SetMulticastInterface(ifi), p.SetMulticastHopLimit(s.cfg.TTL), p.SetMulticastLoopback(loop))
 }
 
-// setBroadcastSender lets a socket send to all of its network. The kernel takes the
-// interface that has the socket's address.
+// setBroadcastSender allows a socket to send broadcasts. The kernel uses the interface
+// that has the socket's address.
 func setBroadcastSender(s *socket) error {
 	rc, err := s.conn.SyscallConn()
 	if err != nil {
@@ -146,8 +145,8 @@ func setBroadcastSender(s *socket) error {
 	return errors.Join(err, failed)
 }
 
-// joiner gives a function that makes a group's socket a member, which it may be
-// already.
+// joiner returns a function that joins the socket to its multicast group. Joining again
+// is not an error.
 func joiner(s *socket) func() error {
 	group := &net.UDPAddr{IP: s.cfg.Group.Addr().AsSlice()}
 	return func() error {
@@ -167,25 +166,25 @@ func joiner(s *socket) func() error {
 	}
 }
 
-// isPending tells whether an error may stem from an ICMP answer to an earlier
+// isPending reports whether an error may be caused by an ICMP error for an earlier
 // packet.
 func isPending(err error) bool {
 	return errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETUNREACH) ||
 		errors.Is(err, unix.EMSGSIZE) || errors.Is(err, unix.EPROTO) || errors.Is(err, unix.ENOPROTOOPT) || errors.Is(err, unix.EACCES)
 }
 
-// maxErrors bounds the answers read at once.
+// maxErrors limits how many queued errors are read at once.
 const maxErrors = 64
 
-// An answer is what a kernel said of a packet to dst: that nobody is at the
-// port, or, where size is set, that it was too large.
+// An answer is an error that a kernel reported for a packet to dst. It means "port
+// unreachable" if size is 0, and otherwise that the MTU is size.
 type answer struct {
 	dst  netip.Addr
 	size int
 }
 
-// drainErrors takes up to maxErrors off a socket's error queue and tells whether there
-// may be more. Not all of them are answers.
+// drainErrors reads up to maxErrors entries from a socket's error queue, and reports
+// whether there may be more. It skips entries of other kinds than answer describes.
 func drainErrors(c *net.UDPConn) (out []answer, more bool) {
 	rc, err := c.SyscallConn()
 	if err != nil {
@@ -218,9 +217,9 @@ func sockAddr(sa unix.Sockaddr) (netip.Addr, bool) {
 	return netip.Addr{}, false
 }
 
-// parseError reads the control data of an error: "port unreachable" gives size
-// 0, "too large" the size that passes. Errno and origin lead the kernel's
-// sock_extended_err, info is its third word.
+// parseError decodes the control data of a queued error. It returns size 0 for "port
+// unreachable" and the MTU for "message too long". The kernel's sock_extended_err
+// starts with the errno and the origin, and its third word is the MTU.
 func parseError(oob []byte) (size int, ok bool) {
 	ms, err := unix.ParseSocketControlMessage(oob)
 	if err != nil {
@@ -247,5 +246,5 @@ func parseError(oob []byte) (size int, ok bool) {
 	return 0, false
 }
 
-// maxSize is the largest size of a packet that is believed.
+// maxSize is the largest MTU accepted from an error.
 const maxSize = 1 << 16

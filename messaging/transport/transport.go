@@ -5,7 +5,7 @@ package transport
 
 import "net/netip"
 
-// A Packet was received, by the link's multicast group or for this node alone. Data is
+// A Packet is a received packet. Group is true if it arrived by multicast. Data is
 // valid until Receive returns.
 type Packet struct {
 	Link  int
@@ -14,7 +14,7 @@ type Packet struct {
 	Data  []byte
 }
 
-// A Datagram is to be sent on a link. An invalid To means the link's multicast
+// A Datagram is a packet to send on a link. An invalid To means the link's multicast
 // group.
 type Datagram struct {
 	Link int
@@ -22,36 +22,36 @@ type Datagram struct {
 	Data []byte
 }
 
-// A Handler takes what arrives. Its methods are called from one goroutine per
-// socket and must not wait for the network.
+// A Handler receives packets and errors. Its methods are called from one goroutine per
+// socket and must not block on the network.
 type Handler interface {
 	Receive(batch []Packet)
-	// Refused reports that the kernel at dst has nobody at that port.
+	// Refused reports a "port unreachable" error from dst.
 	Refused(link int, dst netip.Addr)
-	// TooBig reports that packets to dst that are larger than size, with all
-	// headers, are dropped by this kernel or one on the way.
+	// TooBig reports that the local kernel or a router drops packets to dst that are
+	// larger than size, including all headers.
 	TooBig(link int, dst netip.Addr, size int)
 }
 
-// A Wire carries packets. Send is for one goroutine.
+// A Wire carries packets. Send must be called from a single goroutine.
 type Wire interface {
 	Send(batch []Datagram)
 	Stats() Stats
 	Close() error
 }
 
-// A Rewirer is a Wire whose links can change while it runs. Its methods are for
-// the goroutine that sends.
+// A Rewirer is a Wire whose links can change while it runs. Its methods must be called
+// from the goroutine that calls Send.
 type Rewirer interface {
 	Wire
-	// Stage opens those of the links that are not open yet: they are read from
-	// at once. Links staged before that are neither in use nor among these are
-	// closed. After an error nothing new is open.
+	// Stage opens the links that are not open yet and starts receiving on them. It
+	// closes previously staged links that are neither in use nor in links. If it fails,
+	// no new link is left open.
 	Stage(links []LinkConfig) error
-	// Switch sends on these links from now on; they are open or staged. Links in
-	// use until now are still read from.
+	// Switch starts sending on these links, which must be in use or staged. The
+	// previous links keep receiving.
 	Switch(links []LinkConfig)
-	// Retire closes all that is not in use.
+	// Retire closes all links that are not in use.
 	Retire() error
 }
 
@@ -59,16 +59,16 @@ type Rewirer interface {
 type Stats struct {
 	TxPackets, TxBytes, TxErrors uint64
 	RxPackets, RxBytes, RxErrors uint64
-	// Failed has the places that were not always sent to without trouble.
+	// Failed counts the send errors for each path that had any.
 	Failed map[Path]Failures
 }
 
-// A Path is a link and where it leads to.
+// A Path is a link and a destination.
 type Path struct {
 	Link int
 	To   netip.AddrPort
 }
 
-// Failures count packets that the kernel did not take: for their size or for
-// another reason, and those that it took after another try.
+// Failures counts the packets that the kernel rejected as too big or for another
+// reason, and the sends that were retried.
 type Failures struct{ TooBig, Lost, Retried uint64 }

@@ -21,17 +21,17 @@ import (
 
 // Sizes of buffers and batches.
 const (
-	batchSize   = 64      // messages of one sending call
-	readSize    = 16      // messages of one receiving call, each of many packets
-	bufferSize  = 1 << 16 // bytes of one received message
-	socketBytes = 8 << 20 // kernel's queue per socket and direction
-	// sendPatience bounds how long a full socket may hold up the sender.
-	sendPatience = 200 * time.Millisecond
-	// sendRetries bounds how often one batch is tried again after an error that
-	// an earlier packet left on the socket.
+	batchSize   = 64      // messages per send call
+	readSize    = 16      // messages per receive call; each may hold many packets
+	bufferSize  = 1 << 16 // bytes per received message
+	socketBytes = 8 << 20 // socket buffer size per direction
+	// sendTimeout limits how long a full socket may block the sender.
+	sendTimeout = 200 * time.Millisecond
+	// sendRetries limits how often a send is retried after an error that an earlier
+	// packet left on the socket.
 	sendRetries = 4
-	// rejoinEvery is how often the membership of a multicast group is renewed,
-	// for interfaces that were deleted and made again.
+	// rejoinEvery is the interval at which multicast groups are rejoined, in case their
+	// interface was deleted and recreated.
 	rejoinEvery = time.Second
 )
 
@@ -39,11 +39,11 @@ const (
 type LinkConfig struct {
 	Link int
 	Bind netip.AddrPort
-	// Group, where valid, is the multicast group for packets to all, or a broadcast
-	// address.
+	// Group, if valid, is the multicast group or broadcast address for packets to all
+	// nodes.
 	Group netip.AddrPort
 	TTL   int
-	// DSCP marks what is sent, for the queues of the network.
+	// DSCP is the differentiated services code point of outgoing packets.
 	DSCP int
 }
 
@@ -61,21 +61,21 @@ type UDP struct {
 
 type socket struct {
 	cfg     LinkConfig
-	group   bool // for what is sent to all
+	group   bool // the socket receives multicast or broadcast
 	conn    *net.UDPConn
 	raw     syscall.RawConn
 	sender  *sender
 	out     []message
 	trains  []train
 	trainOf map[netip.AddrPort]int
-	// lastTrain is the train of the last datagram.
+	// lastTrain is the index of the train that the previous datagram was added to.
 	lastTrain int
-	segment   bool // the kernel cuts a train into packets
+	segment   bool // use segmentation offload
 	addrs     map[netip.AddrPort]socketName
 	rejoin    func() error
 	closed    chan struct{}
-	// reading is held while answers are taken off the socket: with each of them the
-	// kernel fails the next packet, whoever it is to, for the answer after it.
+	// reading is held while the error queue is drained. Each error that is read makes
+	// the next queued error pending, which fails the next send to any destination.
 	reading sync.Mutex
 }
 
@@ -94,7 +94,7 @@ func Open(links []LinkConfig, handler Handler, log *slog.Logger) (*UDP, error) {
 	return u, nil
 }
 
-// openLink binds the sockets of one link: that to send on first.
+// openLink binds the sockets of one link. The sending socket is first in the result.
 func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 	s, err := listen(l, l.Bind, false)
 	if err != nil {
@@ -145,17 +145,17 @@ func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
 	return s, nil
 }
 
-// A train is what goes to one destination in one call of Send.
+// A train is the run of packets (its cars) for one destination in one call to Send.
 type train struct {
 	to   netip.AddrPort
 	cars [][]byte
-	last int // place of its last datagram in the call
+	last int // index of its last datagram in the batch
 }
 
-// Send transmits datagrams as far as the sockets take them. Those to one
-// destination keep their order and go together, which lets the kernel handle
-// many as one; the destination of the last datagram (a token, if there is one)
-// comes last.
+// Send transmits datagrams on a best-effort basis. Datagrams to the same destination
+// stay in order and are sent together, so that the kernel can process them as one. The
+// destination of the last datagram, which is the token if there is one, is sent to
+// last.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
@@ -168,15 +168,16 @@ func (u *UDP) Send(batch []Datagram) {
 	}
 	for _, s := range u.byLink {
 		if len(s.trains) > 0 {
-			s.couple()
+			s.buildMessages()
 			u.flush(s)
 		}
 	}
 }
 
-// train finds the train to a place, or begins it.
+// train returns the train for a destination, creating it if needed.
 func (s *socket) train(to netip.AddrPort) *train {
-	// Packets to all go round the same places in the same order.
+	// Packets to all nodes cycle through the same destinations in the same order, so
+	// try the next train first.
 	if s.lastTrain++; s.lastTrain >= len(s.trains) {
 		s.lastTrain = 0
 	}
@@ -198,8 +199,8 @@ func (s *socket) train(to netip.AddrPort) *train {
 	return &s.trains[n]
 }
 
-// couple turns the trains into messages.
-func (s *socket) couple() {
+// buildMessages converts the trains into messages for sendmmsg.
+func (s *socket) buildMessages() {
 	slices.SortFunc(s.trains, func(a, b train) int { return a.last - b.last })
 	for _, t := range s.trains {
 		addr := s.addr(t.to)
@@ -219,14 +220,14 @@ func (s *socket) couple() {
 	clear(s.trainOf)
 }
 
-// Bounds of what the kernel takes as one message.
+// The kernel's limits for one segmented message.
 const (
 	maxTrain      = 60
 	maxTrainBytes = 60000
 )
 
-// trainLen tells how many packets may go as one message: all of one length,
-// except the last, which may be shorter.
+// trainLen returns how many leading packets can be sent as one segmented message. They
+// must have the same length, except that the last may be shorter.
 func trainLen(cars [][]byte) int {
 	size, sum := len(cars[0]), 0
 	for i, c := range cars {
@@ -241,10 +242,10 @@ func trainLen(cars [][]byte) int {
 	return len(cars)
 }
 
-// maxAddrs bounds the remembered addresses of one socket.
+// maxAddrs limits the size of a socket's address cache.
 const maxAddrs = 1024
 
-// A socketName is an address as the kernel takes it.
+// A socketName is an address in the kernel's format, with its length.
 type socketName struct {
 	name *name
 	size uint32
@@ -268,12 +269,12 @@ func (s *socket) addr(to netip.AddrPort) socketName {
 func (u *UDP) flush(s *socket) {
 	rest, retries := s.out, 0
 	full := false
-	uncoupled, tooBig := false, false
+	wasSplit, tooBig := false, false
 	for len(rest) > 0 {
 		n, err := s.sender.send(rest[:min(len(rest), batchSize)], full)
 		if !full && errors.Is(err, unix.EAGAIN) {
 			full = true
-			_ = s.conn.SetWriteDeadline(time.Now().Add(sendPatience))
+			_ = s.conn.SetWriteDeadline(time.Now().Add(sendTimeout))
 			continue
 		}
 		if n > 0 {
@@ -285,15 +286,15 @@ func (u *UDP) flush(s *socket) {
 		}
 		u.stats.txErrors.Add(1)
 		if len(rest[0].parts) > 1 && refusesTrains(err) {
-			u.log.Debug("packets are sent one by one", "link", s.cfg.Link, "error", err)
-			uncoupled = true
-			rest = uncouple(rest)
+			u.log.Debug("segmentation offload failed; sending packets one by one", "link", s.cfg.Link, "error", err)
+			wasSplit = true
+			rest = splitMessages(rest)
 			continue
 		}
 		large := errors.Is(err, unix.EMSGSIZE)
 		tooBig = tooBig || large
-		// The error may be an earlier packet's (an ICMP answer that waited on
-		// the socket): the same packet deserves another try, but not for ever.
+		// The error may be a pending ICMP error for an earlier packet, so retry this
+		// packet a limited number of times.
 		if retries++; retries > sendRetries || large && retries > 1 || !isPending(err) {
 			u.failed.count(s.cfg.Link, rest[0].to, func(f *Failures) {
 				if large {
@@ -314,11 +315,11 @@ func (u *UDP) flush(s *socket) {
 	}
 	switch {
 	case tooBig:
-		// What the own kernel says of it waits on the socket, where it takes room
-		// from what arrives, and wakes nobody.
+		// The local error stays in the socket's error queue, where it uses receive
+		// buffer space without waking the reader. Wake the reader to drain it.
 		_ = s.conn.SetReadDeadline(longAgo)
-	case uncoupled:
-		s.segment = false // not the size of the packets: the device takes no trains
+	case wasSplit:
+		s.segment = false // the packets were not too big, so the device lacks offload
 	}
 	clear(s.out)
 	s.out = s.out[:0]
@@ -337,8 +338,8 @@ func (u *UDP) countSent(ms []message) {
 	}
 }
 
-// uncouple makes single packets of trains.
-func uncouple(ms []message) []message {
+// splitMessages splits segmented messages into single packets.
+func splitMessages(ms []message) []message {
 	var out []message
 	for _, m := range ms {
 		for i := range m.parts {
@@ -380,7 +381,7 @@ func (u *UDP) receive(s *socket) {
 	}
 }
 
-// receiveFailed handles an error of reading; it tells whether to go on.
+// receiveFailed handles a receive error and reports whether to keep reading.
 func (u *UDP) receiveFailed(s *socket, err error) bool {
 	select {
 	case <-s.closed:
@@ -392,26 +393,26 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 	}
 	woken := errors.Is(err, os.ErrDeadlineExceeded)
 	if woken {
-		_ = s.conn.SetReadDeadline(time.Time{}) // before what it is about is read
+		_ = s.conn.SetReadDeadline(time.Time{}) // reset it before draining, so that no wakeup is lost
 	} else {
 		u.stats.rxErrors.Add(1)
 	}
 	if !u.answers(s) && !woken && !isPending(err) {
 		u.log.Warn("receive error", "link", s.cfg.Link, "error", err)
-		select { // an error that stays must not spin
+		select { // avoid spinning on a persistent error
 		case <-s.closed:
 			return false
-		case <-time.After(sendPatience):
+		case <-time.After(sendTimeout):
 		}
 	}
 	return true
 }
 
-// longAgo is a deadline that has passed.
+// longAgo is a deadline in the past.
 var longAgo = time.Unix(1, 0)
 
-// answers reports what kernels said of packets that were sent, each of it once;
-// it tells whether there was any.
+// answers passes each distinct queued error to the handler and reports whether there
+// were any.
 func (u *UDP) answers(s *socket) (found bool) {
 	said := s.read()
 	for _, a := range said {
@@ -424,13 +425,13 @@ func (u *UDP) answers(s *socket) (found bool) {
 	return len(said) > 0
 }
 
-// awaitRead waits until no answer is being taken off the socket.
+// awaitRead waits until the error queue is not being drained.
 func (s *socket) awaitRead() {
 	s.reading.Lock()
 	defer s.reading.Unlock()
 }
 
-// read takes all answers off the socket and gives each that differs.
+// read drains the error queue and returns the distinct errors.
 func (s *socket) read() (said []answer) {
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -450,7 +451,7 @@ func (s *socket) read() (said []answer) {
 	return said
 }
 
-// maxDrains bounds how often maxErrors answers are read in a row.
+// maxDrains limits how many batches of maxErrors are read in a row.
 const maxDrains = 64
 
 func (u *UDP) keepJoined(s *socket) {
@@ -472,7 +473,7 @@ func (u *UDP) keepJoined(s *socket) {
 	}
 }
 
-// Stats counts packets.
+// Stats returns the packet counters.
 func (u *UDP) Stats() Stats {
 	return Stats{
 		TxPackets: u.stats.txPackets.Load(), TxBytes: u.stats.txBytes.Load(), TxErrors: u.stats.txErrors.Load(),

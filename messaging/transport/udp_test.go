@@ -51,7 +51,7 @@ func recv[T any](t *testing.T, ch chan T) T {
 	case v := <-ch:
 		return v
 	case <-time.After(5 * time.Second):
-		t.Fatal("nothing came")
+		t.Fatal("nothing was received")
 		panic("unreachable")
 	}
 }
@@ -91,7 +91,8 @@ func TestRefusalIsReportedAndDoesNotStopTheSocket(t *testing.T) {
 		t.Errorf("refused by %s, want %s", got, nobody.Addr())
 	}
 	openAt(t, b, LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.45:15405")})
-	// Errors that wait on the socket, or are just read, cost no packet to others.
+	// Pending errors on the socket must not cause packets to other destinations to be
+	// lost.
 	const rounds = 500
 	for range rounds {
 		ua.Send([]Datagram{{To: nobody, Data: []byte("x")}, {To: netip.MustParseAddrPort("127.0.0.45:15405"), Data: []byte("y")}})
@@ -129,7 +130,7 @@ func TestAddressMayBeMissing(t *testing.T) {
 	openAt(t, newSink(), LinkConfig{Bind: netip.MustParseAddrPort("192.0.2.250:15405")})
 }
 
-func TestTrainsHaveOneLengthButForTheLast(t *testing.T) {
+func TestSegmentedPacketsHaveEqualLength(t *testing.T) {
 	cars := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {
 			out = append(out, make([]byte, n))
@@ -148,7 +149,7 @@ func TestTrainsHaveOneLengthButForTheLast(t *testing.T) {
 		{cars(make([]int, 70)...), maxTrain},
 	} {
 		if got := trainLen(tc.cars); got != tc.want {
-			t.Errorf("%d cars: train of %d, want %d", len(tc.cars), got, tc.want)
+			t.Errorf("%d packets: trainLen = %d, want %d", len(tc.cars), got, tc.want)
 		}
 	}
 }
@@ -176,7 +177,7 @@ func TestPacketsOfManySizesArriveInOrder(t *testing.T) {
 	}
 }
 
-func TestWhatTheKernelDoesNotTakeIsCountedForItsPath(t *testing.T) {
+func TestSendErrorsAreCountedPerPath(t *testing.T) {
 	u := openAt(t, newSink(), LinkConfig{Link: 3, Bind: netip.MustParseAddrPort("127.0.0.50:15405")})
 	large, forbidden := netip.MustParseAddrPort("127.0.0.51:15405"), netip.MustParseAddrPort("255.255.255.255:15405")
 	u.Send([]Datagram{{Link: 3, To: large, Data: make([]byte, 1<<16-1)}})

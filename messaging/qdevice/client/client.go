@@ -21,26 +21,26 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// Bounds.
+// Limits and timeouts.
 const (
 	eventQueue = 64
 	writeLimit = time.Second
 	pollLimit  = 5 * time.Second
 )
 
-// Config is what a client needs.
+// Config configures a Client.
 type Config struct {
 	Core qdevice.Config
 	Addr string // host and port of the server
 	// Network is tcp, tcp4 or tcp6.
 	Network string
-	// TLS gives keys and certificates; it is asked at each connection.
+	// TLS returns the keys and certificates. It is called for each connection.
 	TLS func() (*tls.Config, error)
-	// Timeout is the engine's for the device: polls come twice in it.
+	// Timeout is the engine's device timeout. The client polls twice per Timeout.
 	Timeout time.Duration
 	Checks  *heuristics.Runner
-	// CheckLimit and SyncCheckLimit bound a run of the heuristics, in between and
-	// at a change of the membership.
+	// CheckLimit is the timeout of a periodic heuristics run, and SyncCheckLimit is
+	// that of a run during a membership change.
 	CheckLimit, SyncCheckLimit time.Duration
 	Clock                      clock.Clock
 	Log                        *slog.Logger
@@ -54,36 +54,36 @@ type Client struct {
 	wg     sync.WaitGroup
 
 	mu      sync.Mutex
-	view    engine.ArbiterView // guarded by mu; the newest
+	view    engine.ArbiterView // guarded by mu; the latest view
 	status  qdevice.Status     // guarded by mu
-	changed time.Time          // guarded by mu; of the status' state
+	changed time.Time          // guarded by mu; when status.State last changed
 	polled  time.Time          // guarded by mu
 
-	// What follows belongs to the goroutine of Run.
+	// The remaining fields are owned by the goroutine that calls Run.
 	core *qdevice.Core
 	poll engine.Poll
 	conn net.Conn
-	gen  uint64 // of the connection
+	gen  uint64 // generation of the connection, to detect stale events
 	vote *qdevice.Vote
 	seen engine.ArbiterView
-	stop context.CancelFunc // of a run of heuristics
-	tls  bool               // a handshake was begun in this step
+	stop context.CancelFunc // cancels the current heuristics run
+	tls  bool               // a TLS handshake was started in this step
 }
 
 var _ engine.Arbiter = (*Client)(nil)
 
-// New makes a client.
+// New creates a client.
 func New(cfg Config) (*Client, error) {
 	if cfg.Clock == nil || cfg.Log == nil || cfg.Checks == nil || cfg.Timeout <= 0 {
 		return nil, errors.New("client: clock, log, checks or timeout is missing")
 	}
 	if cfg.Core.TLS != qnet.TLSUnsupported && cfg.TLS == nil {
-		return nil, errors.New("client: TLS is on and there is no certificate")
+		return nil, errors.New("client: TLS is enabled, but no certificate is configured")
 	}
 	return &Client{cfg: cfg, events: make(chan any, eventQueue), wake: make(chan struct{}, 1), core: qdevice.New(cfg.Core)}, nil
 }
 
-// Observe takes the newest state of the ring.
+// Observe records the latest state of the ring.
 func (c *Client) Observe(v engine.ArbiterView) {
 	c.mu.Lock()
 	c.view = v
@@ -94,7 +94,7 @@ func (c *Client) Observe(v engine.ArbiterView) {
 	}
 }
 
-// The events of Run besides the core's own, each of one connection.
+// Connection events that Run handles. Each carries its connection's generation.
 type (
 	dialed struct {
 		gen  uint64
@@ -114,7 +114,7 @@ type (
 	}
 )
 
-// Run works until ctx is done.
+// Run runs the client until ctx is done.
 func (c *Client) Run(ctx context.Context, poll engine.Poll) error {
 	defer c.wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -148,7 +148,7 @@ func (c *Client) Run(ctx context.Context, poll engine.Poll) error {
 	}
 }
 
-// observed tells the core what is new in the ring.
+// observed passes changes of the ring and quorum to the core.
 func (c *Client) observed(ctx context.Context) {
 	c.mu.Lock()
 	v := c.view
@@ -174,7 +174,7 @@ func (c *Client) observed(ctx context.Context) {
 	c.seen = v
 }
 
-// post hands an event over, or drops it where nobody waits any more.
+// post sends an event to Run. It returns false if ctx is done first.
 func (c *Client) post(ctx context.Context, ev any) bool {
 	select {
 	case c.events <- ev:
@@ -226,7 +226,8 @@ func (c *Client) received(ctx context.Context, ev read) {
 	default:
 		c.tls = false
 		c.step(ctx, &qdevice.Received{Message: ev.message, Malformed: ev.malformed})
-		// The reader stops after this message: TLS may begin behind it.
+		// The reader stops after a preinit reply, because a TLS handshake may follow.
+		// Restart it if none does.
 		if ev.message.Type == qnet.PreinitReply && !c.tls && c.conn != nil {
 			c.listen(ctx)
 		}
@@ -260,13 +261,13 @@ func (c *Client) step(ctx context.Context, ev qdevice.Event) {
 	}
 }
 
-// give tells the engine and waits until it has heard.
+// give passes a vote to the engine and waits until it has been applied.
 func (c *Client) give(ctx context.Context, v *qdevice.Vote) {
 	ctx, cancel := context.WithTimeout(ctx, pollLimit)
 	defer cancel()
 	ring := messaging.RingID{Rep: messaging.NodeID(v.Ring.Node), Seq: v.Ring.Seq}
 	if err := c.poll(ctx, ring, v.Cast); err != nil && !errors.Is(err, messaging.ErrClosed) {
-		c.cfg.Log.Error("vote not handed over", "error", err)
+		c.cfg.Log.Error("failed to apply the quorum device's vote", "error", err)
 	}
 	c.mu.Lock()
 	c.polled = c.cfg.Clock.Wall()
@@ -310,7 +311,7 @@ func (c *Client) secure(ctx context.Context, raw net.Conn) (net.Conn, error) {
 	return t, nil
 }
 
-// listen reads messages of the connection.
+// listen starts a goroutine that reads messages from the connection.
 func (c *Client) listen(ctx context.Context) {
 	gen, conn := c.gen, c.conn
 	c.wg.Go(func() {
@@ -342,7 +343,7 @@ func (c *Client) send(ctx context.Context, m *qnet.Message) {
 	}
 }
 
-// hangUp ends the connection and any attempt at one.
+// hangUp closes the connection and invalidates any connection attempt in progress.
 func (c *Client) hangUp() {
 	c.gen++
 	if c.conn != nil {

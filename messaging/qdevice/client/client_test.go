@@ -29,11 +29,11 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// A site is a server and the certificates around it.
+// A site is an arbitration server and its certificates.
 type site struct {
 	t      *testing.T
-	dir    string // of the server's keys
-	node   string // of the cluster's
+	dir    string // directory of the server's keys
+	node   string // directory of the cluster's keys
 	addr   string
 	cancel context.CancelFunc
 	ended  chan error
@@ -107,7 +107,7 @@ func (s *site) stop() {
 	}
 }
 
-// lab makes engines with clients of the site.
+// lab starts engines that use the site as their arbitration server.
 func (s *site) lab(nodes int, alg qnet.Algorithm, votes uint32, wfa bool) *conformance.Lab {
 	l := conformance.NewLab(s.t, nodes)
 	l.Tune = func(c *engine.Config) {
@@ -158,7 +158,7 @@ func awaitVotes(t *testing.T, l *conformance.Lab, total uint32) {
 	}
 }
 
-// cut parts all nodes from each other; they still reach the server.
+// cut partitions all nodes from each other. They can still reach the server.
 func cut(l *conformance.Lab) {
 	l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst })
 }
@@ -186,7 +186,7 @@ func awaitSome(t *testing.T, l *conformance.Lab) {
 	}
 }
 
-// watch asks whether a node is quorate now.
+// watch returns a function that reports whether a node is quorate.
 func watch(t *testing.T, l *conformance.Lab) (quorate func(id messaging.NodeID) bool) {
 	return func(id messaging.NodeID) bool {
 		s, err := l.Nodes[id].Bus.Status(t.Context())
@@ -197,14 +197,14 @@ func watch(t *testing.T, l *conformance.Lab) (quorate func(id messaging.NodeID) 
 	}
 }
 
-func TestExactlyOneHalfOfTwoNodesGoesOn(t *testing.T) {
+func TestExactlyOneOfTwoSplitNodesKeepsQuorum(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	l := s.lab(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
 	quorate := watch(t, l)
 
-	// Cut: the lower node has the tie-breaker. It never loses quorum.
+	// After a split, the lower node wins the tie and must never lose quorum.
 	lost := make(chan bool, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
@@ -223,47 +223,47 @@ func TestExactlyOneHalfOfTwoNodesGoesOn(t *testing.T) {
 	l.Await(2, false, 2)
 	l.Await(1, true, 1)
 	if quorate(2) || !quorate(1) {
-		t.Error("not exactly node 1 is quorate")
+		t.Error("want only node 1 to be quorate")
 	}
 	cancel()
 	if <-lost {
 		t.Error("node 1 lost quorum for a while")
 	}
 
-	// Together again, and the server goes away: both go on.
+	// After the nodes merge, both must stay quorate when the server stops.
 	l.Hub.SetDrop(nil)
 	l.Await(1, true, 1, 2)
 	awaitVotes(t, l, 3)
 	s.stop()
 	awaitVotes(t, l, 2)
 	if !quorate(1) || !quorate(2) {
-		t.Error("the end of the server took quorum")
+		t.Error("stopping the server caused a loss of quorum")
 	}
 
-	// Without it a cut leaves neither.
+	// Without the server, neither node is quorate after a split.
 	cut(l)
 	l.Await(1, false, 1)
 	l.Await(2, false, 2)
 
-	// It comes back and decides, for whom it sees first or for the tie-breaker.
+	// When the server returns, it picks the first node to connect or the tie breaker.
 	s.start(s.addr)
 	awaitSome(t, l)
 	if quorate(1) == quorate(2) {
-		t.Error("not exactly one node is quorate")
+		t.Error("want exactly one node to be quorate")
 	}
 }
 
-func TestTheSurvivorOfADeadNodeGoesOn(t *testing.T) {
+func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	l := s.lab(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
-	// Node 1 has the tie-breaker, but is not there any more.
+	// Node 1 would win the tie, but it is dead.
 	l.Kill(1)
 	l.Await(2, true, 2)
 }
 
-func TestTheLastManKeepsQuorum(t *testing.T) {
+func TestLastManStandingKeepsQuorum(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	l := s.lab(3, qnet.LMS, 2, false)
@@ -275,7 +275,7 @@ func TestTheLastManKeepsQuorum(t *testing.T) {
 	l.Await(3, true, 3)
 }
 
-func TestTheServerTellsWhoIsThere(t *testing.T) {
+func TestServerStatusListsClients(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	l := s.lab(2, qnet.FFSplit, 1, false)

@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package client runs a node's side of arbitration by a server (package qdevice)
-// as a device of the engine.
+// Package client runs the arbitration client of package qdevice as a quorum device of
+// the engine.
 //
-// One goroutine, that of Run, owns the core. It writes to the connection itself;
-// another goroutine reads. A vote is given to the engine, and taken to heart
-// there, before anything that follows it is sent.
+// The goroutine that calls Run owns the core and writes to the connection. Another
+// goroutine reads from it. The engine has applied a vote before any later message is
+// sent to the server.
 package client

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet/cert"
 )
 
-// corosyncSite runs the server of corosync, with certificates of NSS, where both
-// are installed.
+// corosyncSite runs corosync-qnetd with NSS certificates. It skips the test if the
+// programs are not installed.
 func corosyncSite(t *testing.T) *site {
 	t.Helper()
 	for _, p := range []string{"corosync-qnetd", "certutil"} {
@@ -61,7 +61,7 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 	if _, err := cert.Import(s.node, read(filepath.Join(d, "cluster.crt"))); err != nil {
 		t.Fatal(err)
 	}
-	// A port that is free now; the server cannot be asked which it took.
+	// Pick a free port, because the server cannot report which one it chose.
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -86,8 +86,8 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 	return s
 }
 
-// Many a cluster's third site has a server of corosync.
-func TestTheServerOfCorosyncDecidesToo(t *testing.T) {
+// Many clusters already have corosync-qnetd on their third site.
+func TestFFSplitWithCorosyncQnetd(t *testing.T) {
 	s := corosyncSite(t)
 	l := s.lab(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
@@ -100,10 +100,10 @@ func TestTheServerOfCorosyncDecidesToo(t *testing.T) {
 	begin := time.Now()
 	l.Kill(1)
 	l.Await(2, true, 2)
-	t.Logf("the survivor goes on after %v", time.Since(begin).Round(time.Millisecond))
+	t.Logf("the survivor is quorate after %v", time.Since(begin).Round(time.Millisecond))
 }
 
-func TestTheServerOfCorosyncKeepsTheLastMan(t *testing.T) {
+func TestLMSWithCorosyncQnetd(t *testing.T) {
 	s := corosyncSite(t)
 	l := s.lab(3, qnet.LMS, 2, false)
 	awaitVotes(t, l, 5)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// note keeps the core's status for others.
+// note publishes the core's status for other goroutines.
 func (c *Client) note() {
 	s := c.core.Status()
 	c.mu.Lock()
@@ -26,7 +26,7 @@ func (c *Client) note() {
 
 const stamp = "2006-01-02T15:04:05"
 
-// Entries describe the client below runtime.qdevice, for the status tool.
+// Entries returns the client's cmap entries under runtime.qdevice, for the status tool.
 func (c *Client) Entries() []messaging.CmapEntry {
 	c.mu.Lock()
 	s, v, since, polled := c.status, c.view, c.changed, c.polled

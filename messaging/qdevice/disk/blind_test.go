@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// Until it is told yes or no, a node keeps the quorum of its old ring, and feeds its watchdog.
-func TestANodeCutFromRingAndDiskIsToldNoBeforeTheOtherHasWaitedLong(t *testing.T) {
+// Until it gets a decision, a node keeps the quorum of its old ring and keeps feeding
+// its watchdog.
+func TestNodeWithoutRingOrDiskIsPromptlyDeniedTheVote(t *testing.T) {
 	worlds(t, 20, func(w *world) {
 		w.calm = true
 		w.populate(2)

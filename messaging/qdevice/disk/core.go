@@ -10,42 +10,42 @@ import (
 	"time"
 )
 
-// Defaults of the timing.
+// Timing defaults.
 const (
 	DefaultInterval = 500 * time.Millisecond
 	DefaultMisses   = 6
-	// MinMisses is the least that leaves time for the steps of an election.
+	// MinMisses is the smallest Misses that leaves enough time for an election.
 	MinMisses = 4
-	// rateShare is the part of a time that is added for clocks that run at
-	// different rates.
+	// rateShare sets the margin for clock drift to 1/64 of a period.
 	rateShare = 64
 )
 
-// Config is how a node uses the disk.
+// Config configures a node's use of the quorum disk.
 type Config struct {
 	Node    uint32
-	Nodes   []uint32 // all, this one among them
+	Nodes   []uint32 // all nodes, including this one
 	Cluster string
-	Boot    uint64 // another at each start
-	// Interval is the time between two writes of a slot, Misses how many may fail
-	// to come before a node counts as gone.
+	Boot    uint64 // must differ for each start of the daemon
+	// Interval is the time between writes of a node's slot. Misses is the number of
+	// missed writes after which a node counts as gone.
 	Interval time.Duration
 	Misses   int
 }
 
-// lease is T of the package's comment, limit is D.
+// lease returns T, and limit returns D, as defined in the package comment.
 func (c *Config) lease() time.Duration { return c.Interval * time.Duration(c.Misses) }
 func (c *Config) limit() time.Duration { return c.lease() / 4 }
 
-// patience is how long a value must stay before its writer is surely gone.
-func (c *Config) patience() time.Duration {
+// takeoverDelay returns how long the leader block must stay unchanged before its
+// writer's lease has certainly expired.
+func (c *Config) takeoverDelay() time.Duration {
 	t := c.lease() + c.limit()
 	return t + t/rateShare
 }
 
-// Failover is the longest time from the end of a leader to the next, on a disk
-// that is quick.
-func (c *Config) Failover() time.Duration { return c.patience() + 2*c.limit() + 6*c.Interval }
+// Failover returns the maximum time from a leader's failure until the next leader takes
+// over, on a disk that responds quickly.
+func (c *Config) Failover() time.Duration { return c.takeoverDelay() + 2*c.limit() + 6*c.Interval }
 
 // An Event is one input: *Ring, *Checked, *Read, *Wrote, *Ticked.
 type Event interface{ event() }
@@ -57,24 +57,24 @@ type Ring struct {
 	Members []uint32
 }
 
-// Checked is the state of the heuristics.
+// Checked is the latest result of the heuristics.
 type Checked struct{ Pass bool }
 
-// Read is one reading of all blocks. Err tells that it failed.
+// Read is the result of reading all blocks. Err is set if the read failed.
 type Read struct {
 	Start  time.Duration
 	Blocks []byte
 	Err    error
 }
 
-// Wrote is the end of the write of a *Write.
+// Wrote reports that a *Write has completed or failed.
 type Wrote struct {
 	Write *Write
 	Start time.Duration
 	Err   error
 }
 
-// Ticked tells that the time of [Core.Deadline] has come.
+// Ticked reports that [Core.Deadline] has been reached.
 type Ticked struct{}
 
 func (*Ring) event()    {}
@@ -83,11 +83,11 @@ func (*Read) event()    {}
 func (*Wrote) event()   {}
 func (*Ticked) event()  {}
 
-// An Action is one output: *Write, *Vote, *Notice. Writes are made in order, and
-// each is reported before the next reading.
+// An Action is one output: *Write, *Vote or *Notice. The shell must perform writes in
+// order and report each of them before the next read.
 type Action interface{ action() }
 
-// Write puts a block on the disk.
+// Write writes one block to the disk.
 type Write struct {
 	Block int
 	Data  []byte
@@ -95,14 +95,14 @@ type Write struct {
 	lead  bool
 }
 
-// Vote tells whether the node has the vote for a ring.
+// Vote reports whether the node has the vote for a ring.
 type Vote struct {
 	Rep  uint32
 	Seq  uint64
 	Cast bool
 }
 
-// Notice is for the log.
+// Notice is a log message.
 type Notice struct {
 	Warn bool
 	Text string
@@ -113,7 +113,7 @@ func (*Write) action()  {}
 func (*Vote) action()   {}
 func (*Notice) action() {}
 
-// A Core is one node's side. It is not safe for concurrent use.
+// A Core is the quorum disk state of one node. It is not safe for concurrent use.
 type Core struct {
 	cfg   Config
 	ids   []uint32 // sorted
@@ -129,33 +129,33 @@ type Core struct {
 	pass    bool
 	evicted bool
 	seq     uint64
-	failing bool // the disk, as last told
+	failing bool // a disk failure has been reported
 
-	lastRead time.Duration // beginning of the reading before this one
-	term     uint64        // the highest seen
+	lastRead time.Duration // start of the previous read
+	term     uint64        // the highest term seen
 	reads    int
 	leader   seen
 	slots    []seen
 
-	// Of this node's leadership.
+	// The state of this node's leadership.
 	leading bool
-	until   time.Duration // of the lease
-	claimed uint64        // seq of the claim that waits, 0 for none
-	claimAt time.Duration // beginning of its write
-	verify  time.Duration // not before; 0 while it is being written
+	until   time.Duration // when the lease expires
+	claimed uint64        // Seq of the pending claim, or 0
+	claimAt time.Duration // start of the claim's write
+	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
 }
 
-// seen is what is known of a block.
+// seen is the last known content of a block.
 type seen struct {
-	raw     stamp // stands for its bytes
+	raw     stamp // fingerprint of the block's bytes
 	rec     record
 	ok      bool
-	since   time.Duration // end of the reading that first showed this value
-	trusted time.Duration // beginning of the reading before that one
-	changed bool          // it was seen to change at all
+	since   time.Duration // end of the read that first showed this value
+	trusted time.Duration // start of the read before that one
+	changed bool          // the value is known to have been written recently
 }
 
-// New makes a core.
+// New creates a core.
 func New(cfg Config) *Core {
 	if cfg.Interval <= 0 {
 		cfg.Interval = DefaultInterval
@@ -175,10 +175,10 @@ func New(cfg Config) *Core {
 	return c
 }
 
-// Step takes one event and returns what follows from it.
+// Step processes one event and returns the resulting actions.
 func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.now, c.out = now, nil
-	c.expire() // before anything is done on the strength of it
+	c.expire() // first, so that nothing relies on an expired lease
 	switch ev := ev.(type) {
 	case *Ring:
 		if !c.known || ev.Rep != c.ring.Rep || ev.Seq != c.ring.Seq {
@@ -197,10 +197,10 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 
 func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 
-// Deadline is the time at which [Ticked] is due; ok is false for never.
+// Deadline returns the time at which [Ticked] is due. ok is false if there is none.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// A node that waits for the word on a new ring keeps the quorum of the old one. It may
-	// only as long as it would see another leader arise.
+	// While a node waits for the decision on a new ring, it keeps the quorum of the old
+	// ring. That is safe only as long as it would notice a new leader.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case c.cast, waits && c.leading:
@@ -211,7 +211,7 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	return 0, false
 }
 
-// trust is the time up to which this node counts on the leader that it knows.
+// trust returns the time until which this node trusts the current leader.
 func (c *Core) trust() time.Duration {
 	if c.leading {
 		return c.until
@@ -219,7 +219,7 @@ func (c *Core) trust() time.Duration {
 	return c.leader.trusted + c.cfg.lease()
 }
 
-// expire takes the vote away when the leader is not to be trusted any more.
+// expire withdraws the vote once the leader can no longer be trusted.
 func (c *Core) expire() {
 	if c.leading && c.now >= c.until {
 		c.leading = false
@@ -238,7 +238,7 @@ func (c *Core) vote(cast bool) {
 	c.emit(&Vote{c.ring.Rep, c.ring.Seq, cast})
 }
 
-// bits gives the ring's members by their places.
+// bits converts node IDs to a bitmap.
 func (c *Core) bits(ids []uint32) (b bitmap) {
 	for _, id := range ids {
 		if i := slices.Index(c.ids, id); i >= 0 {
@@ -248,7 +248,7 @@ func (c *Core) bits(ids []uint32) (b bitmap) {
 	return b
 }
 
-// record is what this node writes into a block.
+// record creates the next record for this node to write.
 func (c *Core) record(kind uint8) *record {
 	c.seq++
 	return &record{
@@ -257,7 +257,7 @@ func (c *Core) record(kind uint8) *record {
 	}
 }
 
-// read takes in what the disk says and writes what this node has to say.
+// read processes the blocks that were read and emits this node's writes.
 func (c *Core) read(ev *Read) {
 	if ev.Err != nil || len(ev.Blocks) < (firstSlot+len(c.ids))*BlockSize {
 		c.trouble("the disk cannot be read", ev.Err)
@@ -286,7 +286,7 @@ func (c *Core) read(ev *Read) {
 	c.judge()
 }
 
-// take notes a block's value and when it changed.
+// take records a block's value and when it changed.
 func (c *Core) take(s *seen, ev *Read, block int, kind uint8) {
 	data := ev.Blocks[block*BlockSize : (block+1)*BlockSize]
 	raw := stampOf(data)
@@ -295,24 +295,24 @@ func (c *Core) take(s *seen, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = seen{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// A block may have stood in between that this node did not see, if so much
-	// time has passed: what is there now may be an old write that came late.
+	// After such a long gap, this node may have missed an intermediate value, so the
+	// current one could be an old, delayed write.
 	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.limit() {
 		s.changed = false
 	}
 }
 
-// mine tells whether the leader block says what this node has written.
+// mine reports whether the leader block was written by this run of this node.
 func (c *Core) mine() bool {
 	return c.leader.ok && c.leader.rec.Node == c.cfg.Node && c.leader.rec.Boot == c.cfg.Boot
 }
 
-// contend keeps, claims, wins or gives up the leadership.
+// contend claims, confirms, renews or gives up the leadership.
 func (c *Core) contend(started time.Duration) {
 	switch {
 	case c.claimed != 0:
 		if !c.mine() || c.leader.rec.Seq != c.claimed {
-			c.claimed = 0 // another one was later
+			c.claimed = 0 // another node overwrote the claim
 			return
 		}
 		if c.verify == 0 || started < c.verify {
@@ -320,7 +320,7 @@ func (c *Core) contend(started time.Duration) {
 		}
 		c.claimed = 0
 		c.leading, c.until = true, c.claimAt+c.cfg.lease()
-		c.emit(&Notice{Text: "leader of the disk"})
+		c.emit(&Notice{Text: "became the leader of the disk"})
 		c.renew()
 	case c.leading:
 		switch {
@@ -332,7 +332,7 @@ func (c *Core) contend(started time.Duration) {
 		default:
 			c.renew()
 		}
-	case started-c.leader.since >= c.cfg.patience() && c.candidate():
+	case started-c.leader.since >= c.cfg.takeoverDelay() && c.candidate():
 		r := c.record(kindLeader)
 		r.Term = c.term + 1
 		c.claimed, c.verify = r.Seq, 0
@@ -340,7 +340,7 @@ func (c *Core) contend(started time.Duration) {
 	}
 }
 
-// renew writes the leader block anew.
+// renew rewrites the leader block to extend the lease.
 func (c *Core) renew() {
 	r := c.record(kindLeader)
 	r.Term, r.Lead = c.term, true
@@ -352,7 +352,7 @@ func (c *Core) renew() {
 	c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster), lead: true})
 }
 
-// resign gives the leadership up; the vote goes first.
+// resign gives up the leadership. It withdraws the vote first.
 func (c *Core) resign() {
 	c.leading = false
 	c.vote(false)
@@ -362,14 +362,15 @@ func (c *Core) resign() {
 	c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster)})
 }
 
-// fresh tells whether a node writes its slot, for the same list of nodes.
+// fresh reports whether node i has recently written its slot and has the same node
+// list.
 func (c *Core) fresh(i int) bool {
 	s := &c.slots[i]
 	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.lease()
 }
 
-// outnumbered tells whether another part of the cluster writes to the disk that
-// is larger than this one, with heuristics that pass.
+// outnumbered reports whether a larger partition with passing heuristics is writing to
+// the disk.
 func (c *Core) outnumbered() bool {
 	own := c.bits(c.ring.Members)
 	for i := range c.slots {
@@ -381,8 +382,8 @@ func (c *Core) outnumbered() bool {
 	return false
 }
 
-// candidate tells whether this node should be the leader: the first of its part
-// whose heuristics pass, in the largest part.
+// candidate reports whether this node should be the leader: it is in the largest
+// partition and is the lowest node there whose heuristics pass.
 func (c *Core) candidate() bool {
 	own := c.bits(c.ring.Members)
 	if !c.pass || !own.has(c.index) || c.outnumbered() {
@@ -396,7 +397,7 @@ func (c *Core) candidate() bool {
 	return true
 }
 
-// wrote takes the end of a write.
+// wrote handles the completion of a write.
 func (c *Core) wrote(ev *Wrote) {
 	late := c.now-ev.Start > c.cfg.limit()
 	if ev.Err != nil || late {
@@ -408,8 +409,8 @@ func (c *Core) wrote(ev *Wrote) {
 	}
 	switch {
 	case ev.Write.claim && c.claimed != 0:
-		// From the reading that found the block free to here no more than D may
-		// have passed: others rely on it.
+		// Other nodes rely on at most D passing between the read that found the block
+		// free and the end of this write.
 		if c.now-c.lastRead > c.cfg.limit() {
 			c.claimed = 0
 			return
@@ -420,7 +421,7 @@ func (c *Core) wrote(ev *Wrote) {
 	}
 }
 
-// judge gives the node the vote if the leader is of its ring.
+// judge gives this node the vote if the leader is on its ring.
 func (c *Core) judge() {
 	if c.leading {
 		if c.now < c.until {
@@ -448,7 +449,7 @@ func (c *Core) judge() {
 	case c.cast:
 		c.vote(false)
 	}
-	// Else the leader is to say yet which ring it is in.
+	// Otherwise, wait until the leader has written its current ring.
 }
 
 func (c *Core) trouble(text string, err error) {
@@ -466,19 +467,19 @@ func (c *Core) trouble(text string, err error) {
 func (c *Core) healed() {
 	if c.failing {
 		c.failing = false
-		c.emit(&Notice{Text: "the disk is well again"})
+		c.emit(&Notice{Text: "the disk is working again"})
 	}
 }
 
-// A Status describes a node's side for the status tool.
+// A Status describes a node's quorum disk state for the status tool.
 type Status struct {
-	Leader  uint32 // as this node knows it, 0 for none
+	Leader  uint32 // the leader known to this node, or 0
 	Cast    bool
 	Evicted bool
 	Failing bool
 }
 
-// Status describes the node's side as it is now.
+// Status returns the current state.
 func (c *Core) Status(now time.Duration) Status {
 	s := Status{Cast: c.cast, Evicted: c.evicted, Failing: c.failing}
 	if now < c.trust() && c.leader.rec.Lead {
@@ -487,5 +488,5 @@ func (c *Core) Status(now time.Duration) Status {
 	return s
 }
 
-// Used is how many blocks a cluster of so many nodes uses.
+// Used returns the number of blocks used by a cluster of the given size.
 func Used(nodes int) int { return firstSlot + min(nodes, MaxNodes) }

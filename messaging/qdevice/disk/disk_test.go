@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRecordsComeBackAndDamageShows(t *testing.T) {
+func TestRecordRoundTripAndCorruption(t *testing.T) {
 	r := record{Kind: kindSlot, Pass: true, Node: 1<<32 - 1, Boot: 7, Seq: 9, List: 3, RingRep: 1, RingSeq: 1 << 40}
 	r.Members.set(0)
 	r.Evicted.set(MaxNodes - 1)
@@ -51,24 +51,23 @@ func TestRecordsComeBackAndDamageShows(t *testing.T) {
 	}
 }
 
-// A station is a node in the world of a shared disk. Its clock runs at a rate of
-// its own.
+// A station is a simulated node with a drifting clock.
 type station struct {
 	core  *Core
 	id    uint32
 	rate  float64
-	next  time.Duration // of its own clock: when it does what comes next
+	next  time.Duration // time of its next action, on its own clock
 	start time.Duration
-	queue []*Write // to do before the next reading
+	queue []*Write // writes to perform before the next read
 	doing *Write
 	fail  bool
-	image []byte // what the reading saw
+	image []byte // result of the read in progress
 	cast  bool
 	ring  [2]uint64
 	dead  bool
 }
 
-// A world is a disk, its nodes, and where they are.
+// A world is a simulated disk, its nodes and their partitions.
 type world struct {
 	t     *testing.T
 	rand  *rand.Rand
@@ -79,16 +78,16 @@ type world struct {
 	sides []int
 	seq   uint64
 	calm  bool
-	odds  int // one of so many operations goes wrong in each way
+	odds  int // each kind of fault affects one in this many operations
 	late  []landing
 }
 
-// A landing is a write that reaches the disk at some time, whether anybody waits
-// for it or not.
+// A landing is a write that reaches the disk at a given time, even if its writer has
+// stopped waiting.
 type landing struct {
 	at time.Duration
 	w  *Write
-	n  int // bytes, less than all where it is torn
+	n  int // bytes written; less than a block for a torn write
 }
 
 const (
@@ -96,11 +95,11 @@ const (
 	interval = 100 * time.Millisecond
 )
 
-// between draws a number, both ends among them.
+// between returns a random number in [least, most].
 func (w *world) between(least, most int) int { return least + w.rand.IntN(most-least+1) }
 
-// worlds runs a test on many seeds; QUORATE_SEED picks one, QUORATE_SEEDS says how
-// many.
+// worlds runs a test with many seeds. QUORATE_SEED selects one seed, and QUORATE_SEEDS
+// sets their number.
 func worlds(t *testing.T, count uint64, f func(w *world)) {
 	first := uint64(0)
 	if s := os.Getenv("QUORATE_SEED"); s != "" {
@@ -135,7 +134,7 @@ func (w *world) populate(n int) {
 
 func (w *world) clock(s *station) time.Duration { return time.Duration(float64(w.now) * s.rate) }
 
-// takeUp makes a node notice its ring.
+// takeUp delivers a node's current ring to it.
 func (w *world) takeUp(i int) {
 	s := w.nodes[i]
 	ev := &Ring{Seq: w.seq*8 + uint64(w.sides[i])}
@@ -172,7 +171,7 @@ func (w *world) delay(what string) time.Duration {
 	if w.calm {
 		return tick
 	}
-	// Far more often well than not, or there is never a leader to disturb.
+	// Most operations must succeed, or there would never be a leader to disturb.
 	switch k := w.between(0, w.odds-1); k {
 	case 1, 2, 3:
 		return time.Duration(k) * 80 * time.Millisecond
@@ -182,7 +181,7 @@ func (w *world) delay(what string) time.Duration {
 	return tick
 }
 
-// turn lets a node do what is due.
+// turn performs a node's next action if it is due.
 func (w *world) turn(s *station) {
 	if s.dead {
 		return
@@ -216,7 +215,7 @@ func (w *world) turn(s *station) {
 	}
 }
 
-// then begins the next write, or waits for the next cycle.
+// then starts the next write, or waits for the next cycle.
 func (w *world) then(s *station, now time.Duration) {
 	if len(s.queue) == 0 {
 		s.next = now + interval
@@ -240,7 +239,7 @@ func (w *world) then(s *station, now time.Duration) {
 	w.late = append(w.late, l)
 }
 
-// put lets writes reach the disk.
+// put applies the writes that are due to the disk.
 func (w *world) put() {
 	w.late = slices.DeleteFunc(w.late, func(l landing) bool {
 		if w.now < l.at {
@@ -251,7 +250,8 @@ func (w *world) put() {
 	})
 }
 
-// check: nodes whose rings are those of now have the vote on one side only.
+// check verifies that, among the nodes with a current ring, only one partition has the
+// vote.
 func (w *world) check() {
 	side := -1
 	for i, s := range w.nodes {
@@ -273,7 +273,7 @@ func (w *world) describe() (out []string) {
 	return out
 }
 
-// disturb changes the network, a node's heuristics, or its life.
+// disturb changes the partitions, changes a node's heuristics, or pauses a node.
 func (w *world) disturb() {
 	i := w.between(0, len(w.nodes)-1)
 	switch w.between(0, 5) {
@@ -297,7 +297,7 @@ func (w *world) disturb() {
 	}
 }
 
-// pause stops a node's process for a while; writes under way go on.
+// pause stops a node's process for a while. Writes in progress still reach the disk.
 func (w *world) pause(s *station) {
 	for range w.between(1, 200) {
 		w.now += tick
@@ -308,7 +308,7 @@ func (w *world) pause(s *station) {
 			}
 		}
 		was := s.cast
-		s.cast = false // it does nothing meanwhile
+		s.cast = false // a paused node cannot act on its vote
 		w.check()
 		s.cast = was
 	}
@@ -327,9 +327,8 @@ func (w *world) run(d time.Duration) {
 	}
 }
 
-// TestTheVoteIsOnOneSideOnly: on a disk that is slow, tears and fails writes, or
-// lets them arrive when nobody waits any more; with nodes that are parted, paused,
-// and placed well or badly.
+// At most one partition may have the vote, even if the disk is slow and tears, fails or
+// delays writes, and nodes are partitioned, paused or fail their heuristics.
 func TestTheVoteIsOnOneSideOnly(t *testing.T) {
 	worlds(t, 300, func(w *world) {
 		w.populate(w.between(2, 4))
@@ -343,9 +342,9 @@ func TestTheVoteIsOnOneSideOnly(t *testing.T) {
 	})
 }
 
-// TestAWellDiskElectsALeader: once all is calm, one side has the vote, and all of
-// its nodes do, within the time that Failover tells.
-func TestAWellDiskElectsALeader(t *testing.T) {
+// Once the faults stop, all nodes of exactly one partition must get the vote within a
+// time based on Failover.
+func TestHealthyDiskElectsALeader(t *testing.T) {
 	worlds(t, 100, func(w *world) {
 		w.populate(w.between(2, 4))
 		for range w.between(0, 10) {
@@ -357,8 +356,8 @@ func TestAWellDiskElectsALeader(t *testing.T) {
 			w.takeUp(i)
 			w.act(s, s.core.Step(w.clock(s), &Checked{Pass: true}))
 		}
-		// Operations that hang end, a leader that is outnumbered steps down, and
-		// another follows.
+		// Allow time for hung operations to end, an outnumbered leader to step down,
+		// and a new one to take over.
 		w.run(4*time.Second + 3*w.nodes[0].core.cfg.Failover())
 		side := -1
 		for i, s := range w.nodes {
@@ -374,8 +373,8 @@ func TestAWellDiskElectsALeader(t *testing.T) {
 	})
 }
 
-// TestTheSurvivorTakesOver: the leader dies; the other has the vote within the
-// time told, and not before the leader's would have ended.
+// When the leader dies, the other node must get the vote within Failover, but not
+// before the leader's lease has expired.
 func TestTheSurvivorTakesOver(t *testing.T) {
 	worlds(t, 50, func(w *world) {
 		w.populate(2)
@@ -400,11 +399,10 @@ func TestTheSurvivorTakesOver(t *testing.T) {
 	})
 }
 
-// TestAWriteThatComesLateIsNoNews: a leader dies with a write on its way. A node
-// of its side reads the disk for the last time before another side claims it, and
-// for the next time when that side leads and the late write has arrived: the value
-// is new to the node, but no reason to have the vote.
-func TestAWriteThatComesLateIsNoNews(t *testing.T) {
+// A leader dies with a write in flight. A node in its partition reads the disk just
+// before another partition claims it, and reads it again after the delayed write has
+// arrived. The value is new to that node, but must not give it the vote.
+func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 	worlds(t, 50, func(w *world) {
 		w.populate(4)
 		w.calm = true
@@ -423,15 +421,15 @@ func TestAWriteThatComesLateIsNoNews(t *testing.T) {
 		w.late = slices.DeleteFunc(w.late, func(l landing) bool { return l.w == late })
 		dead.dead = true
 		for !next.core.leading {
-			if reader.image == nil && reader.doing == nil && w.clock(reader)+interval+3*tick-reader.core.leader.since >= cfg.patience() {
+			if reader.image == nil && reader.doing == nil && w.clock(reader)+interval+3*tick-reader.core.leader.since >= cfg.takeoverDelay() {
 				reader.next = w.clock(reader) + time.Hour
 			}
 			w.run(tick)
 			if w.now > time.Minute {
-				t.Fatalf("seed %d: nobody follows: %v", w.seed, w.describe())
+				t.Fatalf("seed %d: no new leader: %v", w.seed, w.describe())
 			}
 		}
-		w.run(4 * tick) // it writes that it leads
+		w.run(4 * tick) // the new leader writes the leader block
 		w.late = append(w.late, landing{at: w.now, w: late, n: BlockSize})
 		reader.next = w.clock(reader)
 		w.run(time.Second)

@@ -1,34 +1,36 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package disk is a quorum disk: arbitration by a file or block device that all
-// nodes share, where there is no machine for a server.
+// Package disk implements a quorum disk: arbitration through a file or block device
+// that all nodes share, for clusters that have no machine for an arbitration server.
 //
-// The disk has a leader block and a slot for each node. One node at a time is the
-// leader; the nodes of its ring have the device's vote. [Core] is pure: what was
-// read, when writes began and ended, rings and heuristics go in; writes and votes
-// come out.
+// The disk has a leader block and one slot per node. At most one node is the leader,
+// and the nodes of its ring have the device's vote. [Core] is a pure state machine. Its
+// inputs are the blocks read, the start and end times of writes, rings and heuristics
+// results. Its outputs are writes and votes.
 //
-// Leadership is a lease (the "delta lease" of Chockler and Malkhi). All times are
-// each node's own; nothing is compared between clocks but their rates.
+// Leadership is a lease (the "delta lease" of Chockler and Malkhi). Each node uses only
+// its own clock, and the clocks need only run at similar rates. Let T be Interval ×
+// Misses, and let D be T/4.
 //
-//   - A leader renews its block each interval. Its lease runs from the beginning
-//     of the last write that succeeded, for Interval times Misses (T). A write
-//     that takes longer than D (T/4) has failed, whatever becomes of it. A lease
-//     that has run out is not renewed but won anew.
-//   - Who sees the block unchanged for T and D (and some for the clocks' rates)
-//     may write itself into it, if read and write together take no longer than D.
-//     It waits 2 D, and if the block still says so, it is the leader.
-//   - Another node counts on the leader from the beginning of the read before the
-//     one that showed it a new value, for T, if less than 2 D lie between: a value
-//     may be a write of long ago that came late, and then that of the leader in
-//     between has stood for 2 D and was seen, with its higher term.
+//   - The leader rewrites the leader block every interval. Its lease lasts for T from
+//     the start of its last successful write. A write that takes longer than D counts
+//     as failed, even if it reaches the disk. An expired lease cannot be renewed and
+//     must be claimed again.
+//   - A node that has seen the block unchanged for T + D, plus a margin for clock
+//     drift, may write its own claim, provided that the read and the write together
+//     take at most D. It then waits for 2D, and becomes the leader if the block still
+//     holds its claim.
+//   - Any other node trusts the leader for T from the start of the read before the one
+//     that showed a new value, provided that the two reads are less than 2D apart. A
+//     new value could be a delayed write from a former leader. In that case, the newer
+//     leader's claim was on the disk for 2D, so the node has seen its higher term.
 //
-// So every trust in a leader ends before the next one is sure of itself. A torn
-// write fails its checksum and counts as a value that nobody has written. A disk
-// that hangs or fails gives no vote, and says so within 2 D to a node that is no leader.
+// All trust in a leader therefore ends before the next leader takes over. A torn write
+// fails its checksum and counts as a value that no node wrote. A disk that hangs or
+// fails gives no vote, and a node other than the leader learns that within 2D.
 //
-// A leader whose heuristics fail, or who sees a larger part of the cluster on the
-// disk than its own, steps down. The leader names the nodes that do not write any
-// more: they are evicted, and have no vote until it has seen them again.
+// A leader steps down if its heuristics fail or if the disk shows a larger partition
+// than its own. The leader also lists the nodes that have stopped writing their slots.
+// They are evicted and have no vote until the leader sees them write again.
 package disk

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// sealedBlock makes a block with that beginning and a checksum that is right.
+// sealedBlock returns a block that starts with b and has a valid checksum.
 func sealedBlock(b []byte) []byte {
 	out := make([]byte, BlockSize)
 	copy(out[:BlockSize-sumSize], b)
@@ -19,12 +19,12 @@ func sealedBlock(b []byte) []byte {
 	return out
 }
 
-// start is the part of a block that says anything.
+// start returns a record's block without the padding and checksum.
 func start(r *record, cluster string) []byte {
 	return bytes.TrimRight(r.encode(cluster)[:BlockSize-sumSize], "\x00")
 }
 
-// FuzzDecode: a block that is taken is what this program would have written.
+// FuzzDecode checks that every accepted block encodes back to the same bytes.
 func FuzzDecode(f *testing.F) {
 	f.Add(start(&record{Kind: kindLeader, Node: 1, Lead: true, Members: bitmap{3}}, "c"))
 	f.Add(start(&record{Kind: kindSlot, Node: 1 << 20}, "d"))
@@ -38,9 +38,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzRead lets a node read blocks that others with its cluster's name may have
-// written. An input is the time since the last reading, which block, and what a
-// record says, again and again.
+// FuzzRead feeds a node arbitrary blocks that carry its cluster's name. The input is a
+// sequence of the time since the last read, a block number and a record.
 func FuzzRead(f *testing.F) {
 	put := func(b []byte, block byte, r *record) []byte {
 		says := start(r, "c")[recordAt:]

@@ -14,14 +14,15 @@ import (
 
 // Layout of the disk, in blocks.
 const (
-	// BlockSize is that of each block; it suits disks of 512 and of 4096 bytes.
+	// BlockSize is the size of each block. It works with both 512-byte and 4096-byte
+	// sectors.
 	BlockSize = 4096
 	// MaxNodes bounds the slots.
 	MaxNodes    = 384
 	headerBlock = 0
 	leaderBlock = 1
 	firstSlot   = 2
-	// Blocks is how many the disk must have.
+	// Blocks is the minimum size of the disk, in blocks.
 	Blocks = firstSlot + MaxNodes
 )
 
@@ -38,15 +39,16 @@ const (
 	kindSlot   = 3
 )
 
-// Errors of what the disk holds.
+// Errors for invalid disk content.
 var (
-	// ErrForeign: the disk belongs to another cluster, or holds other data.
+	// ErrForeign indicates that the disk belongs to another cluster or holds other
+	// data.
 	ErrForeign = errors.New("disk: not a quorum disk of this cluster")
-	// ErrTorn: the checksum of a block is wrong.
+	// ErrTorn indicates that a block is corrupt, for example after a torn write.
 	ErrTorn = errors.New("disk: block damaged")
 )
 
-// A bitmap has a bit for each node, by its place in the sorted list of ids.
+// A bitmap has one bit per node, indexed by position in the sorted list of node IDs.
 type bitmap [MaxNodes / 8]byte
 
 func (b *bitmap) set(i int)     { b[i/8] |= 1 << (i % 8) }
@@ -61,34 +63,35 @@ func (b bitmap) count() (n int) {
 	return n
 }
 
-// A record is what a leader block or a slot says.
+// A record is the content of the leader block or of a slot.
 type record struct {
 	Kind    uint8
-	Pass    bool   // heuristics
-	Node    uint32 // 0 in the leader block: nobody
-	Boot    uint64 // of the writer
-	Seq     uint64 // of its writes
+	Pass    bool   // the writer's heuristics pass
+	Node    uint32 // the writer; 0 in the leader block means no leader
+	Boot    uint64 // the writer's Config.Boot
+	Seq     uint64 // the writer's write counter
 	Term    uint64 // leader block only: grows with each claim
-	Lead    bool   // leader block only: the writer is the leader, not one who claims to
-	List    uint64 // stands for the list of nodes
+	Lead    bool   // leader block only: the writer is the leader, not just a claimant
+	List    uint64 // hash of the node list
 	RingRep uint32
 	RingSeq uint64
 	Members bitmap
 	Evicted bitmap // leader block only
 }
 
-// content is what a record's block begins with; zeros follow, and a checksum.
+// content returns the start of a record's block. It is followed by zeros and a
+// checksum.
 func (r *record) content(cluster string) []byte {
 	var b bytes.Buffer
 	b.WriteString(magic)
 	name := [nameSize]byte{}
 	copy(name[:], cluster)
 	b.Write(name[:])
-	_ = binary.Write(&b, binary.BigEndian, r) // of fixed size: it cannot fail
+	_ = binary.Write(&b, binary.BigEndian, r) // cannot fail for a fixed-size struct
 	return b.Bytes()
 }
 
-// encode gives the block of a record.
+// encode returns the block of a record.
 func (r *record) encode(cluster string) []byte {
 	out := make([]byte, BlockSize)
 	copy(out, r.content(cluster))
@@ -97,8 +100,9 @@ func (r *record) encode(cluster string) []byte {
 	return out
 }
 
-// decode reads a block of a kind. A block of zeros was never written: ok is
-// false then, and for one that is damaged or foreign, with an error.
+// decode decodes a block of the given kind. For an all-zero block, which was never
+// written, ok is false and err is nil. For a corrupt or foreign block, ok is false and
+// err is set.
 func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error) {
 	if len(b) != BlockSize {
 		return r, false, fmt.Errorf("%w: %d bytes", ErrTorn, len(b))
@@ -116,22 +120,22 @@ func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error)
 	rest := b[len(magic):]
 	name := string(bytes.TrimRight(rest[:nameSize], "\x00"))
 	if name != cluster {
-		return r, false, fmt.Errorf("%w: it is that of cluster %q", ErrForeign, name)
+		return r, false, fmt.Errorf("%w: it belongs to cluster %q", ErrForeign, name)
 	}
 	if err := binary.Read(bytes.NewReader(rest[nameSize:]), binary.BigEndian, &r); err != nil {
 		return record{}, false, fmt.Errorf("%w: %w", ErrTorn, err)
 	}
 	if r.Kind != kind {
-		return record{}, false, fmt.Errorf("%w: a block is not where it belongs", ErrTorn)
+		return record{}, false, fmt.Errorf("%w: the block has the wrong type for its position", ErrTorn)
 	}
 	if c := r.content(cluster); !bytes.HasPrefix(b, c) || bytes.Count(b[len(c):BlockSize-sumSize], []byte{0}) != BlockSize-sumSize-len(c) {
-		return record{}, false, fmt.Errorf("%w: it says more than this program writes", ErrTorn)
+		return record{}, false, fmt.Errorf("%w: it has unexpected extra data", ErrTorn)
 	}
 	return r, true, nil
 }
 
-// A stamp tells two values of a block apart: that of a block's own checksum, and,
-// for torn ones, a checksum of all.
+// A stamp is a fingerprint of a block. It combines the block's stored checksum with a
+// CRC of all bytes, which distinguishes torn blocks.
 type stamp struct {
 	sum [sumSize]byte
 	crc uint32
@@ -143,15 +147,15 @@ func stampOf(block []byte) stamp {
 	return stamp{sum: [sumSize]byte(block[BlockSize-sumSize:]), crc: crc32.Checksum(block, castagnoli)}
 }
 
-// CheckHeader tells whether the first block lets the cluster use the disk; blank
-// asks to write [Header] first.
+// CheckHeader checks that the first block allows this cluster to use the disk. If blank
+// is true, the caller must write [Header] first.
 func CheckHeader(b []byte, cluster string) (blank bool, err error) {
 	_, ok, err := decode(b, kindHeader, cluster)
 	if errors.Is(err, ErrTorn) {
-		return true, nil // of a write that was cut off: nothing else is on it yet
+		return true, nil // the first write was interrupted, so the disk is still empty
 	}
 	return !ok && err == nil, err
 }
 
-// Header is the first block of a cluster's disk.
+// Header returns the first block of a cluster's disk.
 func Header(cluster string) []byte { return (&record{Kind: kindHeader}).encode(cluster) }

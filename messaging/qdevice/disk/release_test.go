@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Nodes of several releases share one disk, so what an earlier one wrote is read
-// by every later one.
+// Nodes of different releases share one disk, so every release must read what earlier
+// releases wrote.
 func TestTheQuorumDiskOfEachReleaseIsRead(t *testing.T) {
 	files, err := filepath.Glob("../../../test/release/testdata/*/qdisk")
 	if err != nil || len(files) == 0 {

@@ -51,7 +51,7 @@ func Echo(ctx context.Context, addr netip.Addr) error {
 	return fmt.Errorf("heuristics: %s does not answer: %w", addr, ctx.Err())
 }
 
-// open makes the socket: an unprivileged one (datagram) if the kernel lets us.
+// open opens an ICMP socket, preferring an unprivileged datagram socket.
 func open(addr netip.Addr) (conn *icmp.PacketConn, datagram bool, err error) {
 	names := [2]string{"udp4", "ip4:icmp"}
 	any := "0.0.0.0"
@@ -81,9 +81,9 @@ func request(conn *icmp.PacketConn, to net.Addr, addr netip.Addr, id, seq int) e
 	return nil
 }
 
-// answered reads until the address has answered or the deadline has come.
+// answered reports whether addr replied before the read deadline.
 func answered(conn *icmp.PacketConn, addr netip.Addr, id int, datagram bool) bool {
-	// The kernel gives unprivileged sockets their own id and only their answers.
+	// For an unprivileged socket, the kernel chooses the ID and filters the replies.
 	if datagram {
 		id = anyID
 	}
@@ -99,11 +99,10 @@ func answered(conn *icmp.PacketConn, addr netip.Addr, id int, datagram bool) boo
 	}
 }
 
-// anyID stands for every id of an echo.
+// anyID matches every echo ID.
 const anyID = -1
 
-// isReply tells whether a message of ICMP, or of ICMPv6, answers echo requests of
-// that id.
+// isReply reports whether an ICMP or ICMPv6 message is an echo reply with the given ID.
 func isReply(b []byte, v6 bool, id int) bool {
 	proto, reply := 1, icmp.Type(ipv4.ICMPTypeEchoReply)
 	if v6 {
@@ -129,7 +128,7 @@ func sourceOf(a net.Addr) netip.Addr {
 	return out.Unmap()
 }
 
-// program asks the ping program, which may do what we may not.
+// program runs the ping program, which may have privileges that this process lacks.
 func program(ctx context.Context, addr netip.Addr) error {
 	wait := 1
 	if at, ok := ctx.Deadline(); ok {

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// FuzzReply reads what may come to a socket for echoes: only an echo reply with
-// the id of the request counts.
+// FuzzReply checks that only an echo reply with the request's ID is accepted.
 func FuzzReply(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 0, 0, 7, 0, 1, 'x'}, false)
 	f.Add([]byte{129, 0, 0, 0, 0, 7, 0, 1}, true)
@@ -30,7 +29,8 @@ func FuzzReply(f *testing.F) {
 	})
 }
 
-// FuzzExec splits command lines: words that are quoted again give the same.
+// FuzzExec checks that quoting the words of a command line and splitting it again
+// yields the same words.
 func FuzzExec(f *testing.F) {
 	f.Add("/bin/echo a  'b c' \"d \\\" e\" f\\ g '' 'x'y")
 	f.Add("/bin/true \\")

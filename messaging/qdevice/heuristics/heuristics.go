@@ -20,16 +20,16 @@ import (
 // MaxChecks bounds the checks of one run.
 const MaxChecks = 32
 
-// A Check is one test of the node's place: a program with its arguments, or
-// addresses of which one must answer.
+// A Check is one heuristic: either a program with its arguments, or a list of addresses
+// of which one must answer.
 type Check struct {
 	Name  string
 	Argv  []string
 	Pings []netip.Addr
 }
 
-// Exec makes a check of a command line: words separated by blanks, with quotes
-// and backslashes as in a shell; nothing else of a shell.
+// Exec creates a check from a command line. Words are separated by blanks, and quotes
+// and backslashes work as in a shell. No other shell syntax is supported.
 func Exec(name, line string) (Check, error) {
 	argv, err := words(line)
 	if err == nil && (len(argv) == 0 || !strings.HasPrefix(argv[0], "/")) {
@@ -41,7 +41,7 @@ func Exec(name, line string) (Check, error) {
 	return Check{Name: name, Argv: argv}, nil
 }
 
-// Ping makes a check of the addresses of a ping node.
+// Ping creates a check from the addresses of a ping node.
 func Ping(name, addrs string) (Check, error) {
 	c := Check{Name: name}
 	for w := range strings.FieldsSeq(addrs) {
@@ -101,11 +101,11 @@ func words(line string) (out []string, err error) {
 type Runner struct {
 	Checks []Check
 	Log    *slog.Logger
-	// Probe asks one address for an answer; nil sends echo requests.
+	// Probe checks that one address answers. If it is nil, Echo is used.
 	Probe func(ctx context.Context, addr netip.Addr) error
 }
 
-// Run carries out all checks within limit and tells whether all passed.
+// Run runs all checks with the timeout limit and reports whether all of them passed.
 func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -123,7 +123,7 @@ func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 	for range r.Checks {
 		if err := <-results; err != nil {
 			pass = false
-			cancel() // the rest does not matter any more
+			cancel() // the remaining results no longer matter
 		}
 	}
 	return pass
@@ -154,8 +154,7 @@ func (r *Runner) one(ctx context.Context, c Check) error {
 	return errors.Join(errs...)
 }
 
-// execute runs a program in a process group of its own, which is killed when
-// the time is over.
+// execute runs a program in its own process group, which is killed when ctx is done.
 func execute(ctx context.Context, argv []string) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -164,7 +163,8 @@ func execute(ctx context.Context, argv []string) error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("heuristics: %s: %w", argv[0], err)
 	}
-	// The daemon's own priority is not the program's. It may have ended by now.
+	// The program must not inherit the daemon's real-time priority. Errors are ignored,
+	// because it may already have exited.
 	_ = unix.SchedSetAttr(cmd.Process.Pid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}, 0)
 	if err := cmd.Wait(); err != nil {
 		return fmt.Errorf("heuristics: %s: %w", argv[0], err)

@@ -78,8 +78,8 @@ func TestAllChecksMustPass(t *testing.T) {
 	}
 }
 
-// A program that hangs fails when the time is over, with all that it started.
-func TestTheTimeIsBounded(t *testing.T) {
+// A program that hangs must fail at the timeout and be killed along with its children.
+func TestHungCheckIsKilledAtTimeout(t *testing.T) {
 	mark := filepath.Join(t.TempDir(), "mark")
 	script := filepath.Join(t.TempDir(), "hang")
 	if err := os.WriteFile(script, []byte("#!/bin/sh\n(sleep 1; touch "+mark+") & sleep 30\n"), 0o755); err != nil {
@@ -94,11 +94,11 @@ func TestTheTimeIsBounded(t *testing.T) {
 		t.Errorf("took %v", d)
 	}
 	if _, err := os.Stat(mark); err == nil {
-		t.Error("the program's child went on")
+		t.Error("the program's child kept running")
 	}
 }
 
-func TestTheMachineAnswersItself(t *testing.T) {
+func TestEchoToLoopback(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("echo requests may need privilege here")
 	}

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// The folders, as corosync has them, and the names of files in them.
+// The directories, which match corosync's, and the names of the files in them.
 const (
 	ServerDir  = "/etc/corosync/qnetd/nssdb"
 	NodeDir    = "/etc/corosync/qdevice/net/nssdb"
@@ -37,23 +37,23 @@ const (
 	Bundle     = "qdevice-net-node.p12"
 )
 
-// Errors of the steps.
+// Errors returned by the setup steps.
 var (
-	// ErrExists: the step was done before.
+	// ErrExists indicates that the step has already been done.
 	ErrExists = errors.New("cert: certificates exist already")
-	// ErrMissing: an earlier step was not done.
+	// ErrMissing indicates that an earlier step has not been done.
 	ErrMissing = errors.New("cert: certificates do not exist")
-	// ErrUnusable: a file does not hold what it should.
+	// ErrUnusable indicates that a file has invalid content.
 	ErrUnusable = errors.New("cert: file not usable")
 )
 
 const (
-	caYears    = 20 // that the authority is valid
-	validYears = 10 // that what it signs is
+	caYears    = 20 // validity of the CA certificate
+	validYears = 10 // validity of the certificates that it signs
 	keyMode    = 0o600
 	certMode   = 0o644
 	dirMode    = 0o770
-	maxFile    = 1 << 20 // bytes of a file that is read
+	maxFile    = 1 << 20 // maximum size of an input file, in bytes
 )
 
 // Types of PEM blocks.
@@ -63,13 +63,13 @@ const (
 	typeRequest = "CERTIFICATE REQUEST"
 )
 
-// InitServer makes the authority and the server's certificate in dir.
+// InitServer creates the CA and the server's certificate in dir.
 func InitServer(dir string, now time.Time) error {
 	if exists(dir, caKey) {
-		return fmt.Errorf("%w in %s: delete them to make new ones", ErrExists, dir)
+		return fmt.Errorf("%w in %s: delete them to create new ones", ErrExists, dir)
 	}
 	if err := os.MkdirAll(dir, dirMode); err != nil {
-		return fmt.Errorf("cert: make the folder: %w", err)
+		return fmt.Errorf("cert: create the directory: %w", err)
 	}
 	ca, err := newKey()
 	if err != nil {
@@ -84,7 +84,7 @@ func InitServer(dir string, now time.Time) error {
 	}
 	root, err = x509.ParseCertificate(rootDER)
 	if err != nil {
-		return fmt.Errorf("cert: read the authority back: %w", err)
+		return fmt.Errorf("cert: parse the new CA certificate: %w", err)
 	}
 	key, err := newKey()
 	if err != nil {
@@ -100,11 +100,11 @@ func InitServer(dir string, now time.Time) error {
 		writeKey(dir, serverKey, key),
 		write(dir, serverCert, typeCert, der, certMode),
 		write(dir, CAFile, typeCert, rootDER, certMode),
-		writeKey(dir, caKey, ca), // last: it tells that all is there
+		writeKey(dir, caKey, ca), // written last, because it marks the setup as complete
 	)
 }
 
-// Sign makes the certificate of a cluster of its request and names the file.
+// Sign signs a cluster's certificate request and returns the path of the certificate.
 func Sign(dir, cluster string, request []byte, now time.Time) (path string, err error) {
 	caPEM, err := read(dir, CAFile)
 	if err != nil {
@@ -132,26 +132,26 @@ func Sign(dir, cluster string, request []byte, now time.Time) (path string, err 
 	return filepath.Join(dir, name), write(dir, name, typeCert, out, certMode)
 }
 
-// InitNode takes over the server's authority on a node.
+// InitNode installs the server's CA certificate on a node.
 func InitNode(dir string, ca []byte) error {
 	if exists(dir, CAFile) {
-		return fmt.Errorf("%w in %s: delete them to take others", ErrExists, dir)
+		return fmt.Errorf("%w in %s: delete them to import new ones", ErrExists, dir)
 	}
 	c, err := parseCert(ca)
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(dir, dirMode); err != nil {
-		return fmt.Errorf("cert: make the folder: %w", err)
+		return fmt.Errorf("cert: create the directory: %w", err)
 	}
 	return write(dir, CAFile, typeCert, c.Raw, certMode)
 }
 
-// NewRequest makes the cluster's key and a request for its certificate, and
-// names the file.
+// NewRequest creates the cluster's key and a certificate request, and returns the path
+// of the request.
 func NewRequest(dir, cluster string) (path string, err error) {
 	if !exists(dir, CAFile) {
-		return "", fmt.Errorf("%w in %s: take the server's authority first", ErrMissing, dir)
+		return "", fmt.Errorf("%w in %s: import the server's CA certificate first", ErrMissing, dir)
 	}
 	key, err := newKey()
 	if err != nil {
@@ -159,15 +159,16 @@ func NewRequest(dir, cluster string) (path string, err error) {
 	}
 	req, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: cluster}}, key)
 	if err != nil {
-		return "", fmt.Errorf("cert: make the request: %w", err)
+		return "", fmt.Errorf("cert: create the certificate request: %w", err)
 	}
 	path = filepath.Join(dir, Request)
-	// DER: corosync's server takes nothing else.
+	// Write DER, because corosync's server accepts no other format.
 	return path, errors.Join(writeKey(dir, nodeKey, key), writeFile(path, req, certMode))
 }
 
-// Import takes the signed certificate of this node's request, and packs it with
-// its key for the cluster's other nodes. It names that file.
+// Import installs the signed certificate for this node's request. It also bundles the
+// certificate and its key for the cluster's other nodes, and returns the path of the
+// bundle.
 func Import(dir string, signed []byte) (bundle string, err error) {
 	c, err := parseCert(signed)
 	if err != nil {
@@ -178,14 +179,14 @@ func Import(dir string, signed []byte) (bundle string, err error) {
 		return "", err
 	}
 	if !key.PublicKey.Equal(c.PublicKey) {
-		return "", fmt.Errorf("%w: the certificate is not for the key in %s", ErrUnusable, dir)
+		return "", fmt.Errorf("%w: the certificate does not match the key in %s", ErrUnusable, dir)
 	}
 	if err := write(dir, nodeCert, typeCert, c.Raw, certMode); err != nil {
 		return "", err
 	}
 	raw, err := x509.MarshalECPrivateKey(key)
 	if err != nil {
-		return "", fmt.Errorf("cert: pack the key: %w", err)
+		return "", fmt.Errorf("cert: encode the key: %w", err)
 	}
 	var b bytes.Buffer
 	for _, block := range []*pem.Block{{Type: typeCert, Bytes: c.Raw}, {Type: typeKey, Bytes: raw}} {
@@ -195,10 +196,10 @@ func Import(dir string, signed []byte) (bundle string, err error) {
 	return bundle, writeFile(bundle, b.Bytes(), keyMode)
 }
 
-// ImportBundle takes what [Import] has packed on another node.
+// ImportBundle installs a bundle that [Import] created on another node.
 func ImportBundle(dir string, bundle []byte) error {
 	if !exists(dir, CAFile) {
-		return fmt.Errorf("%w in %s: take the server's authority first", ErrMissing, dir)
+		return fmt.Errorf("%w in %s: import the server's CA certificate first", ErrMissing, dir)
 	}
 	c, err := parseCert(bundle)
 	if err != nil {
@@ -209,7 +210,7 @@ func ImportBundle(dir string, bundle []byte) error {
 		return err
 	}
 	if !key.PublicKey.Equal(c.PublicKey) {
-		return fmt.Errorf("%w: certificate and key do not belong together", ErrUnusable)
+		return fmt.Errorf("%w: the certificate does not match the key", ErrUnusable)
 	}
 	return errors.Join(writeKey(dir, nodeKey, key), write(dir, nodeCert, typeCert, c.Raw, certMode))
 }
@@ -217,7 +218,7 @@ func ImportBundle(dir string, bundle []byte) error {
 func newKey() (*ecdsa.PrivateKey, error) {
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("cert: make a key: %w", err)
+		return nil, fmt.Errorf("cert: generate a key: %w", err)
 	}
 	return k, nil
 }
@@ -225,7 +226,7 @@ func newKey() (*ecdsa.PrivateKey, error) {
 func sign(c, issuer *x509.Certificate, pub any, key *ecdsa.PrivateKey, now time.Time) ([]byte, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 64))
 	if err != nil {
-		return nil, fmt.Errorf("cert: make a serial number: %w", err)
+		return nil, fmt.Errorf("cert: generate a serial number: %w", err)
 	}
 	c.SerialNumber = serial
 	c.NotBefore, c.NotAfter = now.Add(-24*time.Hour), now.AddDate(validYears, 0, 0)
@@ -260,7 +261,7 @@ func writeFile(path string, b []byte, mode fs.FileMode) error {
 func writeKey(dir, name string, k *ecdsa.PrivateKey) error {
 	raw, err := x509.MarshalECPrivateKey(k)
 	if err != nil {
-		return fmt.Errorf("cert: pack the key: %w", err)
+		return fmt.Errorf("cert: encode the key: %w", err)
 	}
 	return write(dir, name, typeKey, raw, keyMode)
 }
@@ -285,8 +286,8 @@ func readKey(dir, name string) (*ecdsa.PrivateKey, error) {
 	return parseKey(b)
 }
 
-// der finds the block of a type in PEM text, which may stand behind other text;
-// what is no PEM is DER.
+// der returns the content of the first PEM block of the given type, skipping any other
+// text. If there is none, it assumes that b is DER.
 func der(b []byte, typ string) []byte {
 	if len(b) > maxFile {
 		return nil
@@ -311,7 +312,8 @@ func parseCert(b []byte) (*x509.Certificate, error) {
 	return c, nil
 }
 
-// parseRequest reads a request that must be for that cluster.
+// parseRequest parses a certificate request and checks that it is for the given
+// cluster.
 func parseRequest(b []byte, cluster string) (*x509.CertificateRequest, error) {
 	req, err := x509.ParseCertificateRequest(der(b, typeRequest))
 	if err == nil {

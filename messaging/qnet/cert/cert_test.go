@@ -23,7 +23,8 @@ func file(t *testing.T, elem ...string) []byte {
 	return b
 }
 
-// set goes through all steps: a server, a node that asks, a node that takes over.
+// set runs all setup steps for a server, a node that requests the certificate, and a
+// node that imports the bundle.
 func set(t *testing.T) (server, first, second string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -48,7 +49,7 @@ func set(t *testing.T) (server, first, second string) {
 	return server, first, second
 }
 
-// shake makes a TLS connection and gives both sides' errors.
+// shake performs a TLS handshake and returns the errors of both sides.
 func shake(t *testing.T, server, client *tls.Config) (names []string, atServer, atClient error) {
 	t.Helper()
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
@@ -85,7 +86,7 @@ func shake(t *testing.T, server, client *tls.Config) (names []string, atServer, 
 	return names, atServer, atClient
 }
 
-func TestBothNodesOfAClusterAreKnownByItsName(t *testing.T) {
+func TestBothNodesAuthenticateAsTheirCluster(t *testing.T) {
 	server, first, second := set(t)
 	s, err := LoadServer(server, true)
 	if err != nil {
@@ -103,7 +104,7 @@ func TestBothNodesOfAClusterAreKnownByItsName(t *testing.T) {
 	}
 }
 
-func TestStrangersAreRefused(t *testing.T) {
+func TestUntrustedCertificatesAreRejected(t *testing.T) {
 	server, first, _ := set(t)
 	otherServer, otherNode, _ := set(t)
 	s, _ := LoadServer(server, true)

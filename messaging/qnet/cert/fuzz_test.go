@@ -17,7 +17,7 @@ func block(typ string, der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: typ, Bytes: der})
 }
 
-// FuzzRequest reads requests that nodes bring, as DER and as PEM.
+// FuzzRequest fuzzes the parsing of certificate requests in DER and PEM format.
 func FuzzRequest(f *testing.F) {
 	key, err := newKey()
 	if err != nil {
@@ -37,7 +37,7 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
-// FuzzBundle reads what another node has packed: a certificate and its key.
+// FuzzBundle fuzzes the parsing of a bundle of certificate and key.
 func FuzzBundle(f *testing.F) {
 	key, err := newKey()
 	if err != nil {

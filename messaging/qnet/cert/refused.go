@@ -16,12 +16,12 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// refusedFile lists the serial numbers of certificates that the server takes no
-// more, one a line, with the cluster and the time behind.
+// refusedFile lists the revoked certificates, one per line: the serial number, the
+// cluster and the time of revocation.
 const refusedFile = "refused"
 
-// Refuse has the server of dir take a certificate no more, from its next
-// connection on.
+// Refuse revokes a certificate for the server whose files are in dir. It takes effect
+// for new connections.
 func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err error) {
 	c, err := parseCert(certificate)
 	if err != nil {
@@ -36,7 +36,7 @@ func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err 
 		return "", err
 	}
 	if err := c.CheckSignatureFrom(root); err != nil {
-		return "", fmt.Errorf("%w: this server has not signed it: %w", ErrUnusable, err)
+		return "", fmt.Errorf("%w: the certificate was not signed by this server: %w", ErrUnusable, err)
 	}
 	list, err := refused(dir)
 	if err != nil || list[c.SerialNumber.Text(16)] {
@@ -51,7 +51,7 @@ func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err 
 	return c.Subject.CommonName, atomicfile.WriteFile(path, append(old, line...), certMode)
 }
 
-// refused reads the list of refused serial numbers.
+// refused reads the serial numbers of the revoked certificates.
 func refused(dir string) (map[string]bool, error) {
 	b, err := read(dir, refusedFile)
 	if errors.Is(err, ErrMissing) {
@@ -74,11 +74,11 @@ func checkRefused(dir string, c *x509.Certificate) error {
 	return err
 }
 
-// expiryWarning is how long before its end a certificate is warned of.
+// expiryWarning is how long before a certificate expires the warnings start.
 const expiryWarning = 90 * 24 * time.Hour
 
-// Expires names a certificate in use that ends soon, and its last day;
-// it is empty where there is time.
+// Expires returns the name and expiry date of a certificate in cfg that expires soon,
+// or "" if there is none.
 func Expires(cfg *tls.Config, now time.Time) string {
 	for _, pair := range cfg.Certificates {
 		c, err := x509.ParseCertificate(pair.Certificate[0])

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-func TestARefusedCertificateIsTakenNoMore(t *testing.T) {
+func TestRevokedCertificateIsRejected(t *testing.T) {
 	server, first, _ := set(t)
-	s, err := LoadServer(server, true) // before it is refused: the server runs on
+	s, err := LoadServer(server, true) // loaded before the revocation, like a running server
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func TestARefusedCertificateIsTakenNoMore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // twice is once
+	for range 2 { // revoking twice adds one entry
 		if name, err := Refuse(server, file(t, server, "cluster-debian.crt"), time.Now()); err != nil || name != "debian" {
 			t.Fatal(name, err)
 		}
@@ -40,7 +40,7 @@ func TestARefusedCertificateIsTakenNoMore(t *testing.T) {
 	}
 }
 
-func TestCertificatesEndAndAreWarnedOfBefore(t *testing.T) {
+func TestExpiryWarning(t *testing.T) {
 	server, first, _ := set(t)
 	s, err := LoadServer(server, true)
 	if err != nil {
@@ -63,7 +63,7 @@ func TestCertificatesEndAndAreWarnedOfBefore(t *testing.T) {
 	}
 }
 
-func TestNoClusterPosesAsTheServer(t *testing.T) {
+func TestClusterCannotUseServerName(t *testing.T) {
 	server, first, _ := set(t)
 	req, err := NewRequest(first, qnet.ServerName)
 	if err == nil {

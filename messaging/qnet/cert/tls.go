@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LoadServer gives the TLS configuration of a server. With required it wants a
-// certificate of each client; which cluster that may speak for is for the caller
-// to check ([Names]).
+// LoadServer returns the TLS configuration of a server. If required is set, every
+// client must present a certificate. The caller must check which cluster the
+// certificate belongs to; see [Names].
 func LoadServer(dir string, required bool) (*tls.Config, error) {
 	pair, root, err := load(dir, serverCert, serverKey)
 	if err != nil {
@@ -38,9 +38,9 @@ func LoadServer(dir string, required bool) (*tls.Config, error) {
 	return cfg, nil
 }
 
-// LoadNode gives the TLS configuration of a client. It takes any server whose
-// certificate the authority has signed in the name of a server; the host's name
-// is not in it.
+// LoadNode returns the TLS configuration of a client. It accepts any server whose
+// certificate was signed by the CA and issued to [qnet.ServerName]. The certificate
+// does not contain a host name.
 func LoadNode(dir string) (*tls.Config, error) {
 	pair, root, err := load(dir, nodeCert, nodeKey)
 	if err != nil {
@@ -48,8 +48,8 @@ func LoadNode(dir string) (*tls.Config, error) {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair},
-		// Certificates of corosync's server have a common name alone, which Go's
-		// own check does not look at; ours follows.
+		// The certificates of corosync's server have only a common name, which Go's
+		// standard verification ignores. VerifyConnection checks it instead.
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if err := verify(s, root); err != nil {
@@ -63,7 +63,7 @@ func LoadNode(dir string) (*tls.Config, error) {
 	}, nil
 }
 
-// Names are those that the peer's certificate is for.
+// Names returns the common name and DNS names of the peer's certificate.
 func Names(s tls.ConnectionState) []string {
 	if len(s.PeerCertificates) == 0 {
 		return nil
@@ -74,11 +74,11 @@ func Names(s tls.ConnectionState) []string {
 
 func verify(s tls.ConnectionState, root *x509.Certificate) error {
 	if len(s.PeerCertificates) == 0 {
-		return errors.New("cert: the other side sent no certificate")
+		return errors.New("cert: the peer sent no certificate")
 	}
 	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: pool(root), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
-		return fmt.Errorf("cert: the other side's certificate: %w", err)
+		return fmt.Errorf("cert: verify the peer's certificate: %w", err)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ type conn struct {
 	id      qnetd.Client
 	raw     net.Conn
 	out     chan *qnet.Message
-	verdict chan bool // whether a request for TLS was granted
+	verdict chan bool // receives whether a STARTTLS request was granted
 	gone    chan struct{}
 	once    sync.Once
 
@@ -49,13 +49,13 @@ func (c *conn) close() {
 	})
 }
 
-// send queues a message; a client that does not read loses its connection.
+// send queues a message. If the queue is full, it closes the connection.
 func (c *conn) send(m *qnet.Message) {
 	select {
 	case c.out <- m:
 	default:
-		c.s.cfg.Log.Warn("client does not read", "addr", c.raw.RemoteAddr().String())
-		_ = c.raw.Close() // the reader tells
+		c.s.cfg.Log.Warn("disconnecting a client that does not read its messages", "addr", c.raw.RemoteAddr().String())
+		_ = c.raw.Close() // the reading goroutine reports the close
 	}
 }
 
@@ -85,7 +85,7 @@ func (c *conn) write() {
 	}
 }
 
-// read hands over messages until the connection ends.
+// read passes messages to the server until the connection ends.
 func (c *conn) read() {
 	err := c.readMessages()
 	c.s.post(&qnetd.Closed{Client: c.id, Orderly: errors.Is(err, io.EOF)})
@@ -110,7 +110,7 @@ func (c *conn) readMessages() error {
 	}
 }
 
-// maybeSecure makes the handshake if the core grants it.
+// maybeSecure performs the TLS handshake if the core grants the request.
 func (c *conn) maybeSecure() error {
 	select {
 	case granted := <-c.verdict:
@@ -124,7 +124,7 @@ func (c *conn) maybeSecure() error {
 	ctx, cancel := context.WithTimeout(context.Background(), qnetd.InitPatience)
 	defer cancel()
 	if err := t.HandshakeContext(ctx); err != nil {
-		c.s.cfg.Log.Warn("TLS refused", "addr", c.raw.RemoteAddr().String(), "error", err)
+		c.s.cfg.Log.Warn("TLS handshake failed", "addr", c.raw.RemoteAddr().String(), "error", err)
 		return err
 	}
 	c.mu.Lock()

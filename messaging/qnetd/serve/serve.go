@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/messaging/qnetd"
 )
 
-// Bounds.
+// Limits and timeouts.
 const (
 	eventQueue   = 1024
-	sendQueue    = 32 // messages that wait for one client
+	sendQueue    = 32 // messages queued per client
 	writeLimit   = 10 * time.Second
 	acceptPause  = 100 * time.Millisecond
 	statusTime   = 5 * time.Second
 	maxStatusLen = 1024 // bytes of a status request
 )
 
-// Config is what a server needs.
+// Config configures a Server.
 type Config struct {
 	Core  qnetd.Config
 	TLS   *tls.Config // nil with qnet.TLSUnsupported
@@ -44,17 +44,17 @@ type Server struct {
 	done   chan struct{}
 	wg     sync.WaitGroup
 
-	// What follows belongs to the goroutine of Run.
+	// The remaining fields are owned by the goroutine that calls Run.
 	core  *qnetd.Core
 	conns map[qnetd.Client]*conn
 	next  qnetd.Client
 	addr  string
 }
 
-// New makes a server.
+// New creates a server.
 func New(cfg Config) (*Server, error) {
 	if cfg.Core.TLS != qnet.TLSUnsupported && (cfg.TLS == nil || cfg.Names == nil) {
-		return nil, errors.New("serve: TLS is to be offered but there is no certificate")
+		return nil, errors.New("serve: TLS is enabled, but no certificate is configured")
 	}
 	if cfg.Clock == nil || cfg.Log == nil {
 		return nil, errors.New("serve: clock or log is missing")
@@ -99,7 +99,7 @@ func (s *Server) Run(ctx context.Context, lis, status net.Listener) error {
 	}
 }
 
-// Healthy comes back once the server's goroutine has run.
+// Healthy returns nil once the server's main goroutine has responded.
 func (s *Server) Healthy(ctx context.Context) error {
 	ran := make(chan struct{})
 	select {
@@ -134,8 +134,8 @@ func (s *Server) accept(lis net.Listener) {
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
-		case err != nil: // out of descriptors, say
-			s.cfg.Log.Warn("connection not accepted", "error", err)
+		case err != nil: // for example, out of file descriptors
+			s.cfg.Log.Warn("failed to accept a connection", "error", err)
 			pause := s.cfg.Clock.NewTimer(acceptPause)
 			select {
 			case <-pause.C():
@@ -208,7 +208,8 @@ func (s *Server) notice(n *qnetd.Notice) {
 	s.cfg.Log.Log(context.Background(), level, "arbitration", "event", n.Text, "cluster", n.Cluster, "node", n.Node, "detail", n.Detail)
 }
 
-// acceptStatus answers the status tool: a line with a request, a text back.
+// acceptStatus serves the status tool, which sends a one-line request and gets text in
+// return.
 func (s *Server) acceptStatus(lis net.Listener) {
 	for {
 		c, err := lis.Accept()
@@ -250,13 +251,13 @@ func (s *Server) describe(request string) string {
 	return "unknown request\n"
 }
 
-// Ask puts a request to the status socket of a server: status or list, of one
-// cluster if that is not empty.
+// Ask sends a request to a server's status socket. what is "status" or "list". A
+// non-empty cluster limits the list to that cluster.
 func Ask(ctx context.Context, path, what string, verbose bool, cluster string) (string, error) {
 	var d net.Dialer
 	c, err := d.DialContext(ctx, "unix", path)
 	if err != nil {
-		return "", fmt.Errorf("serve: reach the server: %w", err)
+		return "", fmt.Errorf("serve: connect to the server: %w", err)
 	}
 	defer func() { _ = c.Close() }()
 	if at, ok := ctx.Deadline(); ok {
@@ -267,11 +268,11 @@ func Ask(ctx context.Context, path, what string, verbose bool, cluster string) (
 		word = "verbose"
 	}
 	if _, err := fmt.Fprintf(c, "%s %s %q\n", what, word, cluster); err != nil {
-		return "", fmt.Errorf("serve: ask the server: %w", err)
+		return "", fmt.Errorf("serve: send the request: %w", err)
 	}
 	b, err := readAll(c)
 	if err != nil {
-		return "", fmt.Errorf("serve: hear the server: %w", err)
+		return "", fmt.Errorf("serve: read the server's reply: %w", err)
 	}
 	return string(b), nil
 }

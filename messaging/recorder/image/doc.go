@@ -1,20 +1,18 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package image turns a value into bytes and back, with all that it holds, the
-// unexported fields of other packages too.
+// Package image serializes a value by reflection, including the unexported fields of
+// other packages. The result is called the value's image.
 //
-// It serves the recorder: the whole state of a core is what stands in its memory,
-// so no list of fields has to be kept beside the fields, and none can be
-// forgotten. Equal values have equal images: maps are sorted. A field with the tag
-// image:"-" is left out.
+// The recorder uses it to snapshot cores, so that no list of fields has to be
+// maintained and no field can be forgotten. Equal values have equal images, because
+// maps are sorted. A field with the tag image:"-" is omitted.
 //
-// Values are numbers, strings, slices, arrays, maps, structs, and pointers to one
-// of these; each pointer has a value of its own, and no type holds itself.
-// Interfaces can be written and not read back. An image says nothing of its types: who reads it has to have the same
-// ones, which [Layout] tells.
+// Supported values are integers, booleans, strings, slices, arrays, maps, structs and
+// pointers to these. Pointers must not alias each other, and types must not be
+// recursive. Interfaces can be written but not read back. An image has no type
+// information, so the reader must use the same types; [Layout] checks that.
 //
-// Reading never panics and allocates no more than a small multiple of what the
-// bytes hold. It proves nothing about the value: a file may hold what no core ever
-// does.
+// Reading never panics and allocates at most a small multiple of the input size. It
+// does not validate the value, so a file can yield a state that no core could reach.
 package image

@@ -14,8 +14,8 @@ import (
 	"sync"
 )
 
-// ErrImage is the fault of bytes that are no image of the value asked for.
-var ErrImage = errors.New("image: the bytes are no such value")
+// ErrImage is returned for data that is not an image of the requested type.
+var ErrImage = errors.New("image: the data does not match the type")
 
 // Append adds the image of v to b.
 func Append(b []byte, v any) []byte { return appendValue(b, reflect.ValueOf(v)) }
@@ -61,14 +61,14 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		b = append(append(b, 1), v.Elem().Type().String()...)
 		return appendValue(b, v.Elem())
 	}
-	return append(b, v.Type().String()...) // which cannot be read back
+	return append(b, v.Type().String()...) // unsupported kinds cannot be read back
 }
 
-// known holds the fields of structs that were met: to ask each time takes longer
-// than all the rest.
+// known caches the result of fields per type, because computing it dominates the run
+// time.
 var known sync.Map
 
-// fields are those of a struct that are part of the image.
+// fields returns the indexes of the struct fields that are part of the image.
 func fields(t reflect.Type) []int {
 	if v, ok := known.Load(t); ok {
 		return v.([]int)
@@ -83,7 +83,7 @@ func fields(t reflect.Type) []int {
 	return out
 }
 
-// appendLen adds the length of what may be nil.
+// appendLen appends the length of a slice or map, distinguishing nil from empty.
 func appendLen(b []byte, v reflect.Value) []byte {
 	if v.IsNil() {
 		return append(b, 0)
@@ -100,7 +100,7 @@ func appendElems(b []byte, v reflect.Value) []byte {
 
 // appendMap adds the entries in the order of their keys' images.
 func appendMap(b []byte, v reflect.Value) []byte {
-	type entry struct{ at, key, end int } // in all
+	type entry struct{ at, key, end int } // offsets into all
 	entries := make([]entry, 0, v.Len())
 	var all []byte
 	for i := v.MapRange(); i.Next(); {
@@ -118,7 +118,7 @@ func appendMap(b []byte, v reflect.Value) []byte {
 	return b
 }
 
-// Load reads the image of *to from the front of b and gives what follows.
+// Load decodes an image from the front of b into *to and returns the rest of b.
 func Load(b []byte, to any) (rest []byte, err error) {
 	r := reader{b: b}
 	r.value(reflect.ValueOf(to).Elem())
@@ -128,7 +128,7 @@ func Load(b []byte, to any) (rest []byte, err error) {
 	return r.b, nil
 }
 
-// A reader takes values from the front of b and remembers a fault.
+// A reader consumes values from the front of b and remembers whether decoding failed.
 type reader struct {
 	b   []byte
 	bad bool
@@ -156,8 +156,8 @@ func (r *reader) varint() int64 {
 	return v
 }
 
-// len takes the length of a list whose entries need a byte each; null tells that
-// there is no list.
+// len decodes the length of a list whose entries take at least one byte each. null is
+// true for a nil list.
 func (r *reader) len() (n int, null bool) {
 	v := r.uvarint()
 	if v == 0 {
@@ -215,7 +215,8 @@ func (r *reader) value(v reflect.Value) {
 	case reflect.Struct:
 		for _, i := range fields(v.Type()) {
 			f := v.Field(i)
-			r.value(reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem()) // which may be set, exported or not
+			// NewAt makes unexported fields settable.
+			r.value(reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
 		}
 	case reflect.Pointer:
 		if r.uvarint() != 0 && !r.bad {
@@ -236,7 +237,7 @@ func (r *reader) slice(v reflect.Value) {
 		v.SetBytes(r.bytes(n))
 		return
 	}
-	s := reflect.MakeSlice(v.Type(), 0, 0) // grows with what is there, whatever n says
+	s := reflect.MakeSlice(v.Type(), 0, 0) // do not preallocate, because n is untrusted
 	for i := 0; i < n && !r.bad; i++ {
 		e := reflect.New(v.Type().Elem()).Elem()
 		r.value(e)
@@ -260,8 +261,8 @@ func (r *reader) mapping(v reflect.Value) {
 	v.Set(m)
 }
 
-// Layout gives a checksum of types, with all that they are made of: images of
-// types with another one cannot be read.
+// Layout returns a checksum of the types and all their component types. An image can be
+// read only with types that have the same checksum.
 func Layout(types ...reflect.Type) uint32 {
 	h := crc32.NewIEEE()
 	seen := map[reflect.Type]bool{}

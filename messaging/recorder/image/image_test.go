@@ -43,12 +43,12 @@ func full() sample {
 	}
 }
 
-func TestAValueComesBackWithAllItHolds(t *testing.T) {
+func TestImageRoundTrip(t *testing.T) {
 	want := full()
 	from := want
 	from.skipped = 7
 	b := Append([]byte("before"), &from)
-	for range 20 { // the order of a map never shows
+	for range 20 { // map iteration order must not affect the image
 		if again := Append(nil, full()); !bytes.Equal(again, b[len("before")+1:]) {
 			t.Fatalf("equal values have the images %x and %x", b, again)
 		}
@@ -60,7 +60,7 @@ func TestAValueComesBackWithAllItHolds(t *testing.T) {
 	}
 }
 
-func TestAnInterfaceShowsWhatIsInIt(t *testing.T) {
+func TestInterfaceImagesDependOnContent(t *testing.T) {
 	images := map[string]any{}
 	for _, v := range []any{nil, error(nil), []any{nil}, []any{&inner{}}, []any{inner{}}, []any{&inner{name: "x"}}, []any{errors.New("x")}, []any{errors.New("y")}} {
 		if v == nil {
@@ -74,7 +74,7 @@ func TestAnInterfaceShowsWhatIsInIt(t *testing.T) {
 	}
 }
 
-func TestAnotherLayoutIsTold(t *testing.T) {
+func TestDifferentTypesHaveDifferentLayouts(t *testing.T) {
 	type one struct{ A, B int }
 	type two struct{ A, C int }
 	type three struct {
@@ -94,7 +94,8 @@ func TestAnotherLayoutIsTold(t *testing.T) {
 	}
 }
 
-// loads reads anything, which must neither panic nor take much memory.
+// loads decodes arbitrary data. It must not panic, and any decoded value must survive a
+// round trip.
 func loads(t testing.TB, b []byte) {
 	t.Helper()
 	var s sample
@@ -107,7 +108,7 @@ func loads(t testing.TB, b []byte) {
 	}
 }
 
-// FuzzLoad reads images that are changed.
+// FuzzLoad decodes mutated images.
 func FuzzLoad(f *testing.F) {
 	f.Add(Append(nil, full()))
 	f.Fuzz(func(t *testing.T, b []byte) { loads(t, b) })
@@ -117,8 +118,8 @@ func TestLoadHammered(t *testing.T) {
 	hammer.Run(t, "none", func(b []byte) { loads(t, b) }, Append(nil, full()))
 }
 
-// A length that cannot be true costs no memory.
-func TestALiePaysNothing(t *testing.T) {
+// A bogus length must not cause a large allocation.
+func TestBogusLengthAllocatesLittle(t *testing.T) {
 	b := append(Append(nil, uint64(1<<20)), bytes.Repeat([]byte{0xff}, 1<<20)...)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -128,6 +129,6 @@ func TestALiePaysNothing(t *testing.T) {
 	}
 	runtime.ReadMemStats(&after)
 	if n := after.TotalAlloc - before.TotalAlloc; n > 4<<20 {
-		t.Errorf("%d bytes were taken for %d", n, len(b))
+		t.Errorf("allocated %d bytes for an input of %d", n, len(b))
 	}
 }

@@ -6,18 +6,18 @@
 //
 // # Recording
 //
-// A [Tape] has the cores. The shell feeds the ring by [Tape.Step] and the others
-// by their own methods, through [Votes], [Lease], [Links] and [Reload], which note
-// each call that changes something, with its time and a checksum of the answer.
-// The groups hear nothing but what the ring delivers: that is not noted again, a
-// replay hands it on as the shell did. What they answered goes into the checksum of
-// the ring's next event.
+// A [Tape] holds the cores. The shell drives the ring through [Tape.Step], and the
+// other cores through the wrappers [Votes], [Lease], [Links] and [Reload]. They record
+// every call that changes state, with its time and a checksum of its result. The group
+// core's only input is what the ring delivers, so that is not recorded again; a replay
+// forwards it as the shell did. The group core's output is included in the checksum of
+// the next ring event.
 //
 // # Replay
 //
-// [Replay] feeds fresh cores with a recording and compares what they answer at each
-// event, their state where a segment ends, and their state at the dump.
+// [Player.Replay] feeds a recording to new cores. It compares their output at each
+// event, and their state at the end of each segment and at the dump.
 //
-// A method of a core that changes it and is not recorded would spoil that: a test
-// wants each one to stand in the list of calls, or to be known to change nothing.
+// An unrecorded method that changes a core would break the replay. A test therefore
+// requires every method to be listed as either recorded or read-only.
 package tape

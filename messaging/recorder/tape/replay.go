@@ -17,8 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// coresName is what the header of a recording says, layout what its states and
-// events are made of.
+// coresName is the value of Header.Cores in this package's recordings.
 const coresName = "messaging"
 
 var layout = sync.OnceValue(func() uint32 {
@@ -29,19 +28,20 @@ var layout = sync.OnceValue(func() uint32 {
 	return image.Layout(types...)
 })
 
-// The faults of a replay.
+// Errors returned by a replay.
 var (
-	ErrCores = errors.New("tape: a recording of something else")
-	// ErrLayout tells that the recorded cores had other fields or methods.
-	ErrLayout = errors.New("tape: the recording is of another version of the cores: the program that made it can read it")
+	ErrCores = errors.New("tape: the recording is not of the messaging layer")
+	// ErrLayout indicates that the recorded cores had different fields or methods.
+	ErrLayout = errors.New("tape: the recording is from another version of the cores; read it with the program that wrote it")
 	ErrEvent  = errors.New("tape: no event of these cores")
-	// ErrDiffers tells that the replay did something else than the recorded cores.
+	// ErrDiffers indicates that the replayed cores behaved differently from the
+	// recorded ones.
 	ErrDiffers = errors.New("tape: the replay differs from what was recorded")
-	// ErrPanicked tells that a replayed core panicked.
+	// ErrPanicked indicates that a replayed core panicked.
 	ErrPanicked = errors.New("tape: the core panicked")
 )
 
-// Check tells whether this program can read a recording.
+// Check returns an error if this program cannot read a recording with header h.
 func Check(h recorder.Header) error {
 	switch {
 	case h.Cores != coresName:
@@ -52,30 +52,30 @@ func Check(h recorder.Header) error {
 	return nil
 }
 
-// A Report is what a replay found.
+// A Report summarizes a replay.
 type Report struct {
 	Segments int
 	Events   int
-	// Cores are the replayed cores at their end.
+	// Cores holds the replayed cores in their final state.
 	Cores Cores
 }
 
-// A Played is one event of a replay: what came, what the core answered, and the
-// cores after it. It is valid until the next event.
+// A Played is one replayed event, with the core's output and the cores afterward. It is
+// valid until the next event.
 type Played struct {
 	At time.Duration
-	// Event is what the ring took, nil for a call of another core.
+	// Event is the ring's input, or nil for a call to another core.
 	Event   totem.Event
 	Actions []totem.Action
 	Cores   *Cores
 }
 
-// A Player replays recordings. Its zero value does so for those of the engine.
+// A Player replays recordings. The zero value works for the engine's recordings.
 type Player struct {
 	// Show, if set, is called after each event.
 	Show func(Played)
-	// Head is how many bytes stand before a message of the groups in what the ring
-	// delivers: a simulation has some.
+	// Head is the number of bytes that precede the group message in each ring delivery.
+	// Only the simulation adds such a prefix.
 	Head int
 }
 
@@ -87,7 +87,7 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	for i := range rec.Segments {
 		s := &rec.Segments[i]
 		if i > 0 && !bytes.Equal(rep.Cores.state(), s.State) {
-			return rep, fmt.Errorf("%w: the state at the end of segment %d is not that at the beginning of the next", ErrDiffers, i)
+			return rep, fmt.Errorf("%w: the state at the end of segment %d differs from that at the start of the next", ErrDiffers, i)
 		}
 		if rep.Cores, err = restore(s.State); err != nil {
 			return rep, fmt.Errorf("tape: segment %d: %w", i+1, err)
@@ -107,9 +107,9 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	return rep, nil
 }
 
-// play plays one event; heard is the checksum of what the groups answered since the
-// ring's last one. The state comes from a file: what a true core never has may make
-// this one panic, which is an answer and no reason to end.
+// play replays one event. heard is the checksum of the group core's output since the
+// last ring event. The state comes from a file and may be invalid, so a panic in a core
+// is returned as an error.
 func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err error) {
 	defer func() {
 		if x := recover(); x != nil {
@@ -137,12 +137,12 @@ func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err
 		p.Show(played)
 	}
 	if sum != r.Sum {
-		return 0, fmt.Errorf("%w: %s was answered otherwise (checksum %08x, recorded %08x)", ErrDiffers, Text(*r), sum, r.Sum)
+		return 0, fmt.Errorf("%w: %s had a different result (checksum %08x, recorded %08x)", ErrDiffers, Text(*r), sum, r.Sum)
 	}
 	return heard, nil
 }
 
-// follow hands the groups what the ring delivers.
+// follow forwards the ring's deliveries to the group core.
 func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
 	if c.Groups == nil {
 		return 0
@@ -162,7 +162,7 @@ func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
 	return heard
 }
 
-// of finds the core that has methods of a type.
+// of returns the core of type t.
 func (c *Cores) of(t reflect.Type) reflect.Value {
 	for _, v := range reflect.ValueOf(*c).Fields() {
 		if v.Type() == t {
@@ -172,7 +172,8 @@ func (c *Cores) of(t reflect.Type) reflect.Value {
 	panic(fmt.Sprintf("tape: no core is a %s", t))
 }
 
-// decodeCall reads a call of another core than the ring, without the core.
+// decodeCall decodes a call to a core other than the ring. args does not include the
+// receiver.
 func decodeCall(r *recorder.Record) (f reflect.Value, args []reflect.Value, err error) {
 	if len(r.Event) == 0 || int(r.Event[0]) >= len(methods) {
 		return f, nil, ErrEvent

@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Cores are the cores of one node. Those that it does not have are nil.
+// Cores holds the cores of one node. Unused cores are nil.
 type Cores struct {
-	Ring   *totem.Core `image:"-"` // it has a faster form of its own
-	Groups *cpg.Core   `image:"-"` // stands before the others
+	Ring   *totem.Core `image:"-"` // has its own, faster serialization
+	Groups *cpg.Core   `image:"-"` // serialized separately, before the others
 	Votes  *quorum.Core
 	Lease  *quorum.Lease
 	Links  *link.Core
 	Reload *reload.Core
 }
 
-// appendState adds the whole state of all cores to b; groups is that of the groups.
+// appendState appends the state of all cores to b. groups is the serialized group core.
 func (c *Cores) appendState(b, groups []byte) []byte {
 	at := len(b)
 	b = c.Ring.AppendState(append(b, 0, 0, 0, 0))
@@ -38,7 +38,7 @@ func (c *Cores) appendState(b, groups []byte) []byte {
 
 func (c *Cores) state() []byte { return c.appendState(nil, image.Append(nil, c.Groups)) }
 
-// restore makes cores of what appendState wrote.
+// restore creates cores from the output of appendState.
 func restore(b []byte) (c Cores, err error) {
 	if len(b) < 4 || uint64(binary.LittleEndian.Uint32(b)) > uint64(len(b)-4) {
 		return c, totem.ErrArchive
@@ -61,23 +61,23 @@ type Tape struct {
 	rec   *recorder.Recorder
 	now   func() time.Duration
 	cores Cores
-	heard uint32 // what the groups answered since the ring's last event, as a checksum
-	// groups is their state, nil when it has changed: there may be thousands of
-	// groups, and under load a segment is full in no time.
+	heard uint32 // checksum of the group core's output since the last ring event
+	// groups caches the serialized group core, and is nil after a change. There may be
+	// thousands of groups, and segments fill quickly under load.
 	groups []byte
 }
 
-// New makes a tape; a nil recorder records nothing. now gives the time of what the
-// shell does at present.
+// New creates a tape. If rec is nil, nothing is recorded. now returns the time of the
+// shell's current step.
 func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Tape {
 	return &Tape{rec: rec, now: now, cores: Cores{Ring: ring}}
 }
 
-// Recorder is what the tape records with, or nil.
+// Recorder returns the tape's recorder, or nil.
 func (t *Tape) Recorder() *recorder.Recorder { return t.rec }
 
-// Dump gives the bytes of a file. final tells that the cores' state can be trusted
-// and belongs into it.
+// Dump returns the content of a recording file. If final is true, the cores' current
+// state is consistent and is included.
 func (t *Tape) Dump(h recorder.Header, final bool) []byte {
 	h.Cores, h.Layout = coresName, layout()
 	if !final {
@@ -93,8 +93,8 @@ func (t *Tape) appendState(b []byte) []byte {
 	return t.cores.appendState(b, t.groups)
 }
 
-// Step lets the ring take an event and records it, also one in whose step it
-// panics. The slice that it returns is valid until the next step.
+// Step passes an event to the ring and records it, even if the ring panics. The
+// returned slice is valid until the next step.
 func (t *Tape) Step(now time.Duration, ev totem.Event) (actions []totem.Action) {
 	if t.rec == nil {
 		return t.cores.Ring.Step(now, ev)
@@ -111,21 +111,21 @@ func (t *Tape) Step(now time.Duration, ev totem.Event) (actions []totem.Action) 
 	return t.cores.Ring.Step(now, ev)
 }
 
-// Groups are the process groups. They are to be fed with all that the ring
-// delivers, in its order, and with nothing else.
+// Groups wraps a [cpg.Core]. The shell must pass it everything that the ring delivers,
+// in order, and nothing else.
 type Groups struct {
 	*cpg.Core
 	t *Tape
 }
 
-// Groups adds the core of the groups.
+// Groups adds the group core to the tape.
 func (t *Tape) Groups(c *cpg.Core) *Groups {
 	t.cores.Groups = c
 	return &Groups{c, t}
 }
 
-// Deliver takes one ordered message. Those of clients change nothing, unless they
-// come where they must not.
+// Deliver calls [cpg.Core.Deliver]. A client's multicast does not change the core's
+// state, unless it arrives during a synchronization.
 func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	if cpg.KindOf(body) != cpg.KindMcast || g.Syncing() {
 		g.t.groups = nil
@@ -133,13 +133,13 @@ func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	return g.answered(g.Core.Deliver(from, body))
 }
 
-// Transitional notes which members come along to the next ring.
+// Transitional calls [cpg.Core.Transitional].
 func (g *Groups) Transitional(members []messaging.NodeID) {
 	g.t.groups = nil
 	g.Core.Transitional(members)
 }
 
-// Regular begins a round.
+// Regular calls [cpg.Core.Regular] without opaque data.
 func (g *Groups) Regular(ring messaging.RingID, members []messaging.NodeID) []cpg.Action {
 	g.t.groups = nil
 	return g.answered(g.Core.Regular(ring, members, nil))
@@ -152,11 +152,11 @@ func (g *Groups) answered(as []cpg.Action) []cpg.Action {
 	return as
 }
 
-// sumGroups goes on with a checksum of what the groups answer. It is taken of every
-// message that a client gets, so it is cheap for these: their contents are in the
-// checksum of what the ring delivered.
+// sumGroups adds the group core's actions to a checksum. It runs for every message
+// delivered to a client, so it skips message bodies, which the ring's checksum already
+// covers.
 func sumGroups(sum uint32, as []cpg.Action) uint32 {
-	const prime = 16777619 // FNV's
+	const prime = 16777619 // the 32-bit FNV prime
 	for _, a := range as {
 		if d, ok := a.(*cpg.Deliver); ok {
 			m, ok := d.Event.(*messaging.Message)
@@ -175,7 +175,7 @@ func sumGroups(sum uint32, as []cpg.Action) uint32 {
 	return sum
 }
 
-// sumOf is a checksum of anything; of nothing it is 0.
+// sumOf returns a checksum of any value. The checksum of nil is 0.
 func sumOf(v any) uint32 {
 	b := image.Append(nil, v)
 	if len(b) == 1 {

@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A lone is a node without others, whose cores are fed as the engine does.
+// A lone is a single node whose cores are driven as the engine drives them.
 type lone struct {
 	*Tape
 	ring   *totem.Core
@@ -87,7 +87,8 @@ func (l *lone) step(ev totem.Event) {
 	}
 }
 
-// record records a ring of one that sends some messages, and calls of each kind.
+// record records a single-node ring that sends some messages and makes every kind of
+// call.
 func record(t testing.TB, size, messages int) *lone {
 	t.Helper()
 	l := newLone(t, recorder.New(size))
@@ -116,7 +117,7 @@ func record(t testing.TB, size, messages int) *lone {
 	return l
 }
 
-// call makes each recorded call once, all of which do something.
+// call makes each recorded call at least once, with arguments that have an effect.
 func (l *lone) call() {
 	v, ring, members := l.votes, l.ring.Ring(), []messaging.NodeID{1, 2}
 	v.Synced(ring.Seq, members, map[messaging.NodeID]quorum.Info{1: v.Info(), 2: {Votes: 1, Expected: 2}})
@@ -192,7 +193,7 @@ func TestAReplayEndsInTheSameState(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(rep.Cores.state(), l.cores.state()) || rep.Events < 20 || (size > 0) != (rep.Segments == 2) {
-			t.Errorf("segments of %d bytes: %d events in %d segments, another state", size, rep.Events, rep.Segments)
+			t.Errorf("segments of %d bytes: %d events in %d segments, or the final state differs", size, rep.Events, rep.Segments)
 		}
 		if _, members := rep.Cores.Groups.Count(); members != 1 {
 			t.Errorf("%d members are in groups", members)
@@ -203,7 +204,7 @@ func TestAReplayEndsInTheSameState(t *testing.T) {
 	}
 }
 
-func TestTheNewestSegmentsStay(t *testing.T) {
+func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 	l := record(t, recorder.MinSegment, 3000)
 	if b := dump(l); len(b) > 8*recorder.MinSegment {
 		t.Errorf("%d bytes of segments of %d", len(b), recorder.MinSegment)
@@ -213,8 +214,8 @@ func TestTheNewestSegmentsStay(t *testing.T) {
 	}
 }
 
-// Each call of the list is recorded under its own name, and no other method changes
-// a core: a new one has to be put into one of the two lists.
+// Every listed call must be recorded under its own name, and every other method of a
+// core must be listed here as read-only.
 func TestEachCallThatChangesACoreIsRecorded(t *testing.T) {
 	texts := map[string]bool{}
 	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
@@ -270,7 +271,7 @@ func TestAReplayThatDiffersSaysWhere(t *testing.T) {
 	}
 }
 
-// A replay notices any core that does something else than the recorded one did.
+// A replay must detect a difference in any core.
 func TestAReplayNoticesEachCore(t *testing.T) {
 	for name, change := range map[string]func(*lone){
 		"groups": func(l *lone) { l.groups.Core.Transitional(nil); l.groups.Deliver(1, nil) },
@@ -280,15 +281,16 @@ func TestAReplayNoticesEachCore(t *testing.T) {
 		"reload": func(l *lone) { l.reload.Core.Changing(messaging.RingID{Rep: 9, Seq: 9}) },
 	} {
 		l := record(t, 0, 1)
-		change(l) // behind the recorder's back
+		change(l) // bypassing the recorder
 		if _, err := replay(parse(t, dump(l)), nil); !errors.Is(err, ErrDiffers) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-// What the groups answer is not stored, but compared: here a message goes to nobody.
-func TestAReplayNoticesWhatTheGroupsAnswered(t *testing.T) {
+// The group core's output is not stored, but its checksum is compared. Here the replay
+// delivers a message to no member.
+func TestReplayComparesGroupOutput(t *testing.T) {
 	l := record(t, 0, 3)
 	r := parse(t, dump(l))
 	_, err := replay(r, func(p Played) {
@@ -334,8 +336,7 @@ func TestTextNamesEachEvent(t *testing.T) {
 	}
 }
 
-// The event in whose step the daemon died ends the recording, whichever core it
-// was.
+// The event that caused a panic must be the last one recorded, whichever core panicked.
 func TestTheEventOfAPanicIsRecorded(t *testing.T) {
 	for want, die := range map[string]func(*lone){
 		"submit sync \"\"": func(l *lone) { l.cores.Ring = nil; l.Step(time.Hour, &totem.Submit{Sync: true}) },
@@ -345,7 +346,7 @@ func TestTheEventOfAPanicIsRecorded(t *testing.T) {
 		func() {
 			defer func() {
 				if recover() == nil {
-					t.Errorf("%s: nobody panics", want)
+					t.Errorf("%s: no panic", want)
 				}
 			}()
 			die(l)
@@ -357,7 +358,7 @@ func TestTheEventOfAPanicIsRecorded(t *testing.T) {
 	}
 }
 
-// FuzzReplay plays recordings whose state and events are changed.
+// FuzzReplay replays recordings with mutated states and events.
 func FuzzReplay(f *testing.F) {
 	r := parse(f, dump(record(f, 0, 3)))
 	records := r.Segments[0].Records
@@ -385,7 +386,7 @@ func replays(t testing.TB, state, event []byte) {
 	}
 	now := rep.Cores.state()
 	if again, err := restore(now); err == nil && !bytes.Equal(again.state(), now) {
-		t.Error("a restored state differs from itself")
+		t.Error("the restored state differs from the original")
 	}
 }
 
@@ -433,8 +434,8 @@ func TestEventHammered(t *testing.T) {
 	hammer.Run(t, "FuzzEvent", func(b []byte) { decodesEvent(t, b) }, seeds...)
 }
 
-// FuzzParse reads files whose checksum is right. The seeds are short: each find
-// of a long input is made short first, which takes a minute of the fuzzing.
+// FuzzParse parses files that have a valid checksum. The seeds are short, because the
+// fuzzer spends a minute minimizing each long input that it finds.
 func FuzzParse(f *testing.F) {
 	rec := recorder.New(0)
 	for _, text := range []string{"abc", "d"} {
@@ -470,7 +471,7 @@ func TestParseHammered(t *testing.T) {
 	hammer.Run(t, "FuzzParse", func(b []byte) { parses(t, b) }, b[:len(b)-4])
 }
 
-// bench sends messages of a kibibyte to a group through a ring of one.
+// bench sends 1 KiB messages to a group through a single-node ring.
 func bench(b *testing.B, rec *recorder.Recorder) {
 	l := newLone(b, rec)
 	join, err := l.groups.Join(5, 50, "g")

@@ -14,23 +14,22 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// What members send and are delivered is encoded here, as protobuf would but
-// without a copy of each body and an object for each layer around it: most of the
-// messages that the daemon handles are these two. Numbers of fields are those of
-// the messages in proto/messaging/v1.
+// Members' requests and deliveries make up most of the daemon's traffic, so they are
+// encoded by hand. The result is the same as protobuf's, without copying each body or
+// allocating the nested messages. The field numbers are those in proto/messaging/v1.
 
 var (
 	_ ipc.Framed = (*Request)(nil)
 	_ ipc.Framed = (*Deliveries)(nil)
 )
 
-// A Request is a pb.JoinRequest after the first: a message, a part of one, or the
-// wish to leave.
+// A Request is any pb.JoinRequest after the first: a message, a part of a message, or a
+// request to leave.
 type Request struct {
 	Body  []byte
 	More  bool // parts of the same message follow
 	Leave bool
-	Other bool // it asks for something that is not known
+	Other bool // the request is of an unknown kind
 }
 
 // AppendFrame encodes the request as a pb.JoinRequest.
@@ -45,7 +44,7 @@ func (r *Request) AppendFrame(b []byte) ([]byte, error) {
 	return appendPart(b, 1, r.Body, r.More), nil
 }
 
-// ParseFrame decodes a request, whose body lies in b.
+// ParseFrame decodes a request. Its body aliases b.
 func (r *Request) ParseFrame(b []byte) error {
 	*r = Request{Other: true}
 	return fields(b, func(num protowire.Number, v []byte, _ uint64) error {
@@ -68,8 +67,8 @@ func (r *Request) ParseFrame(b []byte) error {
 	})
 }
 
-// A Delivery is one event on its way to a member: a change of the group, or a
-// message or a part of one.
+// A Delivery is one event for a member: a group change, a message, or a part of a
+// message.
 type Delivery struct {
 	Change *messaging.ConfigChange
 	From   messaging.MemberID
@@ -80,7 +79,7 @@ type Delivery struct {
 // Deliveries are the events of a pb.JoinResponse.
 type Deliveries []Delivery
 
-// FromEvents splits what is delivered; large messages become several parts.
+// FromEvents converts events to deliveries, splitting large messages into parts.
 func FromEvents(evs []messaging.Event) Deliveries {
 	out := make(Deliveries, 0, len(evs))
 	for _, ev := range evs {
@@ -101,7 +100,7 @@ func FromEvents(evs []messaging.Event) Deliveries {
 	return out
 }
 
-// Proto gives the events as a protobuf message.
+// Proto returns the events as a protobuf message.
 func (ds Deliveries) Proto() *pb.JoinResponse {
 	out := &pb.JoinResponse{Events: make([]*pb.Event, 0, len(ds))}
 	for _, d := range ds {
@@ -117,7 +116,7 @@ func (d *Delivery) proto() *pb.Event {
 	return &pb.Event{Kind: &pb.Event_Message{Message: &pb.Message{From: FromMember(d.From), Body: d.Body, More: d.More}}}
 }
 
-// FromProto gives the events of a protobuf message.
+// FromProto returns the events of a protobuf message.
 func FromProto(r *pb.JoinResponse) Deliveries {
 	out := make(Deliveries, 0, len(r.GetEvents()))
 	for _, ev := range r.GetEvents() {
@@ -158,7 +157,7 @@ func (ds *Deliveries) AppendFrame(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// ParseFrame decodes events, whose bodies lie in b.
+// ParseFrame decodes events. Their bodies alias b.
 func (ds *Deliveries) ParseFrame(b []byte) error {
 	*ds = (*ds)[:0]
 	return fields(b, func(num protowire.Number, ev []byte, _ uint64) error {
@@ -205,7 +204,8 @@ func parseMessage(b []byte) (d Delivery, err error) {
 	return d, err
 }
 
-// fields calls f for each field of a message, with its bytes or its number.
+// fields calls f for each field of a protobuf message, with its bytes or its varint
+// value.
 func fields(b []byte, f func(num protowire.Number, v []byte, n uint64) error) error {
 	for len(b) > 0 {
 		num, typ, n := protowire.ConsumeTag(b)
@@ -240,7 +240,7 @@ func fields(b []byte, f func(num protowire.Number, v []byte, n uint64) error) er
 // tagSize is the size of the tag of a field up to number 15.
 const tagSize = 1
 
-// Fields that have their zero value are left out, as protobuf does.
+// As in protobuf, fields with their zero value are omitted.
 
 func sizeVarint(v uint64) int {
 	if v == 0 {
@@ -270,8 +270,7 @@ func appendVarint(b []byte, num protowire.Number, v uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(b, num, protowire.VarintType), v)
 }
 
-// appendPart encodes a body as field num and the word whether more follows as the
-// next.
+// appendPart encodes body as field num and more as field num+1.
 func appendPart(b []byte, num protowire.Number, body []byte, more bool) []byte {
 	if len(body) > 0 {
 		b = protowire.AppendBytes(protowire.AppendTag(b, num, protowire.BytesType), body)

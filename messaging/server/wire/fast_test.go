@@ -20,7 +20,7 @@ func member(t *rapid.T) messaging.MemberID {
 	return messaging.MemberID{Node: messaging.NodeID(rapid.Uint32().Draw(t, "node")), Client: rapid.Uint64().Draw(t, "client")}
 }
 
-// Protobuf reads what is encoded here, and what protobuf encodes is read here.
+// The hand-written codec and protobuf must be able to read each other's output.
 func TestDeliveriesAreEncodedAsProtobufDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var evs []messaging.Event
@@ -95,7 +95,7 @@ func TestRequestsAreEncodedAsProtobufDoes(t *testing.T) {
 	}
 }
 
-// Any bytes are read as protobuf reads them, or refused.
+// FuzzDeliveries checks that any accepted input survives a round trip.
 func FuzzDeliveries(f *testing.F) {
 	ds := FromEvents([]messaging.Event{&messaging.Message{From: messaging.MemberID{Node: 1, Client: 2}, Body: []byte("body")}, &messaging.ConfigChange{}})
 	b, _ := ds.AppendFrame(nil)

@@ -13,8 +13,8 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// FuzzAnswers converts what a daemon may answer, parts of which may be missing:
-// what it means stays the same when it is sent on.
+// FuzzAnswers converts arbitrary responses, which may have missing fields. Converting
+// them back and forth must not change them.
 func FuzzAnswers(f *testing.F) {
 	members := []messaging.MemberID{{Node: 1, Client: 7}}
 	for _, m := range []proto.Message{
@@ -36,18 +36,18 @@ func FuzzAnswers(f *testing.F) {
 		)
 		if proto.Unmarshal(b, &status) == nil {
 			if s := ToStatus(&status); !reflect.DeepEqual(ToStatus(FromStatus(s)), s) {
-				t.Fatalf("%+v is another status when it comes back", s)
+				t.Fatalf("status changed in a round trip: %+v", s)
 			}
 		}
 		if proto.Unmarshal(b, &groups) == nil {
 			if g := ToGroups(&groups); !reflect.DeepEqual(ToGroups(FromGroups(g)), g) {
-				t.Fatalf("%+v are other groups when they come back", g)
+				t.Fatalf("groups changed in a round trip: %+v", g)
 			}
 		}
 		if proto.Unmarshal(b, &change) == nil {
 			c := toConfigChange(&change)
 			if again := toConfigChange(fromConfigChange(c)); !reflect.DeepEqual(again, c) {
-				t.Fatalf("%+v is another change when it comes back: %+v", c, again)
+				t.Fatalf("round trip changed %+v to %+v", c, again)
 			}
 		}
 	})

@@ -13,11 +13,11 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// MaxPart bounds the bytes of one part of a message: larger ones travel in
-// several, so that they do not block others on the same connection for long.
+// MaxPart is the maximum size of one part of a message. Larger messages are split, so
+// that they do not block other traffic on the same connection for long.
 const MaxPart = 1 << 20
 
-// Errors names the layer's sentinels on the wire.
+// Errors returns the table that maps the layer's sentinel errors to gRPC statuses.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: messaging.ErrCutOff, Code: codes.ResourceExhausted, Reason: "CUT_OFF"},

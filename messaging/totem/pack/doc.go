@@ -1,16 +1,16 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package pack puts messages into packets and takes them out again: many small
-// ones share a packet, a big one is cut over several.
+// Package pack packs messages into packets and unpacks them. Small messages share a
+// packet, and large ones are fragmented across several.
 //
-// A payload is a row of chunks. A chunk is a 32-bit word (two flag bits: first
-// and last chunk of its message, 30 bits of length), for cut messages the
-// total size and the offset, then the bytes. An origin cuts one
-// message after the other, so a receiver needs one assembly per origin; messages
-// that are not cut may stand between the chunks of one. Offsets make it impossible
-// to join chunks that do not belong together: after a gap, a message is dropped whole.
+// A payload is a sequence of chunks. A chunk starts with a 32-bit word that has two
+// flags (first and last chunk of the message) and a 30-bit length. For a fragment, the
+// total message size and the offset follow. Then comes the data. A sender fragments one
+// message at a time, so a receiver needs only one [Assembly] per sender. Unfragmented
+// messages may appear between the fragments of another message. The offsets prevent
+// unrelated fragments from being joined: after a gap, the whole message is dropped.
 //
-// The package knows nothing of rings; who resets what when a configuration
-// changes is the caller's matter.
+// The package knows nothing about rings. The caller must reset queues and assemblies
+// when the configuration changes.
 package pack

@@ -19,19 +19,19 @@ const (
 	wordSize = 4
 	cutSize  = wordSize + 8 // word, total, offset
 
-	// CutExtra is what a payload may take beyond [Queue.Bytes].
+	// CutExtra is how many bytes a payload may need in addition to [Queue.Bytes].
 	CutExtra = cutSize - wordSize
 
 	// MinCapacity is the smallest payload capacity that makes progress.
 	MinCapacity = 64
 )
 
-// ErrPayload is a payload whose chunks do not add up.
+// ErrPayload is returned for a payload with inconsistent chunks.
 var ErrPayload = errors.New("pack: malformed payload")
 
 var le = binary.LittleEndian
 
-// An Item is a message that waits, and the flow that it belongs to.
+// An Item is a queued message and the flow that it belongs to.
 type Item struct {
 	Flow uint64
 	Body []byte
@@ -41,12 +41,12 @@ type Item struct {
 // empty and ready.
 type Queue struct {
 	msgs   []Item
-	head   int // index in msgs of the first waiting message
-	offset int // bytes of that one already packed
-	bytes  int // bytes waiting, with one word for each message
+	head   int // index in msgs of the first queued message
+	offset int // bytes of that message already packed
+	bytes  int // bytes queued, including one header word per message
 }
 
-// Push appends a message. The queue owns it from here on.
+// Push appends a message. The queue takes ownership of it.
 func (q *Queue) Push(msg Item) {
 	if q.head > 64 && q.head*2 > len(q.msgs) {
 		n := copy(q.msgs, q.msgs[q.head:])
@@ -57,7 +57,8 @@ func (q *Queue) Push(msg Item) {
 	q.bytes += len(msg.Body) + wordSize
 }
 
-// Holds tells whether a message of a flow waits. It looks at the newest first.
+// Holds reports whether a message of the given flow is queued. It searches from the
+// newest message.
 func (q *Queue) Holds(flow uint64) bool {
 	for i := len(q.msgs) - 1; i >= q.head; i-- {
 		if q.msgs[i].Flow == flow {
@@ -67,10 +68,10 @@ func (q *Queue) Holds(flow uint64) bool {
 	return false
 }
 
-// Len gives the number of messages that wait, a partly packed one included.
+// Len returns the number of queued messages, including a partly packed one.
 func (q *Queue) Len() int { return len(q.msgs) - q.head }
 
-// Bytes gives what the waiting messages take in payloads, about.
+// Bytes returns the approximate payload size of the queued messages.
 func (q *Queue) Bytes() int { return q.bytes }
 
 // Restart makes a partly packed message start from its beginning again.
@@ -79,11 +80,12 @@ func (q *Queue) Restart() {
 	q.offset = 0
 }
 
-// Contents gives the waiting messages and how much of the first is packed
-// already. The slice is the queue's own.
+// Contents returns the queued messages and how many bytes of the first one are already
+// packed. The slice aliases the queue's storage.
 func (q *Queue) Contents() (msgs []Item, offset int) { return q.msgs[q.head:], q.offset }
 
-// Refill makes the queue hold what Contents gave; false if that cannot be.
+// Refill restores the queue from the results of Contents. It returns false if they are
+// inconsistent.
 func (q *Queue) Refill(msgs []Item, offset int) bool {
 	*q = Queue{}
 	if offset < 0 || offset > 0 && (len(msgs) == 0 || offset >= len(msgs[0].Body)) {
@@ -100,8 +102,8 @@ func (q *Queue) Refill(msgs []Item, offset int) bool {
 // Clear drops all messages.
 func (q *Queue) Clear() { *q = Queue{} }
 
-// Admit takes over the messages of another queue, of which none is partly packed,
-// to be sent next, behind one of this queue that is.
+// Admit moves all messages of other to the front of q, but behind a partly packed
+// message of q. No message of other may be partly packed.
 func (q *Queue) Admit(other *Queue) {
 	at := q.head
 	if q.offset > 0 {
@@ -112,10 +114,11 @@ func (q *Queue) Admit(other *Queue) {
 	other.Clear()
 }
 
-// Whole tells whether a message fits into a payload without being cut.
+// Whole reports whether a message fits in a payload without fragmentation.
 func Whole(size, capacity int) bool { return wordSize+size <= capacity }
 
-// NextWhole is Next, but cuts no message: it stops before one that does not fit.
+// NextWhole is like Next, but never fragments. It stops at the first message that does
+// not fit.
 func (q *Queue) NextWhole(b []byte, capacity int) []byte {
 	for q.head < len(q.msgs) {
 		msg := q.msgs[q.head].Body
@@ -128,7 +131,7 @@ func (q *Queue) NextWhole(b []byte, capacity int) []byte {
 	return b
 }
 
-// whole packs the first message.
+// whole packs the first message without fragmenting it.
 func (q *Queue) whole(b, msg []byte) []byte {
 	b = le.AppendUint32(b, flagFirst|flagLast|uint32(len(msg)))
 	b = append(b, msg...)
@@ -136,8 +139,8 @@ func (q *Queue) whole(b, msg []byte) []byte {
 	return b
 }
 
-// Next appends one payload of at most capacity bytes to b and takes what it
-// packed off the queue. With an empty queue it appends nothing.
+// Next appends a payload of at most capacity bytes to b and removes the packed data
+// from the queue. It appends nothing if the queue is empty.
 func (q *Queue) Next(b []byte, capacity int) []byte {
 	room := capacity
 	for q.head < len(q.msgs) {
@@ -147,8 +150,9 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 			b = q.whole(b, msg)
 			continue
 		}
-		// Cut only where the rest of the packet is worth a chunk; the tail of
-		// a message always goes, so that its receiver need not wait.
+		// Start fragmenting only if enough room is left to be worth a chunk. The
+		// remainder of a fragmented message is always sent, so that the receiver does
+		// not have to wait.
 		if q.offset == 0 && room < capacity && room < MinCapacity {
 			break
 		}
@@ -179,7 +183,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop takes the head off; rest is what of it was still counted.
+// pop removes the first message. rest is the number of its bytes still counted in
+// q.bytes.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++
@@ -190,13 +195,13 @@ func (q *Queue) pop(rest int) {
 	}
 }
 
-// maxAhead bounds the room that is made for a message before it has arrived.
+// maxAhead limits the memory allocated for a message before its data has arrived.
 const maxAhead = 1 << 20
 
-// An Assembly joins the chunks of one origin. The zero Assembly is empty. It must
-// not be copied.
+// An Assembly reassembles the fragments from one sender. The zero value is empty. An
+// Assembly must not be copied.
 type Assembly struct {
-	buf   strings.Builder // gives memory that is not cleared first
+	buf   strings.Builder // used because it allocates without zeroing
 	total int
 	open  bool
 }
@@ -209,40 +214,40 @@ func (a *Assembly) Reset() {
 	}
 }
 
-// Open tells whether a message is partly there.
+// Open reports whether a message is partly reassembled.
 func (a *Assembly) Open() bool { return a.open }
 
-// Contents gives what is there of a message that is not complete. The slice is
-// the assembly's own.
+// Contents returns the partly reassembled message. The slice aliases the assembly's
+// storage.
 func (a *Assembly) Contents() (buf []byte, total int, open bool) {
 	return a.bytes(), a.total, a.open
 }
 
-// Refill makes the assembly hold what Contents gave.
+// Refill restores the assembly from the results of Contents.
 func (a *Assembly) Refill(buf []byte, total int, open bool) {
 	a.buf.Reset()
 	a.buf.Write(buf)
 	a.total, a.open = total, open
 }
 
-// bytes gives the buffer itself, nil if it is empty.
+// bytes returns the buffer without copying it, or nil if it is empty.
 func (a *Assembly) bytes() []byte {
 	s := a.buf.String()
 	return unsafe.Slice(unsafe.StringData(s), len(s)) //nolint:gosec // the string is not handed out
 }
 
-// A Reader goes through the chunks of one payload.
+// A Reader iterates over the chunks of one payload.
 type Reader struct {
 	rest []byte
 	max  int
 }
 
-// NewReader reads payload; no message may be larger than limit.
+// NewReader returns a Reader for payload that rejects messages larger than limit.
 func NewReader(payload []byte, limit int) Reader { return Reader{rest: payload, max: limit} }
 
-// Next gives the next complete message, joining chunks in a. It lies in the
-// payload or is a slice that nobody else has. ok is false at the end; an error
-// ends the payload.
+// Next returns the next complete message, using a to reassemble fragments. The message
+// either aliases the payload or is a new slice that the caller owns. ok is false at the
+// end of the payload. After an error, the rest of the payload must be discarded.
 func (r *Reader) Next(a *Assembly) (msg []byte, ok bool, err error) {
 	for len(r.rest) > 0 {
 		if len(r.rest) < wordSize {
@@ -275,7 +280,7 @@ func (r *Reader) Next(a *Assembly) (msg []byte, ok bool, err error) {
 	return nil, false, nil
 }
 
-// add takes one chunk of a cut message and gives the message when complete.
+// add adds a fragment and returns the message once it is complete.
 func (a *Assembly) add(data []byte, total, offset int) []byte {
 	if offset == 0 {
 		a.Reset()
@@ -283,10 +288,10 @@ func (a *Assembly) add(data []byte, total, offset int) []byte {
 		a.total, a.open = total, true
 	}
 	if !a.open || a.total != total || a.buf.Len() != offset {
-		a.Reset() // its beginning was not seen: drop it whole
+		a.Reset() // an earlier fragment is missing; drop the whole message
 		return nil
 	}
-	a.buf.Write(data) // beyond maxAhead it grows with what arrived
+	a.buf.Write(data) // beyond maxAhead, the buffer grows as data arrives
 	if a.buf.Len() < total {
 		return nil
 	}

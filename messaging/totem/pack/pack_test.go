@@ -16,7 +16,7 @@ import (
 
 const limit = 1 << 20
 
-// unpack takes all messages out of a row of payloads.
+// unpack extracts all messages from a sequence of payloads.
 func unpack(t *rapid.T, a *Assembly, payloads [][]byte) [][]byte {
 	var out [][]byte
 	for _, p := range payloads {
@@ -46,7 +46,7 @@ func drawMessages(t *rapid.T) [][]byte {
 	}), 0, 30).Draw(t, "messages")
 }
 
-func TestMessagesComeOutAsTheyWentIn(t *testing.T) {
+func TestPackRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msgs := drawMessages(t)
 		capacity := rapid.IntRange(MinCapacity, 2000).Draw(t, "capacity")
@@ -80,7 +80,7 @@ func TestMessagesComeOutAsTheyWentIn(t *testing.T) {
 	})
 }
 
-func TestWholeMessagesPassThoseThatAreCut(t *testing.T) {
+func TestWholeMessagesOvertakeFragmentedOnes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		small := rapid.IntRange(MinCapacity, 300).Draw(t, "capacity")
 		capacity := small + rapid.IntRange(0, 300).Draw(t, "more capacity at first")
@@ -112,12 +112,12 @@ func TestWholeMessagesPassThoseThatAreCut(t *testing.T) {
 		slices.SortFunc(got, bytes.Compare)
 		slices.SortFunc(want, bytes.Compare)
 		if !slices.EqualFunc(got, want, bytes.Equal) {
-			t.Fatalf("%d messages came out of %d, or others", len(got), len(want))
+			t.Fatalf("unpacked messages differ: got %d, want %d", len(got), len(want))
 		}
 	})
 }
 
-func TestARestartSendsTheMessageWhole(t *testing.T) {
+func TestRestartResendsWholeMessage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msg := bytes.Repeat([]byte("quorate "), rapid.IntRange(20, 200).Draw(t, "size"))
 		var q Queue
@@ -126,9 +126,9 @@ func TestARestartSendsTheMessageWhole(t *testing.T) {
 		lost := q.Next(nil, 100)
 		q.Restart()
 		if q.Bytes() != before {
-			t.Fatalf("%d bytes wait, want %d", q.Bytes(), before)
+			t.Fatalf("%d bytes queued, want %d", q.Bytes(), before)
 		}
-		payloads := [][]byte{lost} // it arrived in the old configuration, and was not dropped there
+		payloads := [][]byte{lost} // the receiver still has this fragment from the old ring
 		for q.Len() > 0 {
 			payloads = append(payloads, q.Next(nil, 100))
 		}
@@ -139,7 +139,7 @@ func TestARestartSendsTheMessageWhole(t *testing.T) {
 	})
 }
 
-func TestAGapDropsTheMessageWhole(t *testing.T) {
+func TestLostFragmentDropsWholeMessage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q Queue
 		msgs := [][]byte{bytes.Repeat([]byte{1}, 500), bytes.Repeat([]byte{2}, 500), []byte("small")}
@@ -159,11 +159,11 @@ func TestAGapDropsTheMessageWhole(t *testing.T) {
 				whole = whole || bytes.Equal(g, m)
 			}
 			if !whole {
-				t.Fatalf("a message of %d bytes that nobody sent", len(g))
+				t.Fatalf("unpacked a message of %d bytes that was never sent", len(g))
 			}
 		}
 		if len(got) < 1 {
-			t.Fatal("one lost packet took all messages")
+			t.Fatal("losing one packet dropped all messages")
 		}
 	})
 }
@@ -203,7 +203,7 @@ func TestMalformedPayloadsEndTheReader(t *testing.T) {
 	}
 }
 
-// seeds has payloads of whole and cut messages.
+// seeds returns payloads with whole and fragmented messages.
 func seeds() (out [][]byte) {
 	var q Queue
 	q.Push(Item{Body: []byte("hello")})

@@ -1,15 +1,16 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire has the layouts of the ring protocol's packets.
+// Package wire encodes and decodes the packets of the ring protocol.
 //
-// Every packet starts with the same four bytes (version, type, flags) and has
-// a fixed little-endian layout after them. A decoder takes bytes from the
-// network: it never panics, checks each count against a named bound before it
-// allocates, wants the exact length (except for the payload of Mcast, which
-// fills the packet, and for what newer nodes may add to the packets by which rings
-// are agreed), and wants node lists strictly ascending. What it returns
-// of Mcast.Payload lies in the packet that was given; all else is copied.
+// Every packet starts with a four-byte header (version, type, flags), followed by a
+// fixed little-endian layout.
 //
-// The package knows layouts only, no rule of the protocol.
+// The decoders handle untrusted input. They never panic, check every count against a
+// named limit before allocating, and require node lists to be strictly ascending. They
+// require the exact packet length, with two exceptions: the payload of a Mcast fills
+// the rest of the packet, and newer nodes may append fields to membership packets.
+// Mcast.Payload aliases the input; all other data is copied.
+//
+// The package defines only the formats, not the rules of the protocol.
 package wire

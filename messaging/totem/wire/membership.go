@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// A MergeDetect tells other rings that this one exists.
+// A MergeDetect announces a ring to other rings.
 type MergeDetect struct {
 	Ring    messaging.RingID
-	Members []messaging.NodeID // of the ring, strictly ascending
-	Deaf    []messaging.NodeID // whom the sender does not hear, strictly ascending
-	Refused []messaging.NodeID // for whom there is no place on the ring, strictly ascending
-	Ask     bool               // the receiver is to answer with its own
+	Members []messaging.NodeID // members of the ring, strictly ascending
+	Deaf    []messaging.NodeID // nodes that the sender cannot hear, strictly ascending
+	Refused []messaging.NodeID // nodes that are denied admission, strictly ascending
+	Ask     bool               // the receiver should reply with a MergeDetect
 }
 
 // Append adds the packet to b.
@@ -29,7 +29,7 @@ func (m *MergeDetect) Append(b []byte) []byte {
 	return putNodes(putNodes(putNodes(b, m.Members), m.Deaf), m.Refused)
 }
 
-// Size gives the length of the packet.
+// Size returns the length of the packet.
 func (m *MergeDetect) Size() int {
 	return mergeDetectFixed + nodesSize(m.Members) + nodesSize(m.Deaf) + nodesSize(m.Refused)
 }
@@ -47,14 +47,14 @@ func DecodeMergeDetect(b []byte) (MergeDetect, error) {
 	return m, nil
 }
 
-// A Join is one node's proposal for the next membership. Its lists are kept
-// short, so that it fits one frame whatever the number of nodes.
+// A Join is one node's proposal for the next membership. Its lists are encoded
+// compactly, so that it fits in one frame even in the largest cluster.
 type Join struct {
-	RingSeq uint64             // sequence of the sender's newest ring
+	RingSeq uint64             // sequence number of the sender's newest ring
 	Proc    []messaging.NodeID // candidates, strictly ascending
-	Failed  []messaging.NodeID // those of no use, strictly ascending
-	Deaf    []messaging.NodeID // whom the sender does not hear, strictly ascending
-	Leave   bool               // the sender departs, it stands in Failed
+	Failed  []messaging.NodeID // candidates considered failed, strictly ascending
+	Deaf    []messaging.NodeID // nodes that the sender cannot hear, strictly ascending
+	Leave   bool               // the sender is leaving and is listed in Failed
 }
 
 // Append adds the packet to b.
@@ -68,7 +68,7 @@ func (j *Join) Append(b []byte) []byte {
 	return putNodes(putNodes(putNodes(b, j.Proc), j.Failed), j.Deaf)
 }
 
-// Size gives the length of the packet.
+// Size returns the length of the packet.
 func (j *Join) Size() int {
 	return joinFixed + nodesSize(j.Proc) + nodesSize(j.Failed) + nodesSize(j.Deaf)
 }
@@ -89,31 +89,32 @@ func DecodeJoin(b []byte) (Join, error) {
 	return j, nil
 }
 
-// MaxRingSeq and MaxSeq bound sequence numbers of rings, and of messages and
-// tokens, so that adding to one never wraps. Numbers of rings outlive all
-// processes; they begin at the calendar's seconds × 256 and get nowhere near the
-// bound, so one above it is damage, which must not spread.
+// MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence
+// numbers, so that incrementing them never overflows. Ring numbers persist across
+// restarts. They start at no more than the Unix time × 256 and never approach the
+// limit, so a higher number is corrupt and must not spread to other nodes.
 const (
 	MaxRingSeq = 1 << 48
 	MaxSeq     = math.MaxUint64 >> 1
 )
 
-// A CommitMember is what one member of the coming ring writes into the commit
-// token about its old ring.
+// A CommitMember is one member's entry in the commit token. It describes the member's
+// progress on its old ring.
 type CommitMember struct {
 	Node    messaging.NodeID
 	OldRing messaging.RingID
-	Aru     uint64 // it has every message of the old ring up to here
-	High    uint64 // the highest message of the old ring that it has
+	Aru     uint64 // all old-ring messages up to here were received
+	High    uint64 // highest old-ring message received
 }
 
-// A Commit is the commit token. It circles twice: members fill their entries
-// in, then everybody learns the whole.
+// A Commit is the commit token. It makes two rotations: the members fill in their
+// entries during the first, and learn all entries during the second.
 type Commit struct {
 	Ring     messaging.RingID
 	TokenSeq uint64 // grows by one at each hop
 	Filled   int    // entries that are filled in
-	// Speaks is what those who filled theirs in have in common.
+	// Speaks is the range of protocol versions common to the members that have filled
+	// in their entries.
 	Speaks  protocol.Range
 	Members []CommitMember
 }
@@ -136,11 +137,11 @@ func (c *Commit) Append(b []byte) []byte {
 	return b
 }
 
-// Size gives the length of the packet.
+// Size returns the length of the packet.
 func (c *Commit) Size() int { return commitFixed + commitEntry*len(c.Members) }
 
-// DecodeCommit reads a commit token: at least one member, strictly ascending,
-// the first of them the ring's representative.
+// DecodeCommit decodes a commit token. The member list must be non-empty and strictly
+// ascending, and must start with the ring's representative.
 func DecodeCommit(b []byte) (*Commit, error) {
 	if _, err := open(b, TypeCommit, commitFixed, 0); err != nil {
 		return nil, err
@@ -149,7 +150,7 @@ func DecodeCommit(b []byte) (*Commit, error) {
 	if n == 0 || n > MaxNodes || filled > n {
 		return nil, ErrBound
 	}
-	if len(b) < commitFixed+commitEntry*n { // a newer node may say more behind that
+	if len(b) < commitFixed+commitEntry*n { // a newer node may append more fields
 		return nil, ErrLength
 	}
 	c := &Commit{

@@ -11,12 +11,12 @@ type Token struct {
 	TokenSeq uint64           // grows by one at each hop
 	Seq      uint64           // the last message sent on the ring
 	Aru      uint64           // every member has all messages up to here
-	AruAddr  messaging.NodeID // who lowered Aru, 0 if nobody
-	Backlog  uint32           // packets waiting at all members
+	AruAddr  messaging.NodeID // the node that lowered Aru, or 0
+	Backlog  uint32           // total packets queued on all members
 	Fcc      uint32           // packets sent in the last rotation
 	// Retransmit is set while a member has messages of its old ring to send.
 	Retransmit bool
-	Missing    []uint64 // messages wanted again, at most MaxRetransmit
+	Missing    []uint64 // retransmission requests, at most MaxRetransmit
 }
 
 // Append adds the packet to b.
@@ -40,7 +40,7 @@ func (t *Token) Append(b []byte) []byte {
 	return b
 }
 
-// Size gives the length of the packet.
+// Size returns the length of the packet.
 func (t *Token) Size() int { return tokenFixed + 8*len(t.Missing) }
 
 // DecodeToken reads a token into t and reuses t.Missing.
@@ -77,13 +77,13 @@ func DecodeToken(b []byte, t *Token) error {
 	return nil
 }
 
-// A Mcast is one numbered packet of a ring. Retransmissions are the very
-// bytes of the original, so Origin may differ from the node that sent it.
+// A Mcast is a data packet with a sequence number. A retransmission is identical to the
+// original, so Origin may differ from the node that sent the packet.
 type Mcast struct {
 	Ring   messaging.RingID
 	Seq    uint64
 	Origin messaging.NodeID
-	// Recovery says that Payload is a whole Mcast packet of the origin's old
+	// Recovery indicates that Payload is a complete Mcast packet from the origin's old
 	// ring.
 	Recovery bool
 	Payload  []byte
@@ -102,7 +102,7 @@ func (m *Mcast) Append(b []byte) []byte {
 	return append(b, m.Payload...)
 }
 
-// Size gives the length of the packet.
+// Size returns the length of the packet.
 func (m *Mcast) Size() int { return McastOverhead + len(m.Payload) }
 
 // DecodeMcast reads a Mcast packet. The payload is not copied.
@@ -124,7 +124,7 @@ func DecodeMcast(b []byte) (Mcast, error) {
 	return m, nil
 }
 
-// A HoldCancel asks the representative to stop holding the token.
+// A HoldCancel asks the node that is holding the token to release it.
 type HoldCancel struct{ Ring messaging.RingID }
 
 // Append adds the packet to b.

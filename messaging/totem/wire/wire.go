@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Version is the version of the layouts below. A packet says which it has, so who
-// speaks several versions reads them all, and sends what is in use on the ring. JOIN,
-// merge detect and commit token go to nodes with which none is agreed yet: they
-// keep theirs, and grow at the end only.
+// Version is the version of the packet formats. Every packet carries its version, so a
+// node that supports several versions can read all of them, and sends the one in use on
+// its ring. JOIN, merge detect and commit token packets are sent before a version is
+// negotiated, so their formats may change only by appending fields.
 const Version = 1
 
-// Bounds of what a packet may claim.
+// Limits on the counts and sizes in a packet.
 const (
 	// MaxNodes bounds every list of nodes.
 	MaxNodes = 384
@@ -40,23 +40,23 @@ const (
 	commitFixed      = headerSize + ringSize + 8 + 2 + 2 + 1 + 1
 	commitEntry      = 4 + ringSize + 8 + 8
 
-	// McastOverhead is what a Mcast packet has before its payload.
+	// McastOverhead is the size of a Mcast packet without its payload.
 	McastOverhead = headerSize + ringSize + 8 + 4
 )
 
-// The faults of a packet.
+// Errors returned by the decoders.
 var (
 	ErrShort   = errors.New("wire: packet too short")
-	ErrLength  = errors.New("wire: packet length does not fit its contents")
-	ErrVersion = errors.New("wire: protocol version not known")
-	ErrType    = errors.New("wire: packet type not known")
-	ErrFlags   = errors.New("wire: packet flags not known")
-	ErrBound   = errors.New("wire: count beyond its bound")
+	ErrLength  = errors.New("wire: packet length does not match its contents")
+	ErrVersion = errors.New("wire: unknown protocol version")
+	ErrType    = errors.New("wire: unknown packet type")
+	ErrFlags   = errors.New("wire: unknown packet flags")
+	ErrBound   = errors.New("wire: count exceeds its limit")
 	ErrNodes   = errors.New("wire: node list not strictly ascending")
 	ErrValue   = errors.New("wire: field out of range")
 )
 
-// Type tells what a packet is.
+// Type is the type of a packet.
 type Type uint8
 
 // The packet types.
@@ -74,7 +74,7 @@ var typeNames = [...]string{
 	TypeJoin: "join", TypeCommit: "commit_token", TypeHoldCancel: "hold_cancel",
 }
 
-// String gives the name of a packet type.
+// String returns the name of a packet type.
 func (t Type) String() string {
 	if t == 0 || int(t) >= len(typeNames) {
 		return fmt.Sprintf("type_%d", uint8(t))
@@ -87,7 +87,7 @@ const (
 	flagRetransmit = 1 << 0 // token: somebody still has old messages to send
 	flagRecovery   = 1 << 1 // mcast: payload is a whole packet of an old ring
 	flagLeave      = 1 << 2 // join: the sender leaves
-	flagAsk        = 1 << 3 // merge detect: tell me of yourself
+	flagAsk        = 1 << 3 // merge detect: a reply is requested
 )
 
 var le = binary.LittleEndian
@@ -106,7 +106,8 @@ func getRing(b []byte) messaging.RingID {
 	return messaging.RingID{Rep: messaging.NodeID(le.Uint32(b)), Seq: le.Uint64(b[4:])}
 }
 
-// TypeOf gives the type of a packet whose version and type are known.
+// TypeOf returns the type of a packet. It returns an error if the version or type is
+// unknown.
 func TypeOf(b []byte) (Type, error) {
 	if len(b) < headerSize {
 		return 0, ErrShort
@@ -124,7 +125,7 @@ func TypeOf(b []byte) (Type, error) {
 	return t, nil
 }
 
-// open checks the header for a decoder of type t and gives the flags.
+// open validates the header of a packet of type t and returns its flags.
 func open(b []byte, t Type, fixed int, allowed uint16) (uint16, error) {
 	got, err := TypeOf(b)
 	if err != nil {
@@ -143,8 +144,8 @@ func open(b []byte, t Type, fixed int, allowed uint16) (uint16, error) {
 	return flags, nil
 }
 
-// putNodes writes a list as its length and the gaps between its ids, each as a
-// varint: ids that follow each other take a byte.
+// putNodes encodes a list as its length followed by the differences between its IDs,
+// all as varints. Consecutive IDs take one byte each.
 func putNodes(b []byte, nodes []messaging.NodeID) []byte {
 	b = binary.AppendUvarint(b, uint64(len(nodes)))
 	last := messaging.NodeID(0)
@@ -166,7 +167,8 @@ func nodesSize(nodes []messaging.NodeID) int {
 
 func varintSize(v uint64) int { return max((bits.Len64(v)+6)/7, 1) }
 
-// getLists reads lists from b. A newer node may say more behind them.
+// getLists decodes node lists from b. It ignores trailing data, which a newer node may
+// have appended.
 func getLists(b []byte, lists ...*[]messaging.NodeID) (err error) {
 	for _, l := range lists {
 		if *l, b, err = getNodes(b); err != nil {
@@ -176,7 +178,7 @@ func getLists(b []byte, lists ...*[]messaging.NodeID) (err error) {
 	return nil
 }
 
-// getNodes reads a list of ids, strictly ascending and none of them 0.
+// getNodes decodes a strictly ascending list of nonzero node IDs.
 func getNodes(b []byte) ([]messaging.NodeID, []byte, error) {
 	n, b, err := getVarint(b)
 	switch {
@@ -205,7 +207,7 @@ func getNodes(b []byte) ([]messaging.NodeID, []byte, error) {
 	return nodes, b, nil
 }
 
-// getVarint reads a varint that has no shorter form.
+// getVarint decodes a varint and rejects non-minimal encodings.
 func getVarint(b []byte) (uint64, []byte, error) {
 	v, n := binary.Uvarint(b)
 	switch {

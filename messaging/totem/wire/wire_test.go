@@ -34,7 +34,7 @@ func genNodes(t *rapid.T, name string) []messaging.NodeID {
 	return out
 }
 
-func TestTokenComesBackAsItWent(t *testing.T) {
+func TestTokenRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seq := rapid.Uint64Max(MaxSeq).Draw(t, "seq")
 		want := Token{
@@ -60,7 +60,7 @@ func TestTokenComesBackAsItWent(t *testing.T) {
 	})
 }
 
-func TestMcastComesBackAsItWent(t *testing.T) {
+func TestMcastRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := Mcast{
 			Ring: genRing(t), Seq: rapid.Uint64Range(1, MaxSeq).Draw(t, "seq"), Origin: messaging.NodeID(rapid.Uint32Min(1).Draw(t, "origin")),
@@ -80,7 +80,7 @@ func TestMcastComesBackAsItWent(t *testing.T) {
 	})
 }
 
-func TestJoinComesBackAsItWent(t *testing.T) {
+func TestJoinRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := Join{
 			RingSeq: rapid.Uint64Max(MaxRingSeq).Draw(t, "ring_seq"), Proc: genNodes(t, "proc"), Failed: genNodes(t, "failed"),
@@ -100,7 +100,7 @@ func TestJoinComesBackAsItWent(t *testing.T) {
 	})
 }
 
-func TestMergeDetectComesBackAsItWent(t *testing.T) {
+func TestMergeDetectRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := MergeDetect{Ring: genRing(t), Members: genNodes(t, "members"), Deaf: genNodes(t, "deaf"), Refused: genNodes(t, "refused"), Ask: rapid.Bool().Draw(t, "ask")}
 		packet := want.Append(nil)
@@ -117,8 +117,8 @@ func TestMergeDetectComesBackAsItWent(t *testing.T) {
 	})
 }
 
-// Row 17 of the corner cases: the JOIN of the largest cluster fits one frame,
-// with ids from 1 on, and with ids made of addresses of one subnet.
+// The JOIN of the largest cluster must fit in one frame, both with small node IDs and
+// with IDs derived from the addresses of one subnet.
 func TestJoinOfTheLargestClusterFitsAFrame(t *testing.T) {
 	for _, first := range []messaging.NodeID{1, 0xc0000200} {
 		j := Join{RingSeq: 1 << 40, Failed: []messaging.NodeID{first}, Deaf: []messaging.NodeID{first}}
@@ -131,18 +131,18 @@ func TestJoinOfTheLargestClusterFitsAFrame(t *testing.T) {
 	}
 }
 
-func TestVarintsHaveOneForm(t *testing.T) {
+func TestNonMinimalVarintsAreRejected(t *testing.T) {
 	join := (&Join{RingSeq: 4}).Append(nil)
 	long := append(join[:len(join)-3:len(join)-3], 0x80, 0, 0, 0)
 	if _, err := DecodeJoin(long); !errors.Is(err, ErrValue) {
-		t.Errorf("a longer form of 0: %v", err)
+		t.Errorf("non-minimal encoding of 0: %v", err)
 	}
 	if _, err := DecodeJoin(append(join[:len(join)-1:len(join)-1], 0x80)); !errors.Is(err, ErrShort) {
-		t.Error("a varint without its end is taken")
+		t.Error("a truncated varint was accepted")
 	}
 }
 
-func TestCommitTokenComesBackAsItWent(t *testing.T) {
+func TestCommitTokenRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := &Commit{TokenSeq: rapid.Uint64Max(MaxSeq).Draw(t, "token_seq")}
 		for _, n := range append([]messaging.NodeID{1}, genNodes(t, "members")...) {
@@ -167,7 +167,7 @@ func TestCommitTokenComesBackAsItWent(t *testing.T) {
 
 func TestCountsAreBoundedBeforeAllocation(t *testing.T) {
 	token := (&Token{Ring: messaging.RingID{Rep: 1, Seq: 4}}).Append(nil)
-	le.PutUint32(token[tokenFixed-4:], 0xffff_fff0) // negative where counts are signed
+	le.PutUint32(token[tokenFixed-4:], 0xffff_fff0) // negative if read as a signed count
 	join := (&Join{}).Append(nil)
 	join = append(join[:joinFixed:joinFixed], 0xff, 0xff, 3, 1, 1, 1)
 	commit := (&Commit{Ring: messaging.RingID{Rep: 1}, Members: []CommitMember{{Node: 1}}}).Append(nil)
@@ -214,7 +214,7 @@ func TestTheRepresentativeIsTheLowestMember(t *testing.T) {
 	}
 }
 
-func TestForeignVersionsTypesFlagsAndLengthsAreRefused(t *testing.T) {
+func TestInvalidHeadersAndLengthsAreRejected(t *testing.T) {
 	good := HoldCancel{Ring: messaging.RingID{Rep: 1, Seq: 4}}.Append(nil)
 	change := func(i int, v byte) []byte {
 		b := bytes.Clone(good)
@@ -242,9 +242,9 @@ func TestForeignVersionsTypesFlagsAndLengthsAreRefused(t *testing.T) {
 	}
 }
 
-// Rings are agreed among nodes of several releases: what a newer one adds to the
-// packets for that is skipped, what is missing is not.
-func TestPacketsThatAgreeOnARingMayGrow(t *testing.T) {
+// Nodes of different releases negotiate rings together. Fields that a newer node
+// appends to a membership packet are ignored, but a truncated packet is rejected.
+func TestMembershipPacketsAllowTrailingFields(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	for name, c := range map[string]struct {
 		packet []byte
@@ -262,7 +262,7 @@ func TestPacketsThatAgreeOnARingMayGrow(t *testing.T) {
 			t.Errorf("%s of a newer node: %+v, %v; want %+v", name, got, err, want)
 		}
 		if _, err := c.decode(c.packet[:len(c.packet)-1]); err == nil {
-			t.Errorf("%s that lacks a byte is taken", name)
+			t.Errorf("a truncated %s was accepted", name)
 		}
 	}
 }
@@ -275,7 +275,7 @@ func TestTokenNeverFragments(t *testing.T) {
 	}
 }
 
-// seeds has a packet of each type.
+// seeds returns a packet of each type.
 func seeds() (out [][]byte) {
 	ring := messaging.RingID{Rep: 1, Seq: 0x1004}
 	out = append(out, (&Token{Ring: ring, TokenSeq: 7, Seq: 9, Aru: 8, AruAddr: 2, Missing: []uint64{9}}).Append(nil))
@@ -289,14 +289,14 @@ func seeds() (out [][]byte) {
 	return out
 }
 
-// again checks that what was decoded encodes to the same bytes.
+// again checks that a decoded packet encodes to the original bytes.
 func again(t testing.TB, packet, encoded []byte) {
 	if !bytes.Equal(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)
 	}
 }
 
-// starts checks the same of packets that a newer node may have added to.
+// starts is like again, but allows trailing data in the original packet.
 func starts(t testing.TB, packet, encoded []byte) {
 	if !bytes.HasPrefix(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package memnet is a network within one process, for tests: each node's wire
-// hands packets to the others' handlers by one goroutine per node, in order, and
-// a filter may lose them.
+// Package memnet is an in-process network for tests. One goroutine per node delivers
+// packets to that node's handler in order, and a filter can drop them.
 package memnet

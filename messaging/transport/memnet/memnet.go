@@ -15,14 +15,14 @@ import (
 
 var _ transport.Rewirer = (*Wire)(nil)
 
-// queueLen bounds the packets on their way to one node; more are lost.
+// queueLen limits the packets queued for one node. Further packets are dropped.
 const queueLen = 4096
 
 // A Hub connects wires.
 type Hub struct {
-	// Delay is the time that a node's end takes for each packet. It is set before
-	// nodes are attached. Without it a ring goes round for ever in no time while
-	// packets are lost, where time is the test's.
+	// Delay is the time that a node takes to receive each packet. It must be set before
+	// nodes are attached. Under a fake clock with packet loss, a ring without a delay
+	// would circulate its token forever without time advancing.
 	Delay time.Duration
 
 	mu    sync.Mutex
@@ -31,31 +31,31 @@ type Hub struct {
 	mtu   func(src, dst netip.Addr) int  // guarded by mu
 }
 
-// An end is where an address leads.
+// An end is the wire and link that an address belongs to.
 type end struct {
 	wire *Wire
 	link int
 }
 
-// NewHub makes a network without nodes.
+// NewHub creates a network without nodes.
 func NewHub() *Hub { return &Hub{nodes: map[netip.Addr]end{}} }
 
-// SetDrop installs a filter that tells which packets are lost; nil loses none.
+// SetDrop installs a filter that selects the packets to drop. Nil drops none.
 func (h *Hub) SetDrop(f func(src, dst netip.Addr) bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.drop = f
 }
 
-// SetMTU installs a filter that tells how large packets may be, with the headers
-// that they would have; larger ones are lost. Nil bounds nothing.
+// SetMTU installs a function that returns the MTU between two addresses, including IP
+// and UDP headers. Larger packets are dropped. Nil removes the limit.
 func (h *Hub) SetMTU(f func(src, dst netip.Addr) int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.mtu = f
 }
 
-// headers are those of IPv4 and UDP.
+// headers is the size of the IPv4 and UDP headers.
 const headers = 28
 
 // Attach adds a node with one address for each link, in the order of the links.
@@ -72,10 +72,10 @@ func (h *Hub) Attach(handler transport.Handler, addrs ...netip.Addr) *Wire {
 	return w
 }
 
-// A Wire is one node's end.
+// A Wire is one node's connection to a Hub.
 type Wire struct {
 	hub   *Hub
-	addrs map[int]netip.Addr // guarded by hub.mu; to send from, by link
+	addrs map[int]netip.Addr // guarded by hub.mu; source addresses by link
 	in    chan transport.Packet
 	done  chan struct{}
 	once  sync.Once
@@ -97,7 +97,7 @@ func (w *Wire) pump(handler transport.Handler) {
 	}
 }
 
-// Send hands packets to the other nodes, or to all where To is not valid.
+// Send delivers each packet to its destination, or to all other nodes if To is invalid.
 func (w *Wire) Send(batch []transport.Datagram) {
 	w.hub.mu.Lock()
 	defer w.hub.mu.Unlock()
@@ -125,10 +125,10 @@ func (w *Wire) Send(batch []transport.Datagram) {
 	}
 }
 
-// ErrTaken tells that an address belongs to another node.
+// ErrTaken indicates that an address belongs to another node.
 var ErrTaken = errors.New("memnet: address in use")
 
-// Stage listens at the addresses of these links as well.
+// Stage also listens on the addresses of these links.
 func (w *Wire) Stage(links []transport.LinkConfig) error {
 	w.hub.mu.Lock()
 	defer w.hub.mu.Unlock()
@@ -154,7 +154,7 @@ func (w *Wire) Switch(links []transport.LinkConfig) {
 	}
 }
 
-// Retire listens no more at addresses that nothing is sent from.
+// Retire stops listening on the addresses that are not used for sending.
 func (w *Wire) Retire() error {
 	w.hub.mu.Lock()
 	defer w.hub.mu.Unlock()
@@ -170,7 +170,7 @@ func (w *Wire) retireLocked() {
 	}
 }
 
-// Stats counts nothing.
+// Stats returns zero counters.
 func (w *Wire) Stats() transport.Stats { return transport.Stats{} }
 
 // Close takes the node off the network.

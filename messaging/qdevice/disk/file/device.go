@@ -19,19 +19,19 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// pollLimit bounds the handing over of one vote.
+// pollLimit is the timeout for passing a vote to the engine.
 const pollLimit = 5 * time.Second
 
-// Config is what a quorum disk needs.
+// Config configures a Device.
 type Config struct {
 	Core disk.Config
 	Path string
-	// Open opens the disk; nil opens Path.
+	// Open opens the disk. If it is nil, Path is opened.
 	Open func() (Store, error)
-	// Timeout is the engine's for the device: polls come twice in it.
+	// Timeout is the engine's device timeout. The device polls twice per Timeout.
 	Timeout time.Duration
-	// Checks run each CheckEvery, for at most CheckLimit; without checks the
-	// heuristics pass.
+	// Checks run every CheckEvery, with a timeout of CheckLimit. If there are no
+	// checks, the heuristics pass.
 	Checks                 *heuristics.Runner
 	CheckEvery, CheckLimit time.Duration
 	Clock                  clock.Clock
@@ -47,11 +47,11 @@ type Device struct {
 	wg     sync.WaitGroup
 
 	mu     sync.Mutex
-	view   engine.ArbiterView // guarded by mu; the newest
+	view   engine.ArbiterView // guarded by mu; the latest view
 	status disk.Status        // guarded by mu
 	polled time.Time          // guarded by mu
 
-	// What follows belongs to the goroutine of Run.
+	// The remaining fields are owned by the goroutine that calls Run.
 	core *disk.Core
 	poll engine.Poll
 	ring messaging.RingID
@@ -60,7 +60,7 @@ type Device struct {
 
 var _ engine.Arbiter = (*Device)(nil)
 
-// New makes a device.
+// New creates a device.
 func New(cfg Config) (*Device, error) {
 	if cfg.Clock == nil || cfg.Log == nil || cfg.Checks == nil || cfg.Timeout <= 0 {
 		return nil, errors.New("file: clock, log, checks or timeout is missing")
@@ -82,7 +82,7 @@ func New(cfg Config) (*Device, error) {
 	}, nil
 }
 
-// Observe takes the newest state of the ring.
+// Observe records the latest state of the ring.
 func (d *Device) Observe(v engine.ArbiterView) {
 	d.mu.Lock()
 	d.view = v
@@ -93,12 +93,12 @@ func (d *Device) Observe(v engine.ArbiterView) {
 	}
 }
 
-// Run works until ctx is done.
+// Run runs the device until ctx is done.
 func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	d.poll = poll
-	// The disk may hang for ever: who stops does not wait for it.
+	// The disk may hang forever, so Run does not wait for this goroutine.
 	go d.work(ctx)
 	d.wg.Go(func() { d.check(ctx) })
 	defer d.wg.Wait()
@@ -165,23 +165,23 @@ func (d *Device) step(ctx context.Context, ev disk.Event) {
 	}
 	switch ev.(type) {
 	case *disk.Read:
-		d.orders <- writes // its worker waits for them
+		d.orders <- writes // the I/O goroutine is waiting for them
 	}
 }
 
-// give tells the engine and waits until it has heard.
+// give passes a vote to the engine and waits until it has been applied.
 func (d *Device) give(ctx context.Context, v *disk.Vote) {
 	ctx, cancel := context.WithTimeout(ctx, pollLimit)
 	defer cancel()
 	if err := d.poll(ctx, messaging.RingID{Rep: messaging.NodeID(v.Rep), Seq: v.Seq}, v.Cast); err != nil && !errors.Is(err, messaging.ErrClosed) {
-		d.cfg.Log.Error("vote not handed over", "error", err)
+		d.cfg.Log.Error("failed to apply the quorum device's vote", "error", err)
 	}
 	d.mu.Lock()
 	d.polled = d.cfg.Clock.Wall()
 	d.mu.Unlock()
 }
 
-// work reads and writes the disk, in turn.
+// work is the I/O goroutine. It reopens the disk after each failure.
 func (d *Device) work(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := d.session(ctx)
@@ -214,7 +214,8 @@ func (d *Device) pause(ctx context.Context, t time.Duration) {
 	}
 }
 
-// session uses the disk until that fails.
+// session opens the disk and alternates between reading and writing until an error
+// occurs.
 func (d *Device) session(ctx context.Context) error {
 	s, err := d.cfg.Open()
 	if err != nil {
@@ -260,7 +261,7 @@ func (d *Device) session(ctx context.Context) error {
 	return nil
 }
 
-// check runs the heuristics from time to time.
+// check runs the heuristics periodically.
 func (d *Device) check(ctx context.Context) {
 	if len(d.cfg.Checks.Checks) == 0 {
 		return
@@ -272,7 +273,7 @@ func (d *Device) check(ctx context.Context) {
 	}
 }
 
-// Entries describe the device below runtime.qdevice, for the status tool.
+// Entries returns the device's cmap entries under runtime.qdevice, for the status tool.
 func (d *Device) Entries() []messaging.CmapEntry {
 	d.mu.Lock()
 	s, v, polled := d.status, d.view, d.polled

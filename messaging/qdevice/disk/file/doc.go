@@ -1,11 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package file runs a quorum disk (package disk) on a file or block device, as a
-// device of the engine.
+// Package file runs the quorum disk of package disk on a file or block device, as a
+// quorum device of the engine.
 //
-// Two goroutines share the work. One owns the core and the time: it takes the
-// vote away when it is due, whatever the disk does. The other does the reading
-// and writing, past the kernel's cache where that is possible (O_DIRECT), and may
-// hang with the disk.
+// It uses two goroutines. One owns the core and the timers, and withdraws the vote on
+// time whatever the disk does. The other performs the I/O, with O_DIRECT if possible,
+// and may block for as long as the disk hangs.
 package file

@@ -15,11 +15,11 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
-// A Store is the shared disk; tests have others.
+// A Store is the shared disk. Tests substitute their own implementation.
 type Store interface {
-	// Read fills the buffer from the disk's beginning.
+	// Read fills b from the start of the disk.
 	Read(b []byte) error
-	// Write puts a block in its place; it is on the disk when Write returns.
+	// Write writes one block. The block is durable when Write returns.
 	Write(block int, data []byte) error
 	Close() error
 }
@@ -30,9 +30,9 @@ type shared struct {
 	direct bool
 }
 
-// Open opens a file or block device of all nodes. It must be there and large
-// enough: a file made by each node for itself, because a file system was not
-// mounted, would be worse than none.
+// Open opens the shared file or block device, which must already exist and be large
+// enough. Open never creates it, because if the shared file system were not mounted,
+// each node would create its own file and become leader.
 func Open(path string) (s Store, direct bool, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DSYNC|unix.O_DIRECT, 0)
 	direct = err == nil
@@ -84,7 +84,7 @@ func (s *shared) Write(block int, data []byte) error {
 	return nil
 }
 
-// aligned makes a buffer that O_DIRECT takes.
+// aligned allocates a buffer that is aligned for O_DIRECT.
 func aligned(n int) []byte {
 	b := make([]byte, n+disk.BlockSize)
 	off := disk.BlockSize - int(uintptr(unsafe.Pointer(&b[0]))%disk.BlockSize)

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// blank makes a disk.
+// blank creates an empty disk.
 func blank(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "qdisk")
@@ -33,7 +33,7 @@ func blank(t *testing.T) string {
 	return path
 }
 
-// A faulty disk fails or hangs while it is told to.
+// A faulty is a Store that fails or hangs on demand.
 type faulty struct {
 	Store
 	fails, hangs *atomic.Bool
@@ -68,7 +68,8 @@ func (f *faulty) Write(block int, data []byte) error {
 	return f.Store.Write(block, data)
 }
 
-// A bench is a cluster on one disk, each node with its own path to it.
+// A bench is a cluster that shares one disk. Each node's access to it can fail
+// separately.
 type bench struct {
 	*conformance.Lab
 	fails, hangs map[messaging.NodeID]*atomic.Bool
@@ -107,7 +108,7 @@ func newBench(t *testing.T, nodes int, votes uint32) *bench {
 	return b
 }
 
-// votes waits until a node counts so many votes.
+// votes waits until a node has the given total votes.
 func (b *bench) votes(t *testing.T, id messaging.NodeID, total uint32) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
@@ -139,7 +140,7 @@ func (b *bench) entry(t *testing.T, id messaging.NodeID, key string) string {
 	return list[0].Value
 }
 
-func TestOneHalfHasTheDisk(t *testing.T) {
+func TestOnlyLeadersPartitionGetsTheVote(t *testing.T) {
 	b := newBench(t, 2, 1)
 	b.votes(t, 1, 3)
 	b.votes(t, 2, 3)
@@ -153,8 +154,8 @@ func TestOneHalfHasTheDisk(t *testing.T) {
 	b.cut()
 	b.Await(other, false, other)
 	b.Await(leader, true, leader)
-	// The leader's path to the disk fails: it has lost the vote before the other
-	// gets it.
+	// When the leader loses access to the disk, it must lose the vote before the other
+	// node gets it.
 	b.fails[leader].Store(true)
 	b.Await(leader, false, leader)
 	b.Await(other, true, other)
@@ -181,7 +182,7 @@ func TestADiskThatHangsGivesNoVote(t *testing.T) {
 	}
 	b.votes(t, 1, 2)
 	b.votes(t, 2, 2)
-	b.Await(1, true, 1, 2) // they are two and need nobody
+	b.Await(1, true, 1, 2) // two nodes are quorate without the disk
 	for _, h := range b.hangs {
 		h.Store(false)
 	}
@@ -189,7 +190,7 @@ func TestADiskThatHangsGivesNoVote(t *testing.T) {
 	b.votes(t, 2, 3)
 }
 
-func TestOpenRefusesWhatIsNoQuorumDisk(t *testing.T) {
+func TestOpenRejectsMissingOrSmallDisk(t *testing.T) {
 	dir := t.TempDir()
 	small := filepath.Join(dir, "small")
 	if err := os.WriteFile(small, make([]byte, 4096), 0o600); err != nil {
