@@ -21,28 +21,29 @@ import (
 )
 
 const (
-	// token is the timeout of three nodes by default; limits are made of it.
+	// token is the token timeout on which the tests base the durations of their faults.
 	token = 1125 * time.Millisecond
-	// formLimit is for a ring of nodes that hear each other, on a machine that has
-	// other things to do.
+	// formLimit is the time that connected nodes may take to form a ring on a busy
+	// machine.
 	formLimit = 10 * time.Second
-	// healLimit is for one ring after a cut has healed.
+	// healLimit is the time that the nodes may take to merge into one ring after a
+	// partition heals.
 	healLimit = time.Second + slack
-	// pace is how often each node sends.
+	// pace is the interval at which each node sends a message.
 	pace = 20 * time.Millisecond
 )
 
-// Options say what a cluster is.
+// options describes a test cluster.
 type options struct {
 	nodes int
-	links int      // 1 where not given
+	links int      // defaults to 1
 	totem []string // lines of the totem section
 	quota []string // lines of the quorum section
-	all   bool     // all daemons, not just messagingd
-	quiet bool     // nobody sends
+	all   bool     // run all daemons, not only messagingd
+	quiet bool     // the recorders send no messages
 }
 
-// A cluster is nodes on a hub, while a test uses them.
+// A cluster is the set of nodes of one test, connected by a hub.
 type cluster struct {
 	options
 	t     *testing.T
@@ -52,7 +53,7 @@ type cluster struct {
 	nodes []*node
 }
 
-// newCluster makes the nodes and starts their daemons, and waits for the ring.
+// newCluster creates the nodes, starts their daemons and waits until they form a ring.
 func newCluster(t *testing.T, o options) *cluster {
 	t.Helper()
 	c := makeCluster(t, o)
@@ -63,11 +64,11 @@ func newCluster(t *testing.T, o options) *cluster {
 	return c
 }
 
-// makeCluster makes the nodes; nothing runs.
+// makeCluster creates the nodes without starting any daemon.
 func makeCluster(t *testing.T, o options) *cluster {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("no nodes in a short run")
+		t.Skip("skipping a test with real nodes in short mode")
 	}
 	if why := missing(); why != "" {
 		t.Skip(why)
@@ -95,7 +96,8 @@ func makeCluster(t *testing.T, o options) *cluster {
 	return c
 }
 
-// add makes a node, with its recorder unless the cluster is quiet.
+// add creates a node and its recorder. In a quiet cluster the recorder sends no
+// messages.
 func (c *cluster) add(id int, name string) *node {
 	c.t.Helper()
 	n := &node{id: id, name: name, c: c, root: filepath.Join(c.dir, name)}
@@ -155,9 +157,9 @@ func (c *cluster) down() {
 	}
 }
 
-// save keeps the evidence of a failed test.
+// save writes the logs, views and frames of a failed test to the log directory.
 func (c *cluster) save() {
-	dir := filepath.Join(logFolder(), strings.ReplaceAll(c.t.Name(), "/", "_"))
+	dir := filepath.Join(logDir(), strings.ReplaceAll(c.t.Name(), "/", "_"))
 	_ = os.MkdirAll(dir, 0o755)
 	for _, n := range c.nodes {
 		if text, err := os.ReadFile(n.logName()); err == nil {
@@ -181,10 +183,10 @@ func (c *cluster) save() {
 	c.t.Logf("seed %d; frames: %v; logs: %s", seed(c.t), c.hub.Stats(), dir)
 }
 
-// node returns node i, counted from 1.
+// node returns node i. Nodes are numbered from 1.
 func (c *cluster) node(i int) *node { return c.nodes[i-1] }
 
-// pick returns nodes by their numbers.
+// pick returns the nodes with the given numbers.
 func (c *cluster) pick(numbers ...int) []*node {
 	var out []*node
 	for _, i := range numbers {
@@ -193,19 +195,19 @@ func (c *cluster) pick(numbers ...int) []*node {
 	return out
 }
 
-// others returns all nodes but some.
+// others returns all nodes except the given ones.
 func (c *cluster) others(not ...*node) []*node {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return slices.Contains(not, n) })
 }
 
-// change changes the faults of the direction from a to b, on all links.
+// change modifies the faults in the direction from a to b on all links.
 func (c *cluster) change(a, b *node, change func(*hub.Faults)) {
 	for l := range a.ports {
 		c.hub.Change(hub.Pair{From: a.ports[l], To: b.ports[l]}, change)
 	}
 }
 
-// everywhere gives all directions the same faults.
+// everywhere sets the same faults for all directions.
 func (c *cluster) everywhere(f hub.Faults) {
 	for _, a := range c.nodes {
 		for _, b := range c.others(a) {
@@ -217,7 +219,7 @@ func (c *cluster) everywhere(f hub.Faults) {
 func cut(f *hub.Faults)  { f.Cut = true }
 func heal(f *hub.Faults) { f.Cut = false }
 
-// split cuts the nodes into sides that do not hear each other.
+// split partitions the nodes into sides that cannot reach each other.
 func (c *cluster) split(sides ...[]*node) {
 	for i, side := range sides {
 		for _, other := range slices.Concat(sides[i+1:]...) {
@@ -229,12 +231,12 @@ func (c *cluster) split(sides ...[]*node) {
 	}
 }
 
-// heal ends all faults of the network.
+// heal removes all network faults.
 func (c *cluster) heal() { c.everywhere(hub.Faults{}) }
 
-// onRing tells that the nodes, and no others, are on one ring, and that they are
-// quorate exactly if they are more than half.
-func (c *cluster) onRing(nodes ...*node) error {
+// checkRing returns an error unless exactly the given nodes form one ring, which must be
+// quorate if and only if they are a majority.
+func (c *cluster) checkRing(nodes ...*node) error {
 	want := ids(nodes)
 	slices.Sort(want)
 	quorate := 2*len(nodes) > c.options.nodes
@@ -242,33 +244,33 @@ func (c *cluster) onRing(nodes ...*node) error {
 	for _, n := range nodes {
 		v := n.rec.View()
 		if got := judge.Members(v.QuorumView); v.Gone || !slices.Equal(got, want) {
-			return fmt.Errorf("%s is with %v (gone: %t), want %v", n, got, v.Gone, want)
+			return fmt.Errorf("%s has members %v (gone: %t), want %v", n, got, v.Gone, want)
 		}
 		if v.Ring != first.Ring {
-			return fmt.Errorf("%s is on ring %v, %s on %v", n, v.Ring, nodes[0], first.Ring)
+			return fmt.Errorf("%s is on ring %v, but %s is on ring %v", n, v.Ring, nodes[0], first.Ring)
 		}
 		if v.Quorate != quorate {
-			return fmt.Errorf("%s of %v: quorate is %t", n, want, v.Quorate)
+			return fmt.Errorf("%s with members %v: quorate is %t", n, want, v.Quorate)
 		}
 	}
 	return nil
 }
 
-// awaitRing waits for onRing and tells how long that took.
+// awaitRing waits until checkRing succeeds and returns how long that took.
 func (c *cluster) awaitRing(limit time.Duration, nodes ...*node) time.Duration {
 	c.t.Helper()
-	return lab.Until(c.t, limit, fmt.Sprintf("one ring of %v", ids(nodes)), func() error { return c.onRing(nodes...) })
+	return lab.Until(c.t, limit, fmt.Sprintf("one ring of %v", ids(nodes)), func() error { return c.checkRing(nodes...) })
 }
 
-// stays watches for a time that the nodes stay on the ring that they are on.
+// stays checks that the nodes remain on their current ring for the given period.
 func (c *cluster) stays(period time.Duration, nodes ...*node) {
 	c.t.Helper()
 	began := time.Now()
-	lab.For(c.t, period, "the ring stays", func() error { return c.onRing(nodes...) })
+	lab.For(c.t, period, "the ring does not change", func() error { return c.checkRing(nodes...) })
 	c.unchanged(began, nodes...)
 }
 
-// unchanged tells that the nodes have been on one ring since a time.
+// unchanged checks that the nodes have stayed on one ring since the given time.
 func (c *cluster) unchanged(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
@@ -278,25 +280,26 @@ func (c *cluster) unchanged(since time.Time, nodes ...*node) {
 	}
 }
 
-// nobodyLeft tells that since a time each node has seen all of them. Their ring may
-// have changed: a token that was lost costs a new ring of the same nodes.
+// nobodyLeft checks that every view since the given time contained all the nodes. The
+// ring itself may have changed, because a lost token leads to a new ring with the same
+// members.
 func (c *cluster) nobodyLeft(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	want := ids(nodes)
 	for _, n := range nodes {
 		for _, v := range n.rec.Recording().Views {
 			if got := judge.Members(v.QuorumView); v.At.After(since) && !slices.Equal(got, want) {
-				c.t.Errorf("%s: members %v %v after the beginning (gone: %t)", n, got, v.At.Sub(since).Round(time.Millisecond), v.Gone)
+				c.t.Errorf("%s: members were %v at %v after the start (gone: %t)", n, got, v.At.Sub(since).Round(time.Millisecond), v.Gone)
 			}
 		}
 		if r := len(n.rec.Recording().Rings(since)); r > 1 {
-			c.t.Logf("%s: %d rings of the same members", n, r)
+			c.t.Logf("%s: %d rings with the same members", n, r)
 		}
 	}
 }
 
-// progress waits until new messages of each node have reached all of them and tells
-// how long that took.
+// progress waits until every node has delivered a new message from every node, and
+// returns how long that took.
 func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
 	c.t.Helper()
 	before := map[[2]int]int{}
@@ -305,11 +308,11 @@ func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
 			before[[2]int{to.id, from.id}] = to.rec.Delivered(messaging.NodeID(from.id))
 		}
 	}
-	return lab.Until(c.t, limit, "messages of all come to all", func() error {
+	return lab.Until(c.t, limit, "every node delivers messages from every node", func() error {
 		for _, to := range nodes {
 			for _, from := range nodes {
 				if to.rec.Delivered(messaging.NodeID(from.id)) <= before[[2]int{to.id, from.id}] {
-					return fmt.Errorf("%s has nothing new from %s", to, from)
+					return fmt.Errorf("%s has no new message from %s", to, from)
 				}
 			}
 		}
@@ -317,15 +320,16 @@ func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
 	})
 }
 
-// verdict waits until all that was sent has come, ends the recording and reports
-// what it shows. The nodes given are on one ring; their tools say so too.
+// verdict stops the senders, waits until all accepted messages are delivered, and
+// reports any violations in the recordings. It also checks that the tools show the
+// given nodes on one ring.
 func (c *cluster) verdict(nodes ...*node) {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		n.rec.Pace(0)
 	}
 	if !c.quiet {
-		lab.Until(c.t, formLimit, "all that was accepted is delivered", func() error {
+		lab.Until(c.t, formLimit, "all accepted messages are delivered", func() error {
 			for _, n := range nodes {
 				s := n.rec.Recording().Memberships
 				if len(s) == 0 {
@@ -357,7 +361,7 @@ func (c *cluster) verdict(nodes ...*node) {
 	}
 }
 
-// toolsAgree asks the tools of a node who is on the ring.
+// toolsAgree checks that the tools on n report the given nodes as the members.
 func (c *cluster) toolsAgree(n *node, nodes []*node) error {
 	out, code := n.tool("corosync-quorumtool", "-s")
 	quorate := 2*len(nodes) > c.options.nodes

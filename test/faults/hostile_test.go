@@ -20,10 +20,11 @@ import (
 	"github.com/quorate/quorate/test/faults/hub"
 )
 
-// ringPort is where daemons listen.
+// ringPort is the UDP port on which the daemons listen.
 const ringPort = 5405
 
-// intruder makes a machine on the same net that is none of the cluster's nodes.
+// intruder creates a machine that is on the same network but is not a node of the
+// cluster.
 func (c *cluster) intruder(name string) *node {
 	c.t.Helper()
 	n := c.add(200, name)
@@ -39,14 +40,13 @@ func (c *cluster) intruder(name string) *node {
 	return n
 }
 
-// frameTo makes a frame with a payload for the daemon of a node.
+// frameTo builds a frame that carries payload to the daemon of a node.
 func frameTo(to *node, from int, payload []byte) []byte {
 	return hub.UDP(hardware(from, 0), hardware(to.id, 0),
 		netip.AddrPortFrom(address(from, 0), ringPort), netip.AddrPortFrom(address(to.id, 0), ringPort), payload)
 }
 
-// resident is the memory of the node's daemon, descriptors and goroutines not
-// counted.
+// resident returns the resident set size of the node's daemon in bytes.
 func (n *node) resident() int {
 	n.c.t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
@@ -62,19 +62,20 @@ func (n *node) resident() int {
 	return 0
 }
 
-// unmoved does something to a cluster at rest and tells that nobody noticed.
-func (c *cluster) unmoved(do func()) {
+// checkUndisturbed calls do on a stable cluster and checks that the ring does not change and
+// messages still flow.
+func (c *cluster) checkUndisturbed(do func()) {
 	c.t.Helper()
 	c.progress(formLimit, c.nodes...)
 	began := time.Now()
 	do()
-	must(c.t, c.onRing(c.nodes...))
+	must(c.t, c.checkRing(c.nodes...))
 	c.unchanged(began, c.nodes...)
 	c.progress(formLimit, c.nodes...)
 }
 
-// N12: another machine with a node's id, one with its address, and a copy of its
-// disk. The node itself goes on.
+// N12: Another machine uses a node's ID, or its address and a copy of its disk. The
+// cluster must keep working.
 func TestN12Impostors(t *testing.T) {
 	onRequest(t)
 	t.Run("same id, another address", func(t *testing.T) {
@@ -84,14 +85,14 @@ func TestN12Impostors(t *testing.T) {
 		must(t, err)
 		conf := strings.Replace(c.conf(), "ring0_addr: "+address(2, 0).String(), "ring0_addr: "+address(200, 0).String(), 1)
 		must(t, x.write(strings.Replace(conf, "name: node2", "name: clone", 1), key))
-		c.unmoved(func() {
+		c.checkUndisturbed(func() {
 			x.start()
 			<-time.After(5 * time.Second)
 		})
 		c.verdict(c.nodes...)
 	})
 	for _, shared := range []bool{false, true} {
-		t.Run(fmt.Sprintf("copy of the disk, frames to both %t", shared), func(t *testing.T) {
+		t.Run(fmt.Sprintf("copy of the disk, both receive frames %t", shared), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
 			n := c.node(2)
 			x := c.intruder("clone")
@@ -104,11 +105,12 @@ func TestN12Impostors(t *testing.T) {
 			began := time.Now()
 			x.start()
 			<-time.After(5 * time.Second)
-			// Both say the same with the same key: nobody can tell them apart. It is to
-			// cost no more than the one node, and to end when the copy ends.
+			// Both machines use the same identity and key, so their peers cannot tell
+			// them apart. Only that one node may be affected, and it must recover when
+			// the copy stops.
 			c.quorateThroughout(began, c.others(n)...)
 			x.powerOff()
-			t.Log("one ring after ", c.awaitRing(20*time.Second, c.nodes...))
+			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
 			c.progress(formLimit, c.nodes...)
 			t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
 			c.verdict(c.nodes...)
@@ -116,7 +118,7 @@ func TestN12Impostors(t *testing.T) {
 	}
 }
 
-// N14: another key, another cluster's name.
+// N14: A machine on the same network uses a different key or a different cluster name.
 func TestN14OtherClusterOnTheSameNet(t *testing.T) {
 	onRequest(t)
 	for _, what := range []string{"key", "name"} {
@@ -132,7 +134,7 @@ func TestN14OtherClusterOnTheSameNet(t *testing.T) {
 				conf = strings.Replace(conf, "cluster_name: faults", "cluster_name: others", 1)
 			}
 			must(t, x.write(conf, key))
-			c.unmoved(func() {
+			c.checkUndisturbed(func() {
 				x.start()
 				<-time.After(5 * time.Second)
 			})
@@ -141,8 +143,8 @@ func TestN14OtherClusterOnTheSameNet(t *testing.T) {
 	}
 }
 
-// N15: everything that was captured comes again: what was sent in the last seconds,
-// what an earlier life of a node sent, and all of it back to its sender.
+// N15: All captured frames are replayed, including those from before a node restarted.
+// Each frame is also reflected back to its sender.
 func TestN15Replay(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
@@ -150,7 +152,7 @@ func TestN15Replay(t *testing.T) {
 	c.node(2).start()
 	c.awaitRing(healLimit, c.nodes...)
 	c.progress(formLimit, c.nodes...)
-	c.unmoved(func() {
+	c.checkUndisturbed(func() {
 		frames := c.hub.Captured()
 		r := mrand.New(mrand.NewPCG(seed(t), 15))
 		for range 2 {
@@ -171,19 +173,20 @@ func TestN15Replay(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// reflected is a frame with source and destination exchanged: what was sent comes
-// back as if its receiver had sent it.
+// reflected returns the frame with its source and destination swapped, as if its
+// receiver had sent it.
 func reflected(f []byte) []byte {
 	src, _ := netip.AddrFromSlice(f[26:30])
 	dst, _ := netip.AddrFromSlice(f[30:34])
 	return hub.UDP(net.HardwareAddr(f[:6]), net.HardwareAddr(f[6:12]), netip.AddrPortFrom(dst, ringPort), netip.AddrPortFrom(src, ringPort), hub.Payload(f))
 }
 
-// N16: datagrams of every odd size, from members' addresses and others.
+// N16: Random datagrams of many sizes arrive from the addresses of members and from
+// other addresses.
 func TestN16OddDatagrams(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	x := c.intruder("stranger")
-	c.unmoved(func() {
+	c.checkUndisturbed(func() {
 		r := mrand.New(mrand.NewPCG(seed(t), 16))
 		for k := range 3000 {
 			size := []int{0, 1, 2, 3, 27, 28, 29, 40, 64, 100, 1400, 1472}[k%12]
@@ -195,8 +198,8 @@ func TestN16OddDatagrams(t *testing.T) {
 			to := c.node(k%3 + 1)
 			must(t, c.hub.Deliver(to.ports[0], frameTo(to, from, b)))
 		}
-		// The largest there is, in fragments of the stranger's kernel; to the port and
-		// beside it.
+		// Send very large datagrams, which the sender's kernel fragments, to the ring's
+		// port and its neighbors.
 		must(t, x.inside(func() error {
 			for _, port := range []uint16{ringPort, ringPort - 1, ringPort + 1} {
 				conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(address(1, 0), port)))
@@ -204,7 +207,7 @@ func TestN16OddDatagrams(t *testing.T) {
 					return err
 				}
 				for range 50 {
-					_, _ = conn.Write(make([]byte, 65000)) // refusals of the wrong ports are expected
+					_, _ = conn.Write(make([]byte, 65000)) // the closed ports cause errors
 				}
 				_ = conn.Close()
 			}
@@ -214,25 +217,25 @@ func TestN16OddDatagrams(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// N17: a flood of garbage at the ring's port.
+// N17: The ring's port is flooded with garbage.
 func TestN17Flood(t *testing.T) {
 	onRequest(t)
 	for _, size := range []int{20, 1400} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
-			c.unmoved(func() {
+			c.checkUndisturbed(func() {
 				n := c.node(2)
 				before := n.resident()
 				garbage := make([]byte, size)
 				_, _ = rand.Read(garbage)
-				f := frameTo(n, 1, garbage) // as from a member
+				f := frameTo(n, 1, garbage) // with a member's source address
 				began, sent := time.Now(), 0
 				for time.Since(began) < 10*time.Second {
 					if c.hub.Deliver(n.ports[0], f) == nil {
 						sent++
 					}
 				}
-				t.Logf("%d packets a second", sent/10)
+				t.Logf("%d packets per second", sent/10)
 				if grown := n.resident() - before; grown > 64<<20 {
 					t.Errorf("the daemon grew by %d MiB", grown>>20)
 				}
@@ -242,9 +245,9 @@ func TestN17Flood(t *testing.T) {
 	}
 }
 
-// N20: a firewall that lets in what belongs to a connection that it has seen.
-// Both directions use one port on both sides, so the first packets of both make
-// the connection.
+// N20: A stateful firewall admits only packets of established connections. Both nodes
+// send from the port on which they listen, so each node's first outgoing packet opens
+// its firewall for the other.
 func TestN20EstablishedOnly(t *testing.T) {
 	onRequest(t)
 	c := makeCluster(t, options{nodes: 3})

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// join makes a client of a node's daemon a member of a group.
+// join connects a new client to the node's daemon and joins it to a group.
 func (c *cluster) join(n *node, group string) messaging.Group {
 	c.t.Helper()
 	b, err := client.Dial(n.socket())
@@ -34,16 +34,16 @@ func (c *cluster) join(n *node, group string) messaging.Group {
 	return g
 }
 
-// limit writes a value of a control group, or skips the test where it cannot.
+// limit writes a cgroup setting. It skips the test if that fails.
 func (n *node) limit(kind, file, value string) {
 	n.c.t.Helper()
 	if err := os.WriteFile(filepath.Join(n.group(kind), file), []byte(value), 0o644); err != nil {
-		n.c.t.Skipf("this machine has no such limit: %v", err)
+		n.c.t.Skipf("cannot set the cgroup limit on this machine: %v", err)
 	}
 }
 
-// T4: nodes whose monotonic and boot clocks differ by years.
-func TestT4ClocksOfOtherBoots(t *testing.T) {
+// T4: The monotonic and boot clocks of the nodes differ by years.
+func TestT4MonotonicClocksDiffer(t *testing.T) {
 	onRequest(t)
 	c := makeCluster(t, options{nodes: 3})
 	for i, n := range c.nodes {
@@ -58,16 +58,16 @@ func TestT4ClocksOfOtherBoots(t *testing.T) {
 	c.progress(formLimit, c.nodes...)
 	n := c.node(3)
 	n.powerOff()
-	t.Log("the others after ", c.awaitRing(deathLimit+slack, c.others(n)...))
-	n.wrap = nil // a boot with a clock three years behind
+	t.Log("the others formed a ring after ", c.awaitRing(deathLimit+slack, c.others(n)...))
+	n.wrap = nil // reboot with a clock that is years behind
 	n.start()
-	t.Log("one ring after ", c.awaitRing(healLimit, c.nodes...))
+	t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// T5: a daemon that gets a twentieth of a processor for half a minute. The others
-// go on with or without it; it does not disturb them.
+// T5: A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other
+// nodes must stay quorate.
 func TestT5StarvedDaemon(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -78,18 +78,18 @@ func TestT5StarvedDaemon(t *testing.T) {
 	lab.For(t, 30*time.Second, "the others are quorate", func() error { return quorate(c.others(n)) })
 	n.limit(cpu, "cpu.cfs_quota_us", "-1")
 	t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
-	t.Log("one ring after ", c.awaitRing(20*time.Second, c.nodes...))
+	t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
 	c.quorateThroughout(began, c.others(n)...)
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// T5: 200 busy loops beside a daemon, on its share of the processors.
+// T5: 200 busy loops run in the same CPU cgroup as a daemon.
 func TestT5BusyNeighbours(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
-	n.limit(cpu, "cpu.shares", "1024") // skips where the loops would slow down all nodes
+	n.limit(cpu, "cpu.shares", "1024") // skips the test if the loops would slow down all nodes
 	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`, filepath.Join(n.group(cpu), "cgroup.procs"))
 	loops.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must(t, loops.Start())
@@ -102,13 +102,13 @@ func TestT5BusyNeighbours(t *testing.T) {
 	lab.For(t, 15*time.Second, "the others are quorate", func() error { return quorate(c.others(n)) })
 	t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
 	end()
-	t.Log("one ring after ", c.awaitRing(20*time.Second, c.nodes...))
+	t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
 	c.quorateThroughout(began, c.others(n)...)
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// quorate tells that nodes are so now.
+// quorate returns an error unless all the nodes are currently quorate.
 func quorate(nodes []*node) error {
 	for _, n := range nodes {
 		if v := n.rec.View(); v.Gone || !v.Quorate {
@@ -118,14 +118,14 @@ func quorate(nodes []*node) error {
 	return nil
 }
 
-// T6: a daemon that runs out of memory is killed and comes back.
+// T6: A daemon that runs out of memory is killed and rejoins after a restart.
 func TestT6OutOfMemory(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
 	began := time.Now()
 	n.limit(memory, "memory.limit_in_bytes", strconv.Itoa(n.resident()/2&^4095))
-	slow := c.join(c.node(1), "oom") // and makes the others' messages large meanwhile
+	slow := c.join(c.node(1), "oom") // sends large messages to use up the memory
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	for n.running() && ctx.Err() == nil {
@@ -135,24 +135,25 @@ func TestT6OutOfMemory(t *testing.T) {
 	}
 	lab.Until(t, formLimit, "the daemon is killed", func() error {
 		if n.running() {
-			return fmt.Errorf("it runs with %d bytes", n.resident())
+			return fmt.Errorf("the daemon is still running and uses %d bytes", n.resident())
 		}
 		return nil
 	})
 	n.limit(memory, "memory.limit_in_bytes", "-1")
 	n.start()
-	t.Log("one ring after ", c.awaitRing(2*healLimit, c.nodes...))
+	t.Log("the ring merged after ", c.awaitRing(2*healLimit, c.nodes...))
 	c.quorateThroughout(began, c.node(3))
 	c.verdict(c.nodes...)
 }
 
-// T8: no descriptors are left. The ring stays, clients that are there are served,
-// and new ones come again once there are some.
+// T8: A daemon runs out of file descriptors. The ring must stay, existing clients must
+// be served, and new clients must be able to connect once descriptors are available
+// again.
 func TestT8NoDescriptors(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
-	c.unmoved(func() {
+	c.checkUndisturbed(func() {
 		pid := n.cmd.Process.Pid
 		open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
 		must(t, err)
@@ -169,7 +170,7 @@ func TestT8NoDescriptors(t *testing.T) {
 		before := cpuTime(t, pid)
 		<-time.After(2 * time.Second)
 		if used := cpuTime(t, pid) - before; used > time.Second {
-			t.Errorf("the daemon used %v of processor in 2 s without descriptors", used)
+			t.Errorf("the daemon used %v of CPU time in 2 s while it had no descriptors", used)
 		}
 		must(t, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &old, nil))
 		for _, w := range waiting {
@@ -180,21 +181,21 @@ func TestT8NoDescriptors(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// cpuTime is what a process has used.
+// cpuTime returns the CPU time that a process has used.
 func cpuTime(t *testing.T, pid int) time.Duration {
 	t.Helper()
 	var clock unix.Timespec
-	// The kernel's number for the processor clock of another process.
+	// This is how the kernel encodes the ID of another process's CPU clock.
 	must(t, unix.ClockGettime(int32(^pid<<3|2), &clock))
 	return time.Duration(clock.Nano())
 }
 
-// T10: a thousand clients that come at once, stay, and read nothing; among them
-// members of a group that others fill. Nobody waits for them.
+// T10: A thousand clients join groups and never read, while another node sends many
+// messages to one of the groups. They must not block anyone else.
 func TestT10ManyClientsAndSlowReaders(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
-	c.unmoved(func() {
+	c.checkUndisturbed(func() {
 		b, err := client.Dial(c.node(1).socket())
 		must(t, err)
 		defer b.Close()
@@ -208,7 +209,7 @@ func TestT10ManyClientsAndSlowReaders(t *testing.T) {
 		}
 		c.progress(formLimit, c.nodes...)
 		if rss := c.node(1).resident(); rss > 1<<30 {
-			t.Errorf("the daemon has %d MiB", rss>>20)
+			t.Errorf("the daemon uses %d MiB", rss>>20)
 		} else {
 			t.Logf("%d MiB", rss>>20)
 		}
@@ -216,15 +217,15 @@ func TestT10ManyClientsAndSlowReaders(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// P2: a stopped daemon is not waited for by those who ask it.
-func TestP2ToolsOfAStoppedDaemon(t *testing.T) {
+// P2: A tool does not hang on a stopped daemon.
+func TestP2ToolsDoNotHangOnStoppedDaemon(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
 	must(t, n.cmd.Process.Signal(syscall.SIGSTOP))
 	began := time.Now()
 	if out, code := n.tool("corosync-quorumtool", "-s"); code == 0 {
-		t.Errorf("it answers:\n%s", out)
+		t.Errorf("the tool succeeded although the daemon is stopped:\n%s", out)
 	}
 	if took := time.Since(began); took > 15*time.Second {
 		t.Errorf("the tool waited for %v", took)

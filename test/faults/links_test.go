@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/test/faults/hub"
 )
 
-// onLink changes the faults of one link in all directions.
+// onLink sets the faults of one link in all directions.
 func (c *cluster) onLink(l int, f hub.Faults) {
 	for _, a := range c.nodes {
 		for _, b := range c.others(a) {
@@ -25,8 +25,8 @@ func (c *cluster) onLink(l int, f hub.Faults) {
 	}
 }
 
-// N11: packets above a size vanish without a word, from one moment on. All sizes of
-// messages still come, and the ring stays.
+// N11: The network starts to drop packets above a certain size silently. Messages of
+// all sizes must still be delivered, and no node may leave.
 func TestN11SmallerPackets(t *testing.T) {
 	onRequest(t)
 	for _, mtu := range []int{1280, 576} {
@@ -46,7 +46,7 @@ func TestN11SmallerPackets(t *testing.T) {
 	}
 }
 
-// device does something to a node's interface of a link.
+// device calls do with the node's network interface for link l.
 func (n *node) device(l int, do func(h *netlink.Handle, dev netlink.Link) error) {
 	n.c.t.Helper()
 	h, err := netlink.NewHandleAt(n.ns)
@@ -63,11 +63,12 @@ func (n *node) interfaceUp(l int, yes bool) {
 		if !yes {
 			return h.LinkSetDown(dev)
 		}
-		return errors.Join(h.LinkSetUp(dev), n.address(h, l, n.c.options.nodes)) // neighbours went with it
+		// The neighbor entries were flushed.
+		return errors.Join(h.LinkSetUp(dev), n.address(h, l, n.c.options.nodes))
 	})
 }
 
-// N13: the interface goes down and comes up; its address goes and comes.
+// N13: An interface goes down and up again, or its address is removed and added again.
 func TestN13InterfaceAndAddress(t *testing.T) {
 	onRequest(t)
 	for _, what := range []string{"interface", "address"} {
@@ -89,7 +90,7 @@ func TestN13InterfaceAndAddress(t *testing.T) {
 				c.awaitRing(deathLimit+slack, c.others(n)...)
 				c.awaitRing(deathLimit+slack, n)
 				n.interfaceUp(0, true)
-				t.Log("one ring after ", c.awaitRing(2*healLimit, c.nodes...))
+				t.Log("the ring merged after ", c.awaitRing(2*healLimit, c.nodes...))
 				c.progress(formLimit, c.nodes...)
 			}
 			c.verdict(c.nodes...)
@@ -97,8 +98,8 @@ func TestN13InterfaceAndAddress(t *testing.T) {
 	}
 }
 
-// N18: two links. One is lost, then the other; one loses a third; each of two
-// nodes has only the link that the other has not. No node leaves.
+// N18: With two links, one link at a time is cut, lossy, slow or down. No node may
+// leave until both links fail.
 func TestN18TwoLinks(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
@@ -109,33 +110,33 @@ func TestN18TwoLinks(t *testing.T) {
 		do   func()
 	}{
 		{"link 0 is lost", func() { c.onLink(0, hub.Faults{Cut: true}) }},
-		{"it is back", func() { c.onLink(0, hub.Faults{}) }},
+		{"link 0 is back", func() { c.onLink(0, hub.Faults{}) }},
 		{"link 1 is lost", func() { c.onLink(1, hub.Faults{Cut: true}) }},
-		{"it is back", func() { c.onLink(1, hub.Faults{}) }},
-		{"link 0 loses a third", func() { c.onLink(0, hub.Faults{Loss: 0.33}) }},
+		{"link 1 is back", func() { c.onLink(1, hub.Faults{}) }},
+		{"link 0 drops a third of the packets", func() { c.onLink(0, hub.Faults{Loss: 0.33}) }},
 		{"link 1 delays by 50 ms", func() { c.onLink(1, hub.Faults{Delay: 50 * time.Millisecond}) }},
-		{"link 0 is lost, link 1 is well", func() { c.onLink(0, hub.Faults{Cut: true}); c.onLink(1, hub.Faults{}) }},
+		{"link 0 is lost, link 1 is healthy", func() { c.onLink(0, hub.Faults{Cut: true}); c.onLink(1, hub.Faults{}) }},
 		{"an interface is down", func() { c.onLink(0, hub.Faults{}); c.node(3).interfaceUp(1, false) }},
-		{"it is up", func() { c.node(3).interfaceUp(1, true) }},
+		{"the interface is up", func() { c.node(3).interfaceUp(1, true) }},
 	} {
 		step.do()
 		c.progress(formLimit, c.nodes...)
 		<-time.After(2 * token)
-		if err := c.onRing(c.nodes...); err != nil {
+		if err := c.checkRing(c.nodes...); err != nil {
 			t.Errorf("%s: %v", step.name, err)
 		}
 	}
 	c.nobodyLeft(began, c.nodes...)
 	c.heal()
-	c.split(c.pick(2), c.pick(1, 3)) // both lost
-	t.Log("the others after ", c.awaitRing(deathLimit+slack, c.pick(1, 3)...))
+	c.split(c.pick(2), c.pick(1, 3)) // cut both links
+	t.Log("the others formed a ring after ", c.awaitRing(deathLimit+slack, c.pick(1, 3)...))
 	c.heal()
 	c.awaitRing(2*healLimit, c.nodes...)
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// N19: a network of a megabit per second, and 2 MiB to be carried. The ring stays.
+// N19: The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave.
 func TestN19SlowNetwork(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})
@@ -153,9 +154,9 @@ func TestN19SlowNetwork(t *testing.T) {
 			got++
 		}
 	}
-	t.Log("2 MiB after ", time.Since(began))
+	t.Log("2 MiB were delivered after ", time.Since(began))
 	c.heal()
-	lab.Until(t, formLimit, "one ring", func() error { return c.onRing(c.nodes...) })
+	lab.Until(t, formLimit, "one ring", func() error { return c.checkRing(c.nodes...) })
 	c.nobodyLeft(began, c.nodes...)
 	c.verdict(c.nodes...)
 }

@@ -24,10 +24,11 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// built is the folder of the programs, once there is one.
+// built is the directory that holds the programs, once they have been built.
 var built string
 
-// programs builds all programs once; $QUORATE_FAULTS_BIN names a folder of others.
+// programs builds all programs once and returns their directory. If $QUORATE_FAULTS_BIN
+// is set, it returns that directory instead.
 var programs = sync.OnceValues(func() (string, error) {
 	if dir := os.Getenv("QUORATE_FAULTS_BIN"); dir != "" {
 		return dir, nil
@@ -46,15 +47,15 @@ var programs = sync.OnceValues(func() (string, error) {
 	return dir, nil
 })
 
-// onRequest keeps a test out of the ordinary run.
+// onRequest skips the test unless QUORATE_FAULTS is set.
 func onRequest(t *testing.T) {
 	t.Helper()
 	if os.Getenv("QUORATE_FAULTS") == "" {
-		t.Skip("runs with QUORATE_FAULTS=1")
+		t.Skip("set QUORATE_FAULTS=1 to run this test")
 	}
 }
 
-// seed is the one of the switch.
+// seed returns the seed for the switch.
 func seed(t *testing.T) uint64 {
 	t.Helper()
 	text := os.Getenv("QUORATE_FAULTS_SEED")
@@ -68,14 +69,14 @@ func seed(t *testing.T) uint64 {
 	return n
 }
 
-func logFolder() string {
+func logDir() string {
 	if dir := os.Getenv("E2E_LOGS"); dir != "" {
 		return dir
 	}
 	return filepath.Join(os.TempDir(), "quorate-faults-logs")
 }
 
-// missing tells in one line why this machine cannot run the nodes, or "".
+// missing returns the reason why this machine cannot run the nodes, or "" if it can.
 func missing() string {
 	if os.Geteuid() != 0 {
 		return "the nodes need root (network namespaces, TAP devices)"

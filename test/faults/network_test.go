@@ -14,18 +14,18 @@ import (
 	"github.com/quorate/quorate/test/faults/judge"
 )
 
-// N1: symmetric splits. Every side is one ring, only a majority is quorate, and
-// after the heal all are one ring again.
+// N1: The network splits symmetrically. Each side forms a ring, only a majority is
+// quorate, and all nodes merge again when the network heals.
 func TestN1SplitInTwo(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	a, b := c.pick(1), c.pick(2, 3)
 	c.split(a, b)
-	t.Log("the majority after ", c.awaitRing(deathLimit+slack, b...))
-	t.Log("the minority after ", c.awaitRing(deathLimit+slack, a...))
+	t.Log("the majority formed a ring after ", c.awaitRing(deathLimit+slack, b...))
+	t.Log("the minority formed a ring after ", c.awaitRing(deathLimit+slack, a...))
 	c.progress(formLimit, b...)
 	c.heal()
-	t.Log("one ring after ", c.awaitRing(healLimit, c.nodes...))
+	t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
@@ -67,15 +67,15 @@ func TestN1EveryShapeOfSplit(t *testing.T) {
 				c.awaitRing(deathLimit+slack, side...)
 			}
 			c.heal()
-			t.Log("one ring after ", c.awaitRing(healLimit, c.nodes...))
+			t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
 			c.progress(formLimit, c.nodes...)
 			c.verdict(c.nodes...)
 		})
 	}
 }
 
-// clique tells that the nodes are on rings whose members all hear each other, and
-// that they have been on them for a while.
+// clique returns an error unless each node is on a ring whose members can all reach
+// each other, and has been on it for at least rest.
 func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
 	for _, n := range nodes {
 		v := n.rec.View()
@@ -83,29 +83,29 @@ func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Dur
 		for _, a := range members {
 			for _, b := range members {
 				if a != b && !hears(int(a), int(b)) {
-					return fmt.Errorf("%s is on a ring with %d and %d, who do not hear each other", n, a, b)
+					return fmt.Errorf("%s is on a ring with %d and %d, which cannot reach each other", n, a, b)
 				}
 			}
 		}
 		if since := time.Since(v.At); since < rest {
-			return fmt.Errorf("%s is on its ring %v for %v only", n, members, since)
+			return fmt.Errorf("%s has been on its ring %v for only %v", n, members, since)
 		}
 	}
 	return nil
 }
 
-// rest is how long a ring has to stand to be called settled.
+// rest is how long a ring must last to count as stable.
 const rest = 3 * token
 
-// oneWay cuts directions and checks that the rings come to rest, with a quorate
-// one where there can be one.
+// oneWay cuts the given directions and checks that the rings become stable with at
+// least the given number of quorate nodes.
 func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
 	c.t.Helper()
 	for d := range deaf {
 		c.change(c.node(d[0]), c.node(d[1]), cut)
 	}
 	hears := func(a, b int) bool { return !deaf[[2]int{a, b}] && !deaf[[2]int{b, a}] }
-	took := lab.Until(c.t, 30*time.Second, "rings of nodes that hear each other, at rest", func() error {
+	took := lab.Until(c.t, 30*time.Second, "stable rings of nodes that can reach each other", func() error {
 		if err := c.clique(c.nodes, hears, rest); err != nil {
 			return err
 		}
@@ -123,15 +123,16 @@ func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
 	for _, n := range c.nodes {
 		c.t.Log(n, judge.Members(n.rec.View().QuorumView), "after", len(n.rec.Recording().Views), "views")
 	}
-	c.t.Log("at rest after ", took-rest)
+	c.t.Log("the rings were stable after ", took-rest)
 	c.heal()
-	c.t.Log("one ring after ", c.awaitRing(30*time.Second, c.nodes...))
+	c.t.Log("the ring merged after ", c.awaitRing(30*time.Second, c.nodes...))
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// N3: one-way links. Every way in which one or two directions of three nodes are
-// dead; one node that nobody hears, one that hears nobody.
+// N3: Links work in one direction only. TestN3OneWayLinks covers every way to cut one
+// or two directions among three nodes, a node that cannot send, and a node that cannot
+// receive.
 func TestN3OneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.oneWay(map[[2]int]bool{{1, 3}: true}, 2)
@@ -143,21 +144,22 @@ func TestN3OneWayLinks(t *testing.T) {
 	for i, a := range pairs {
 		for _, b := range pairs[i:] {
 			t.Run(fmt.Sprint(a, b), func(t *testing.T) {
-				// Two nodes still hear each other unless three pairs are broken.
+				// At most two of the three pairs are broken, so two nodes can still
+				// reach each other.
 				newCluster(t, options{nodes: 3}).oneWay(map[[2]int]bool{a: true, b: true}, 2)
 			})
 		}
 	}
-	t.Run("five nodes, one is mute", func(t *testing.T) {
+	t.Run("five nodes, one cannot send", func(t *testing.T) {
 		newCluster(t, options{nodes: 5}).oneWay(map[[2]int]bool{{2, 1}: true, {2, 3}: true, {2, 4}: true, {2, 5}: true}, 4)
 	})
-	t.Run("five nodes, one is deaf", func(t *testing.T) {
+	t.Run("five nodes, one cannot receive", func(t *testing.T) {
 		newCluster(t, options{nodes: 5}).oneWay(map[[2]int]bool{{1, 2}: true, {3, 2}: true, {4, 2}: true, {5, 2}: true}, 4)
 	})
 }
 
-// deafBothWays makes the set of directions of pairs that do not hear each other.
-func deafBothWays(pairs ...[2]int) map[[2]int]bool {
+// bothDirections returns the set of both directions of each pair.
+func bothDirections(pairs ...[2]int) map[[2]int]bool {
 	out := map[[2]int]bool{}
 	for _, p := range pairs {
 		out[p], out[[2]int{p[1], p[0]}] = true, true
@@ -165,25 +167,25 @@ func deafBothWays(pairs ...[2]int) map[[2]int]bool {
 	return out
 }
 
-// N4: hearing that is not transitive.
+// N4: Connectivity is not transitive.
 func TestN4Bridge(t *testing.T) {
 	onRequest(t)
-	t.Run("three nodes, the middle hears both", func(t *testing.T) {
-		newCluster(t, options{nodes: 3}).oneWay(deafBothWays([2]int{1, 3}), 2)
+	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
+		newCluster(t, options{nodes: 3}).oneWay(bothDirections([2]int{1, 3}), 2)
 	})
 	t.Run("four nodes in a circle", func(t *testing.T) {
-		newCluster(t, options{nodes: 4}).oneWay(deafBothWays([2]int{1, 3}, [2]int{2, 4}), 0)
+		newCluster(t, options{nodes: 4}).oneWay(bothDirections([2]int{1, 3}, [2]int{2, 4}), 0)
 	})
 	t.Run("five nodes, one between two sides", func(t *testing.T) {
-		newCluster(t, options{nodes: 5}).oneWay(deafBothWays([2]int{1, 4}, [2]int{1, 5}, [2]int{2, 4}, [2]int{2, 5}), 3)
+		newCluster(t, options{nodes: 5}).oneWay(bothDirections([2]int{1, 4}, [2]int{1, 5}, [2]int{2, 4}, [2]int{2, 5}), 3)
 	})
-	t.Run("five nodes, each hears its neighbours", func(t *testing.T) {
-		newCluster(t, options{nodes: 5}).oneWay(deafBothWays([2]int{1, 3}, [2]int{1, 4}, [2]int{2, 4}, [2]int{2, 5}, [2]int{3, 5}), 0)
+	t.Run("five nodes, each reaches its neighbors", func(t *testing.T) {
+		newCluster(t, options{nodes: 5}).oneWay(bothDirections([2]int{1, 3}, [2]int{1, 4}, [2]int{2, 4}, [2]int{2, 5}, [2]int{3, 5}), 0)
 	})
 }
 
-// N5: a node whose cable comes and goes. Rings change at most twice a period, and
-// once it holds, all are one ring.
+// N5: A node's link flaps. The ring may change at most twice per period, and all nodes
+// must merge once the link is stable.
 func TestN5Flapping(t *testing.T) {
 	onRequest(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {
@@ -210,14 +212,15 @@ func TestN5Flapping(t *testing.T) {
 				t.Errorf("%d rings, want at most %d", rings, most)
 			}
 			c.heal()
-			t.Log("one ring after ", c.awaitRing(40*time.Second, c.nodes...))
+			t.Log("the ring merged after ", c.awaitRing(40*time.Second, c.nodes...))
 			c.progress(formLimit, c.nodes...)
 			c.verdict(c.nodes...)
 		})
 	}
 }
 
-// N6: nodes are lost one by one and come back one by one, in another order.
+// N6: The nodes are disconnected one by one, and reconnected one by one in a different
+// order.
 func TestN6SwizzledHeal(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 5})
@@ -236,13 +239,14 @@ func TestN6SwizzledHeal(t *testing.T) {
 			}
 			<-time.After(time.Duration(r.Int64N(int64(token))))
 		}
-		t.Log("one ring after ", c.awaitRing(10*time.Second, c.nodes...))
+		t.Log("the ring merged after ", c.awaitRing(10*time.Second, c.nodes...))
 	}
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// N7: loss. Up to a tenth nobody leaves; at half, messages still pass.
+// N7: The network loses packets. With up to 10% loss no node may leave. With 50% loss
+// messages must still be delivered.
 func TestN7Loss(t *testing.T) {
 	onRequest(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {
@@ -254,8 +258,8 @@ func TestN7Loss(t *testing.T) {
 			if percent <= 10 {
 				c.nobodyLeft(began, c.nodes...)
 			}
-			t.Logf("%d messages of node2 a second; %d rings", (c.node(1).rec.Delivered(2)-before)/10, len(c.node(1).rec.Recording().Rings(began)))
-			t.Log("messages of all at all after ", c.progress(30*time.Second, c.nodes...))
+			t.Logf("%d messages per second from node2; %d rings", (c.node(1).rec.Delivered(2)-before)/10, len(c.node(1).rec.Recording().Rings(began)))
+			t.Log("every node had delivered messages from every node after ", c.progress(30*time.Second, c.nodes...))
 			c.heal()
 			c.awaitRing(formLimit, c.nodes...)
 			c.progress(formLimit, c.nodes...)
@@ -264,7 +268,7 @@ func TestN7Loss(t *testing.T) {
 	}
 }
 
-// N8: all is lost for a while that is shorter than the token timeout.
+// N8: All packets are lost during bursts that are shorter than the token timeout.
 func TestN8Bursts(t *testing.T) {
 	onRequest(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
@@ -290,14 +294,14 @@ func TestN8Bursts(t *testing.T) {
 	}
 }
 
-// N9: delay, jitter, reordering, duplicates.
+// N9: The network delays, reorders and duplicates packets.
 func TestN9DelaysAndDuplicates(t *testing.T) {
 	onRequest(t)
 	ms := time.Millisecond
 	for _, f := range []struct {
 		name   string
 		faults hub.Faults
-		slow   bool // the timers are made for less
+		slow   bool // the delay is too long for the default timeouts
 	}{
 		{"1 ms", hub.Faults{Delay: 1 * ms, Jitter: 1 * ms}, false},
 		{"10 ms", hub.Faults{Delay: 10 * ms, Jitter: 5 * ms}, false},
@@ -319,20 +323,20 @@ func TestN9DelaysAndDuplicates(t *testing.T) {
 			} else {
 				c.stays(8*time.Second, c.nodes...)
 			}
-			t.Logf("%d messages of node2 a second; %d rings", (c.node(1).rec.Delivered(2)-before)/8, len(c.node(1).rec.Recording().Rings(began)))
+			t.Logf("%d messages per second from node2; %d rings", (c.node(1).rec.Delivered(2)-before)/8, len(c.node(1).rec.Recording().Rings(began)))
 			c.heal()
 			c.awaitRing(formLimit, c.nodes...)
 			c.progress(formLimit, c.nodes...)
 			c.verdict(c.nodes...)
 		})
 	}
-	t.Run("500 ms with a token to match", func(t *testing.T) {
+	t.Run("500 ms with a longer token timeout", func(t *testing.T) {
 		c := makeCluster(t, options{nodes: 3, totem: []string{"token: 10000"}})
 		c.everywhere(hub.Faults{Delay: 500 * ms})
 		for _, n := range c.nodes {
 			n.start()
 		}
-		t.Log("formed after ", c.awaitRing(60*time.Second, c.nodes...))
+		t.Log("the ring formed after ", c.awaitRing(60*time.Second, c.nodes...))
 		c.stays(8*time.Second, c.nodes...)
 		c.heal()
 		c.progress(60*time.Second, c.nodes...)
@@ -340,8 +344,7 @@ func TestN9DelaysAndDuplicates(t *testing.T) {
 	})
 }
 
-// N10: packets that are changed or cut on their way are dropped, counted, and
-// nothing else.
+// N10: Corrupted and truncated packets are dropped and have no other effect.
 func TestN10CorruptAndTruncated(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.everywhere(hub.Faults{Corrupt: 0.05, Truncate: 0.05})

@@ -28,24 +28,25 @@ import (
 	"github.com/quorate/quorate/test/faults/judge"
 )
 
-// A node is a network namespace with a device for each link, a folder, and what
-// runs in them.
+// A node consists of a network namespace with one device per link, a root directory,
+// and the processes that run in them.
 type node struct {
 	id    int
 	name  string
 	c     *cluster
 	root  string
 	ns    netns.NsHandle
-	ports []hub.Port // by link
+	ports []hub.Port // indexed by link
 	rec   *judge.Recorder
 
-	wrap []string // command that the daemon is started by
-	args []string // further arguments of the daemon
+	wrap []string // command that wraps the daemon
+	args []string // extra arguments for the daemon
 	cmd  *exec.Cmd
-	dead chan struct{} // closed once cmd has ended
+	dead chan struct{} // closed when cmd has exited
 }
 
-// address of node i on a link; both from documentation's nets.
+// address returns the address of node i on a link. Both networks are reserved for
+// documentation.
 func address(i, link int) netip.Addr {
 	if link == 0 {
 		return netip.AddrFrom4([4]byte{198, 51, 100, 10 + byte(i)})
@@ -57,8 +58,8 @@ func hardware(i, link int) net.HardwareAddr {
 	return net.HardwareAddr{2, 0, 0, 0, byte(link), byte(i)}
 }
 
-// inside runs a function on a thread of the node's network namespace, which then
-// ends.
+// inside runs do on a new thread in the node's network namespace. The thread exits
+// afterwards.
 func (n *node) inside(do func() error) error {
 	done := make(chan error)
 	go func() {
@@ -72,8 +73,8 @@ func (n *node) inside(do func() error) error {
 	return <-done
 }
 
-// plug gives the node its devices and tells it the hardware addresses of all, so
-// that a fault of the network is one of the daemon's packets alone.
+// plug creates the node's devices and adds static neighbor entries for all nodes, so
+// that network faults affect only the daemon's packets and not ARP.
 func (n *node) plug(links, nodes int) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {
@@ -126,7 +127,7 @@ func (n *node) address(h *netlink.Handle, l, nodes int) error {
 	return nil
 }
 
-// write gives the node its configuration.
+// write writes the node's configuration files.
 func (n *node) write(conf string, key []byte) error {
 	etc := filepath.Join(n.root, "etc")
 	if err := os.MkdirAll(filepath.Join(etc, "corosync"), 0o755); err != nil {
@@ -152,7 +153,8 @@ func (n *node) environment() []string {
 	}
 }
 
-// start starts the node's daemon, or all of them. A boot begins with an empty /run.
+// start starts the node's messaging daemon, or all daemons if the cluster has that
+// option. It empties /run first, as a boot does.
 func (n *node) start() {
 	n.c.t.Helper()
 	if err := os.RemoveAll(filepath.Join(n.root, "run")); err != nil {
@@ -168,7 +170,8 @@ func (n *node) start() {
 		n.c.t.Fatal(err)
 	}
 	defer log.Close()
-	// The groups first: all that the node starts is in them.
+	// The shell joins the cgroups before it runs the daemon, so that every process of
+	// the node is in them.
 	script := `for g; do [ "$g" = -- ] && break; echo $$ >"$g"; done; while [ "$1" != -- ]; do shift; done; shift; exec "$@"`
 	args := append([]string{"-c", script, "start"}, n.groups()...)
 	n.cmd = exec.Command("/bin/sh", append(append(args, "--"), argv...)...)
@@ -184,7 +187,7 @@ func (n *node) start() {
 	}(n.cmd, n.dead)
 }
 
-// running tells whether the process that was started is there.
+// running reports whether the started process is still alive.
 func (n *node) running() bool {
 	if n.dead == nil {
 		return false
@@ -197,16 +200,16 @@ func (n *node) running() bool {
 	}
 }
 
-// The control groups of a node.
+// The cgroup controllers that a node uses.
 const (
 	freezer = "freezer"
 	cpu     = "cpu"
 	memory  = "memory"
 )
 
-// group is the node's control group of a kind. Those of time lie in the test's own:
-// who slows the test down or stops it does so to the nodes as well, not just to
-// the network that the test is for them.
+// group returns the path of the node's cgroup for a controller. The CPU and freezer
+// cgroups are children of the test's own. The test process is the nodes' network, so
+// anything that throttles or freezes it must do the same to the nodes.
 func (n *node) group(kind string) string {
 	within := ""
 	if kind != memory {
@@ -215,7 +218,7 @@ func (n *node) group(kind string) string {
 	return filepath.Join("/sys/fs/cgroup", kind, within, filepath.Base(n.c.dir), n.name)
 }
 
-// ownGroup is the control group of a kind that this process is in.
+// ownGroup returns this process's cgroup for a controller.
 func ownGroup(kind string) string {
 	text, _ := os.ReadFile("/proc/self/cgroup")
 	for line := range strings.Lines(string(text)) {
@@ -226,8 +229,8 @@ func ownGroup(kind string) string {
 	return ""
 }
 
-// groups makes the node's groups, where there is such a kind, and returns the
-// files that take processes in.
+// groups creates the node's cgroups for the controllers that exist and returns the
+// paths of their cgroup.procs files.
 func (n *node) groups() []string {
 	var out []string
 	for _, kind := range []string{freezer, cpu, memory} {
@@ -241,10 +244,12 @@ func (n *node) groups() []string {
 	return out
 }
 
-// processes lists those of the node, or its daemons of a name.
+// processes returns the PIDs of the node's daemons with the given name, or of all its
+// processes if name is empty.
 func (n *node) processes(name string) []int { return bare.Processes(n.root, name) }
 
-// powerOff ends all processes of the node at once: they are frozen, then killed.
+// powerOff simulates a power failure by freezing all processes of the node and then
+// killing them.
 func (n *node) powerOff() {
 	n.freeze(true)
 	for _, p := range n.processes("") {
@@ -266,7 +271,7 @@ func (n *node) powerOff() {
 	}
 }
 
-// freeze stops all processes of the node at once, or lets them go on.
+// freeze freezes or thaws all processes of the node at once.
 func (n *node) freeze(yes bool) {
 	state := "THAWED"
 	if yes {
@@ -294,7 +299,7 @@ func (n *node) tool(argv ...string) (string, int) {
 	return out.String(), cmd.ProcessState.ExitCode()
 }
 
-// command runs any program in the node's network.
+// command runs an arbitrary program in the node's network namespace.
 func (n *node) command(argv ...string) (string, error) {
 	cmd := exec.CommandContext(n.c.t.Context(), argv[0], argv[1:]...)
 	var out bytes.Buffer
@@ -306,7 +311,7 @@ func (n *node) command(argv ...string) (string, error) {
 	return out.String(), err
 }
 
-// become gives the node the address of another, and its name.
+// become replaces the node's address with that of another node.
 func (n *node) become(other *node) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {
@@ -329,7 +334,7 @@ func (n *node) become(other *node) error {
 	return h.AddrAdd(dev, &netlink.Addr{IPNet: &net.IPNet{IP: address(other.id, 0).AsSlice(), Mask: net.CIDRMask(24, 32)}})
 }
 
-// key reads a key of the node's map.
+// key returns the value of a cmap key on the node, or "" if it cannot be read.
 func (n *node) key(name string) string {
 	n.c.t.Helper()
 	out, code := n.tool("corosync-cmapctl", "-g", name)

@@ -14,61 +14,64 @@ import (
 )
 
 const (
-	// respawn is what a unit waits before it starts a daemon again.
+	// respawn is how long the systemd unit waits before it restarts a daemon.
 	respawn = 100 * time.Millisecond
-	// deathLimit is within which a silent death has to be out of the ring.
+	// deathLimit is the time within which a node that died silently must be removed
+	// from the ring.
 	deathLimit = 1600 * time.Millisecond
-	// slack is what a busy machine may add to such a limit: on one with other things
-	// to do a process is not run for a second now and then.
+	// slack is added to such limits because a busy machine sometimes does not schedule
+	// a process for a second or more.
 	slack = 3 * time.Second
 )
 
-// killDaemon ends the node's process by a signal and waits until it is gone.
+// killDaemon sends a signal to the node's process and waits until it has exited.
 func (n *node) killDaemon(s syscall.Signal) {
 	n.c.t.Helper()
 	must(n.c.t, n.cmd.Process.Signal(s))
-	lab.Until(n.c.t, formLimit, n.name+": the daemon ends", func() error {
+	lab.Until(n.c.t, formLimit, n.name+": the daemon exits", func() error {
 		if n.running() {
-			return fmt.Errorf("signal %v does not end it", s)
+			return fmt.Errorf("the daemon is still running after signal %v", s)
 		}
 		return nil
 	})
 }
 
-// quorateThroughout tells that nodes were quorate in every view since a time.
+// quorateThroughout checks that the nodes were quorate in every view since the given
+// time.
 func (c *cluster) quorateThroughout(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
 		for _, v := range n.rec.Recording().Views {
 			if v.At.After(since) && (v.Gone || !v.Quorate) {
-				c.t.Errorf("%s: gone %t, quorate %t %v after the beginning", n, v.Gone, v.Quorate, v.At.Sub(since).Round(time.Millisecond))
+				c.t.Errorf("%s: gone %t, quorate %t at %v after the start", n, v.Gone, v.Quorate, v.At.Sub(since).Round(time.Millisecond))
 			}
 		}
 	}
 }
 
-// P1: the daemon is killed and started again, as its unit does it.
+// P1: The daemon is killed and then restarted as its systemd unit would restart it.
 func TestP1KilledDaemonComesBack(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	began := time.Now()
-	for _, i := range []int{2, 1} { // the second is the representative
+	for _, i := range []int{2, 1} { // node 1 is the representative
 		n := c.node(i)
 		n.killDaemon(syscall.SIGKILL)
 		<-time.After(respawn)
 		n.start()
-		t.Log(n, " is back after ", c.awaitRing(healLimit, c.nodes...))
+		t.Log(n, " rejoined after ", c.awaitRing(healLimit, c.nodes...))
 		c.progress(formLimit, c.nodes...)
 	}
 	c.quorateThroughout(began, c.node(3))
 	c.verdict(c.nodes...)
 }
 
-// goesOn judges a node that stood still since an instant for a share of the token
-// timeout: less than one costs nobody anything, more costs that node its place.
-func (c *cluster) goesOn(n *node, began time.Time, share float64) {
+// checkAfterPause checks the cluster after node n was paused at began for share times the token
+// timeout. If the pause was shorter than the timeout, no node may have left. Otherwise
+// only n may have left.
+func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
-	c.t.Log("one ring after ", c.awaitRing(healLimit, c.nodes...))
+	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
 	<-time.After(token)
 	c.awaitRing(healLimit, c.nodes...)
 	if share < 1 {
@@ -79,27 +82,28 @@ func (c *cluster) goesOn(n *node, began time.Time, share float64) {
 	c.verdict(c.nodes...)
 }
 
-// P2: the daemon is stopped and goes on. Half a token timeout costs nothing; twice
-// of it costs its membership, and what it does then is of the present.
+// P2: The daemon is stopped with SIGSTOP and later continued. A pause shorter than the
+// token timeout has no effect. After a longer one the node has been removed and must
+// rejoin without acting on stale state.
 func TestP2StoppedDaemon(t *testing.T) {
 	onRequest(t)
 	for _, i := range []int{1, 2} {
 		for _, share := range []float64{0.5, 0.8, 2, 5} {
-			t.Run(fmt.Sprintf("node%d for %v of the token", i, share), func(t *testing.T) {
+			t.Run(fmt.Sprintf("node%d for %v token timeouts", i, share), func(t *testing.T) {
 				c := newCluster(t, options{nodes: 3})
 				n := c.node(i)
 				began := time.Now()
 				must(t, n.cmd.Process.Signal(syscall.SIGSTOP))
 				if share >= 2 {
-					t.Log("the others after ", c.awaitRing(deathLimit+slack, c.others(n)...))
+					t.Log("the others formed a ring after ", c.awaitRing(deathLimit+slack, c.others(n)...))
 				}
 				<-time.After(time.Until(began.Add(time.Duration(share * float64(token)))))
 				must(t, n.cmd.Process.Signal(syscall.SIGCONT))
-				c.goesOn(n, began, share)
+				c.checkAfterPause(n, began, share)
 			})
 		}
 	}
-	t.Run("for ever", func(t *testing.T) {
+	t.Run("forever", func(t *testing.T) {
 		c := newCluster(t, options{nodes: 3})
 		n := c.node(1)
 		must(t, n.cmd.Process.Signal(syscall.SIGSTOP))
@@ -113,8 +117,8 @@ func TestP2StoppedDaemon(t *testing.T) {
 	})
 }
 
-// P3, P11: a daemon that dies again and again. The others keep their quorum and
-// their order, and take it in when it lives.
+// P3, P11: A daemon crashes repeatedly. The other nodes keep quorum and message order,
+// and readmit it whenever it is running.
 func TestP3CrashLoop(t *testing.T) {
 	onRequest(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
@@ -130,9 +134,9 @@ func TestP3CrashLoop(t *testing.T) {
 				n.start()
 				<-time.After(time.Duration(r.Int64N(int64(700 * time.Millisecond))))
 			}
-			t.Log("one ring after ", c.awaitRing(2*healLimit, c.nodes...))
+			t.Log("the ring merged after ", c.awaitRing(2*healLimit, c.nodes...))
 			if rings := len(c.node(1).rec.Recording().Rings(began)); rings > 2*times+2 {
-				t.Errorf("%d rings for %d deaths", rings, times)
+				t.Errorf("%d rings for %d crashes", rings, times)
 			}
 			c.quorateThroughout(began, c.others(n)...)
 			c.progress(formLimit, c.nodes...)
@@ -141,24 +145,24 @@ func TestP3CrashLoop(t *testing.T) {
 	}
 }
 
-// P5: power off. The others are one ring within the limit, whoever goes.
+// P5: A node loses power. The others must form a ring within the limit.
 func TestP5PowerOff(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	n := c.node(1)
-	c.split([]*node{n}, c.others(n)) // its machine answers nobody any more
+	c.split([]*node{n}, c.others(n)) // a machine without power sends no ICMP errors
 	n.powerOff()
 	took := c.awaitRing(deathLimit+slack, c.others(n)...)
-	t.Log("the others after ", took)
+	t.Log("the others formed a ring after ", took)
 	c.progress(formLimit, c.others(n)...)
 	c.heal()
 	n.start()
-	t.Log("one ring after ", c.awaitRing(healLimit, c.nodes...))
+	t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
 	c.progress(formLimit, c.nodes...)
 	c.verdict(c.nodes...)
 }
 
-// P5: power off at any moment of what the ring is doing, among it the change that
+// P5: Nodes lose power at random moments, including during the membership change that
 // the loss of another node causes.
 func TestP5PowerOffDuringChanges(t *testing.T) {
 	onRequest(t)
@@ -183,7 +187,7 @@ func TestP5PowerOffDuringChanges(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// P6: all are off, then started in every order, one staying away.
+// P6: All nodes are powered off and then started one by one in every order.
 func TestP6AllOff(t *testing.T) {
 	onRequest(t)
 	for _, wait := range []bool{false, true} {
@@ -199,17 +203,17 @@ func TestP6AllOff(t *testing.T) {
 				}
 				p := c.pick(order...)
 				p[0].start()
-				lab.Until(t, formLimit, "the first is alone, without quorum", func() error { return c.onRing(p[0]) })
+				lab.Until(t, formLimit, "the first node is alone and has no quorum", func() error { return c.checkRing(p[0]) })
 				p[1].start()
 				if wait {
-					lab.Until(t, formLimit, "two wait for the third", func() error {
+					lab.Until(t, formLimit, "two nodes wait for the third", func() error {
 						v := p[1].rec.View()
 						if len(v.Nodes) != 3 || v.Quorate || v.TotalVotes != 2 {
 							return fmt.Errorf("%+v", v)
 						}
 						return nil
 					})
-					lab.For(t, 2*token, "they go on waiting", func() error {
+					lab.For(t, 2*token, "the two nodes keep waiting", func() error {
 						if p[0].rec.View().Quorate || p[1].rec.View().Quorate {
 							return fmt.Errorf("quorate")
 						}
@@ -227,7 +231,7 @@ func TestP6AllOff(t *testing.T) {
 	}
 }
 
-// P7: a node is back before anybody could miss it.
+// P7: A node reboots before the others notice that it is gone.
 func TestP7RebootFasterThanTheToken(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -237,8 +241,8 @@ func TestP7RebootFasterThanTheToken(t *testing.T) {
 		before := len(n.rec.Recording().Memberships)
 		n.powerOff()
 		n.start()
-		t.Log(n, " is back after ", c.awaitRing(healLimit, c.nodes...))
-		lab.Until(t, formLimit, "the new life joins the group", func() error {
+		t.Log(n, " rejoined after ", c.awaitRing(healLimit, c.nodes...))
+		lab.Until(t, formLimit, "the restarted node joins the group", func() error {
 			if now := len(n.rec.Recording().Memberships); now <= before {
 				return fmt.Errorf("%d memberships", now)
 			}
@@ -261,7 +265,7 @@ func TestP8FrozenNode(t *testing.T) {
 			n.freeze(true)
 			<-time.After(time.Duration(share * float64(token)))
 			n.freeze(false)
-			c.goesOn(n, began, share)
+			c.checkAfterPause(n, began, share)
 		})
 	}
 	t.Run("all of them, one after the other", func(t *testing.T) {
@@ -280,8 +284,8 @@ func TestP8FrozenNode(t *testing.T) {
 	})
 }
 
-// P9: a stop at any phase of the start ends cleanly, and leaves the others as they
-// were.
+// P9: A daemon that is stopped at any point during startup exits cleanly and does not
+// disturb the other nodes.
 func TestP9StopDuringStart(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -294,7 +298,7 @@ func TestP9StopDuringStart(t *testing.T) {
 		<-time.After(time.Duration(20+r.IntN(50*(k+1))) * time.Millisecond)
 		n.killDaemon(syscall.SIGTERM)
 		if code := n.cmd.ProcessState.ExitCode(); code != 0 {
-			// Before the program installs its handler a SIGTERM ends it as any other.
+			// Until the program has installed its handler, SIGTERM kills it.
 			if ws, ok := n.cmd.ProcessState.Sys().(syscall.WaitStatus); !ok || !ws.Signaled() {
 				t.Errorf("stop %d: exit code %d", k, code)
 			}

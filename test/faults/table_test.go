@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// The table names tests that exist, and all of these; those that run always are
-// marked.
-func TestTheTableNamesTheTests(t *testing.T) {
+// The table in messaging-faults.md must name only tests that exist, list every fault
+// test of this package, and mark those that always run.
+func TestFaultTableMatchesTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-faults.md")
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestTheTableNamesTheTests(t *testing.T) {
 		}
 		always, marked := !strings.Contains(text, "onRequest(t)"), strings.Contains(string(table), "• `"+name+"`")
 		if always != marked {
-			t.Errorf("%s: runs always %t, marked so %t", name, always, marked)
+			t.Errorf("%s: always runs is %t, but its mark in the table says %t", name, always, marked)
 		}
 	}
 }

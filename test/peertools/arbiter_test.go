@@ -16,27 +16,27 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// deviceClient is the program of corosync that these tests need besides its daemon.
+// deviceClient is the corosync program that these tests need in addition to its daemon.
 const deviceClient = "/usr/sbin/corosync-qdevice"
 
-// A site is two nodes with corosync and its device client, and a third machine
-// with our server.
+// A site consists of two nodes that run corosync and corosync-qdevice, and a third
+// machine that runs our qnetd.
 type site struct {
 	t             *testing.T
 	first, second *lab.Node
 	server        *lab.Node
 }
 
-// newSite boots the machines and makes certificates: ours on the server,
-// corosync's (NSS) on the nodes.
+// newSite boots the machines and creates certificates, using our tool on the server and
+// corosync's NSS tool on the nodes.
 func newSite(t *testing.T) *site {
 	t.Helper()
 	image := os.Getenv("BENCH_PEER")
 	if image == "" || os.Getenv("PEER_TOOLS") == "" {
-		t.Skip("$PEER_TOOLS is not set, or $BENCH_PEER names no corosync")
+		t.Skip("set $PEER_TOOLS and $BENCH_PEER to run this test")
 	}
 	if _, err := os.Stat(filepath.Join(image, deviceClient)); err != nil {
-		t.Skipf("the corosync of $BENCH_PEER has no device client: %v", err)
+		t.Skipf("$BENCH_PEER does not contain corosync-qdevice: %v", err)
 	}
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
@@ -76,7 +76,7 @@ func (s *site) run(n *lab.Node, argv ...string) string {
 	return r.Stdout
 }
 
-func (s *site) carry(from *lab.Node, path string, to *lab.Node) {
+func (s *site) copyFile(from *lab.Node, path string, to *lab.Node) {
 	s.t.Helper()
 	text, err := from.ReadFile(path)
 	if err == nil {
@@ -92,19 +92,19 @@ func (s *site) certify() {
 	const nodeDir, serverDir, tool = "/etc/corosync/qdevice/net/nssdb/", "/etc/corosync/qnetd/nssdb/", "corosync-qdevice-net-certutil"
 	s.run(s.server, "/opt/quorate", "corosync-qnetd-certutil", "-i")
 	for _, n := range []*lab.Node{s.first, s.second} {
-		s.carry(s.server, serverDir+"qnetd-cacert.crt", n)
+		s.copyFile(s.server, serverDir+"qnetd-cacert.crt", n)
 		s.run(n, tool, "-i", "-c", "/root/qnetd-cacert.crt")
 	}
 	s.run(s.first, tool, "-r", "-n", "lab")
-	s.carry(s.first, nodeDir+"qdevice-net-node.crq", s.server)
+	s.copyFile(s.first, nodeDir+"qdevice-net-node.crq", s.server)
 	s.run(s.server, "/opt/quorate", "corosync-qnetd-certutil", "-s", "-c", "/root/qdevice-net-node.crq", "-n", "lab")
-	s.carry(s.server, serverDir+"cluster-lab.crt", s.first)
+	s.copyFile(s.server, serverDir+"cluster-lab.crt", s.first)
 	s.run(s.first, tool, "-M", "-c", "/root/cluster-lab.crt")
-	s.carry(s.first, nodeDir+"qdevice-net-node.p12", s.second)
+	s.copyFile(s.first, nodeDir+"qdevice-net-node.p12", s.second)
 	s.run(s.second, tool, "-m", "-c", "/root/qdevice-net-node.p12")
 }
 
-// start lets both nodes run with a device of those lines.
+// start starts both nodes with the given lines added to the device section.
 func (s *site) start(device ...string) {
 	s.t.Helper()
 	lines := append([]string{"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000", "net {", "host: " + s.server.Address().String(), "tls: required"}, device...)
@@ -129,8 +129,8 @@ func (s *site) stop() {
 	}
 }
 
-// await waits until the nodes count so many votes and hold so for a while; they
-// are quorate from two on.
+// await waits until the nodes have the given total votes and checks that they keep them
+// for a while. A node with at least two votes must be quorate.
 func (s *site) await(first, second int) {
 	s.t.Helper()
 	holds := func() error {
@@ -151,7 +151,8 @@ func (s *site) await(first, second int) {
 	lab.For(s.t, 3*time.Second, what, holds)
 }
 
-// split cuts the nodes from each other and heals them; both reach the server.
+// split disconnects the nodes from each other but not from the server, checks their
+// votes, and reconnects them.
 func (s *site) split(first, second int) {
 	s.t.Helper()
 	if err := errors.Join(s.first.Block(s.t.Context(), s.second), s.second.Block(s.t.Context(), s.first)); err != nil {
@@ -164,9 +165,10 @@ func (s *site) split(first, second int) {
 	s.await(3, 3)
 }
 
-// Corosync's device client at our server: certificates of both, who wins a split
-// by algorithm, tie-breaker and heuristics, and what both tools say of it.
-func TestCorosyncsDeviceClientsAreServed(t *testing.T) {
+// Our server works with corosync-qdevice. The test covers both kinds of certificates,
+// the winner of a split for each algorithm, tie-breaker and heuristics setting, and the
+// output of both status tools.
+func TestCorosyncQdeviceWorksWithOurServer(t *testing.T) {
 	s := newSite(t)
 	s.start("algorithm: ffsplit", "}")
 	s.await(3, 3)

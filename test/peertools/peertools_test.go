@@ -26,22 +26,23 @@ func TestMain(m *testing.M) {
 // nodes is the size of the ring.
 const nodes = 3
 
-// patience bounds one command, in seconds; some of them run until they are stopped.
-const patience = "2"
+// commandTimeout is the time limit for one command, in seconds. Some commands run until
+// they are stopped.
+const commandTimeout = "2"
 
-// maxText bounds what is kept of what a command prints.
+// maxText limits how much of a command's output is kept.
 const maxText = 16 << 10
 
 // A step is one line of the table.
 type step struct {
 	line    int
 	command string
-	differs string // why the answers differ, "" where they may not
-	stop    []int  // nodes whose daemon stops, instead of a command
+	differs string // why the outputs differ, or "" if they must match
+	stop    []int  // nodes whose daemons to stop instead of running a command
 }
 
-// readTable reads testdata/commands. A line is a command, or "stop N…" after an @,
-// or "differs REASON | COMMAND" after one.
+// readTable reads testdata/commands. Each line is a command, "@stop N…", or "@differs
+// REASON | COMMAND".
 func readTable(t *testing.T) []step {
 	t.Helper()
 	b, err := os.ReadFile("testdata/commands")
@@ -76,11 +77,11 @@ func readTable(t *testing.T) []step {
 	return out
 }
 
-// A stack is whose tools are run.
+// A stack is a cluster stack whose tools are run.
 type stack struct{ name, image, unit string }
 
-// run forms a ring and takes each step on its first node; it gives what each
-// command answered.
+// run forms a ring, executes each step on the first node, and returns the output of
+// each command.
 func (s stack) run(t *testing.T, table []step) []string {
 	t.Helper()
 	ctx := t.Context()
@@ -115,7 +116,7 @@ func (s stack) run(t *testing.T, table []step) []string {
 			if members > 0 && !strings.Contains(out.Stdout, fmt.Sprintf("Nodes:            %d", members)) || members == 0 && out.Code != 1 {
 				return errors.New(out.String())
 			}
-			// Links of nodes that went may be up for a moment longer.
+			// The links to stopped nodes may stay up a little longer.
 			out = first.Exec(ctx, "corosync-cfgtool", "-s")
 			if members > 0 && strings.Count(out.Stdout, ":\tconnected\n") != members-1 {
 				return errors.New(out.String())
@@ -127,7 +128,7 @@ func (s stack) run(t *testing.T, table []step) []string {
 	answers := make([]string, len(table))
 	for i, st := range table {
 		if st.stop == nil {
-			r := first.Exec(ctx, "timeout", patience, "sh", "-c", st.command)
+			r := first.Exec(ctx, "timeout", commandTimeout, "sh", "-c", st.command)
 			answers[i] = normal(r)
 			continue
 		}
@@ -142,7 +143,7 @@ func (s stack) run(t *testing.T, table []step) []string {
 	return answers
 }
 
-// files are what commands of the table read.
+// files holds the input files for the commands in the table.
 var files = map[string]string{
 	"/load1": "my.a u8 1\nmy.b str hello there you\n# comment\n\n^my.nosuch\naaa.x u32 7\naaa.y i8 -1\n",
 	"/load2": "^my.a\n^^aaa.\nmy.c str\nmy.d u8 1\n",
@@ -150,13 +151,13 @@ var files = map[string]string{
 	"/bad2":  "totem {\n\tversion: 3\n\ttransport: udpu\n}\nnodelist {\n\tnode {\n\t\tring0_addr: 198.51.100.11\n\t\tnodeid: 1\n\t}\n}\n",
 }
 
-// What differs from run to run, or by what an answer is about.
+// volatile lists the parts of the output that are normalized before the comparison.
 var volatile = []struct{ re, with string }{
 	{`(?m)^Date: .*`, "Date: NOW"},
 	{`(?m)^Ring ID: .*`, "Ring ID: SOME"},
-	{`(?m)^(Waiting for: |runtime\.votequorum\.waiting_for ).*\n`, ""}, // ours says whom
+	{`(?m)^(Waiting for: |runtime\.votequorum\.waiting_for ).*\n`, ""}, // only our tool prints this
 	{`mtu: [0-9]+`, "mtu: SOME"},
-	{`[A-Z][a-z]{2} +[0-9]+ [0-9:]{5} `, "TIME "}, // of ls
+	{`[A-Z][a-z]{2} +[0-9]+ [0-9:]{5} `, "TIME "}, // in ls output
 }
 
 func normal(r lab.Result) string {
@@ -167,10 +168,10 @@ func normal(r lab.Result) string {
 	return text
 }
 
-func TestToolsAnswerAsCorosyncs(t *testing.T) {
+func TestToolsMatchCorosync(t *testing.T) {
 	image := os.Getenv("BENCH_PEER")
 	if image == "" || os.Getenv("PEER_TOOLS") == "" {
-		t.Skip("$PEER_TOOLS is not set, or $BENCH_PEER names no corosync")
+		t.Skip("set $PEER_TOOLS and $BENCH_PEER to run this test")
 	}
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
@@ -184,10 +185,10 @@ func TestToolsAnswerAsCorosyncs(t *testing.T) {
 		case d == "" && st.differs == "":
 			same++
 		case d == "":
-			t.Errorf("line %d: %s: the answers are the same, and are said to differ: %s", st.line, st.command, st.differs)
+			t.Errorf("line %d: %s: the outputs match, but the table says that they differ: %s", st.line, st.command, st.differs)
 		case st.differs == "":
 			t.Errorf("line %d: %s (- corosync, + ours)\n%s", st.line, st.command, d)
 		}
 	}
-	t.Logf("%d of %d commands answer alike", same, len(table))
+	t.Logf("%d of %d commands have the same output", same, len(table))
 }

@@ -21,29 +21,30 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A bare lab has machines that are namespaces only: no systemd, no overlay, a
-// daemon as the only process. They boot in milliseconds and cost nothing, so that
-// 32 of them fit on a small machine, and a start is the daemon's alone.
+// A bare is a lab whose machines are only namespaces. They have no systemd and no root
+// overlay, and run little besides the daemon. They boot in milliseconds and use few
+// resources, so 32 of them fit on a small host and the measured startup time is that of
+// the daemon alone.
 type bare struct {
 	stack kind
 	dir   string
 	hub   *box
 	nodes []*bareNode
-	group string // control group of all of it, "" for none
+	group string // cgroup for all machines, or "" for none
 	phase time.Duration
 }
 
-// A kind is a stack as a bare machine runs it.
+// A kind describes how to run a stack on a bare machine.
 type kind struct {
 	name   string
-	argv   []string // the daemon
-	cmap   []string // reads the map of keys
-	quorum []string // tells the state of ring and quorum
+	argv   []string // command line of the daemon
+	cmap   []string // command that reads cmap keys
+	quorum []string // command that prints the ring and quorum state
 	watch  string   // program that prints a line for each view
 	bench  string   // program that sends and counts messages
-	lone   string   // the same for one client alone in a group
+	lone   string   // like bench, for a single client in its own group
 	env    []string
-	conf   func(text string) string // what it has other than the common configuration
+	conf   func(text string) string // adapts the common configuration
 	server string
 }
 
@@ -53,20 +54,21 @@ type bareNode struct {
 	dir     string
 	box     *box
 	daemon  *exec.Cmd
-	watcher *watcher // nil where no client was started
+	watcher *watcher // nil if no client was started
 }
 
-// A box is a set of namespaces that lives as long as its first process, which
-// ends when this program does: it reads a pipe from here.
+// A box is a set of namespaces that exists as long as its first process does. That
+// process reads a pipe from this program, so it exits when this program does.
 type box struct {
-	cmd  *exec.Cmd
-	life io.Closer
-	said *bytes.Buffer
-	pid  int // of the first process inside
+	cmd    *exec.Cmd
+	life   io.Closer
+	stderr *bytes.Buffer
+	pid    int // PID of the first process inside
 }
 
-// bareInit makes a machine of its namespaces: what it has of its own on disk lies
-// over this machine's, the rest of the own begins empty at each boot.
+// bareInit is the script that sets up a machine inside its namespaces. It overlays the
+// machine's persistent files on the host's, and mounts empty file systems for the
+// volatile ones.
 const bareInit = `set -e
 mount --make-rprivate /
 for p in etc var/lib var/log; do
@@ -82,7 +84,7 @@ ip link set lo up
 echo >"$1/ready"
 exec cat`
 
-// newBox starts a first process in namespaces of its own, in a control group.
+// newBox starts a process in new namespaces and in the given cgroup.
 func newBox(group string, flags []string, argv ...string) (*box, error) {
 	join := `[ -z "$0" ] || echo $$ >"$0/cgroup.procs"; exec unshare "$@"`
 	args := append([]string{"-c", join, group}, flags...)
@@ -91,16 +93,16 @@ func newBox(group string, flags []string, argv ...string) (*box, error) {
 	if err != nil {
 		return nil, err
 	}
-	said := &bytes.Buffer{}
-	cmd.Stderr = said
+	stderr := &bytes.Buffer{}
+	cmd.Stderr = stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	return &box{cmd: cmd, life: life, said: said, pid: cmd.Process.Pid}, nil
+	return &box{cmd: cmd, life: life, stderr: stderr, pid: cmd.Process.Pid}, nil
 }
 
-// kill ends every process inside at once.
+// kill kills all processes in the box at once.
 func (b *box) kill() {
 	_ = syscall.Kill(b.pid, syscall.SIGKILL)
 	_ = b.life.Close()
@@ -108,7 +110,7 @@ func (b *box) kill() {
 	_ = b.cmd.Wait()
 }
 
-// startBare makes n machines on a bridge of their own, without a daemon yet.
+// startBare creates n machines on a new bridge. It does not start their daemons.
 func startBare(tb testing.TB, k kind, n int, group string) *bare {
 	tb.Helper()
 	l := &bare{stack: k, dir: tb.TempDir(), group: group}
@@ -140,7 +142,7 @@ func startBare(tb testing.TB, k kind, n int, group string) *bare {
 	return l
 }
 
-// await polls for what takes milliseconds.
+// await polls check until it succeeds. It is meant for events that take milliseconds.
 func (l *bare) await(tb testing.TB, what string, check func() bool) {
 	tb.Helper()
 	for range 5000 {
@@ -149,7 +151,7 @@ func (l *bare) await(tb testing.TB, what string, check func() bool) {
 		}
 		<-time.After(time.Millisecond)
 	}
-	tb.Fatalf("%s: %s did not come", l.stack.name, what)
+	tb.Fatalf("%s: timed out waiting for %s", l.stack.name, what)
 }
 
 func (l *bare) ip(tb testing.TB, args ...string) {
@@ -157,7 +159,7 @@ func (l *bare) ip(tb testing.TB, args ...string) {
 	must(tb, l.inHub(append([]string{"ip"}, args...)...))
 }
 
-// inHub is a command to be run in the network of the bridge.
+// inHub returns a command that runs in the bridge's network namespace.
 func (l *bare) inHub(argv ...string) *exec.Cmd {
 	return exec.Command("nsenter", append([]string{"-t", strconv.Itoa(l.hub.pid), "-n"}, argv...)...)
 }
@@ -171,7 +173,7 @@ func (l *bare) down() {
 	}
 }
 
-// boot powers the machine on, with the disk that it has.
+// boot starts the machine with its existing disk contents.
 func (m *bareNode) boot(tb testing.TB) {
 	tb.Helper()
 	ready := filepath.Join(m.dir, "ready")
@@ -191,7 +193,7 @@ func (m *bareNode) boot(tb testing.TB) {
 		tb.Fatal(err)
 	}
 	port := m.port()
-	_ = m.lab.inHub("ip", "link", "del", port).Run() // the namespace of the time before ends by and by
+	_ = m.lab.inHub("ip", "link", "del", port).Run() // the previous namespace is torn down asynchronously
 	m.lab.ip(tb, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(b.pid))
 	m.lab.ip(tb, "link", "set", port, "master", "br0", "up")
 	must(tb, m.command(tb.Context(), "ip", "addr", "add", lab.NodeAddress(m.index).String()+"/24", "brd", "+", "dev", "eth0"))
@@ -200,7 +202,7 @@ func (m *bareNode) boot(tb testing.TB) {
 
 func (m *bareNode) port() string { return "h" + strconv.Itoa(m.index) }
 
-// command is one to be run inside the machine, in its control group.
+// command returns a command that runs inside the machine and its cgroup.
 func (m *bareNode) command(ctx context.Context, argv ...string) *exec.Cmd {
 	join := `[ -z "$0" ] || echo $$ >"$0/cgroup.procs"; exec nsenter "$@"`
 	args := []string{"-c", join, m.lab.group, "-t", strconv.Itoa(m.box.pid), "-m", "-n", "-u", "-i", "-p", "--"}
@@ -210,7 +212,7 @@ func (m *bareNode) command(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// start starts the daemon; its output goes to the machine's disk.
+// start starts the daemon and sends its output to a file in the machine's directory.
 func (m *bareNode) start(tb testing.TB) {
 	tb.Helper()
 	log, err := os.OpenFile(filepath.Join(m.dir, "daemon.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
@@ -225,8 +227,8 @@ func (m *bareNode) start(tb testing.TB) {
 	}
 }
 
-// power off is that of a machine that falls silent: its cable is dead before its
-// processes are, so that nothing tells of it.
+// power turns the machine off. If silent is set, it disconnects the machine before
+// killing its processes, so that the other nodes get no notice.
 func (m *bareNode) power(silent bool) {
 	if m.box == nil {
 		return
@@ -245,20 +247,20 @@ func (m *bareNode) power(silent bool) {
 	m.box, m.daemon, m.watcher = nil, nil, nil
 }
 
-// log is what the daemon said.
+// log returns the daemon's log.
 func (m *bareNode) log() string {
 	own, _ := os.ReadFile(filepath.Join(m.dir, "daemon.log"))
 	file, _ := os.ReadFile(filepath.Join(m.dir, "var/log/corosync.log"))
 	return string(own) + string(file)
 }
 
-// A count is what a node's daemon tells of its memberships.
+// A count holds the membership statistics of a node's daemon.
 type count struct {
-	rings, gathers, lost int64  // counters since the daemon's start
-	ring                 string // id of the present ring
+	rings, gathers, lost int64  // counters since the daemon started
+	ring                 string // ID of the current ring
 }
 
-// counted asks a node for its statistics.
+// counted reads the membership statistics of a node.
 func (m *bareNode) counted(ctx context.Context) (count, error) {
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats")...).Output()
 	if err != nil {
@@ -281,7 +283,8 @@ func (m *bareNode) counted(ctx context.Context) (count, error) {
 	if c.rings < 0 {
 		return c, fmt.Errorf("%s node%d: no statistics:\n%s", m.lab.stack.name, m.index, out)
 	}
-	out, _ = m.command(ctx, append(append([]string{}, m.lab.stack.quorum...), "-s")...).Output() // 2 without quorum
+	// Exits with 2 without quorum.
+	out, _ = m.command(ctx, append(append([]string{}, m.lab.stack.quorum...), "-s")...).Output()
 	_, rest, ok := strings.Cut(string(out), "Ring ID:")
 	if !ok {
 		return c, fmt.Errorf("%s node%d: no ring id:\n%s", m.lab.stack.name, m.index, out)

@@ -17,14 +17,14 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// spell is how long each stack is measured before it is the next one's turn.
-const spell = time.Second
+// turnLength is how long each stack is measured before the next one's turn.
+const turnLength = time.Second
 
-// BenchmarkDuel compares throughput and latency where other work makes the machine
-// faster and slower: the rings of all stacks are up at once and are measured in
-// turn, b.N times each, one always right after the other. Given are medians of this
-// stack's figures, and medians of the ratios within each turn, to corosync as it is
-// out of the box and to its aes256 with sha256.
+// BenchmarkDuel compares throughput and latency on a machine whose speed varies because
+// of other work. The rings of all stacks run at the same time and are measured in
+// turns, b.N times each. It reports the medians of Quorate's results, and the medians
+// of the per-turn ratios to corosync, both with default settings and with aes256 and
+// sha256.
 //
 //	BENCH_PEER=… go test ./test/ringbench -run - -bench Duel -benchtime 7x
 func BenchmarkDuel(b *testing.B) {
@@ -52,8 +52,8 @@ func BenchmarkDuel(b *testing.B) {
 	}
 }
 
-// duellists are this stack, another state of it where $BENCH_TREE names one, and,
-// where it is to be had, corosync with and without seals.
+// duellists returns the stacks to compare: Quorate, corosync with and without
+// encryption if it is available, and another Quorate checkout if $BENCH_TREE names one.
 func duellists(tb testing.TB) []kind {
 	tb.Helper()
 	all := kinds(tb)
@@ -104,27 +104,27 @@ func duel(b *testing.B, rings []*bare, mode string, size int) {
 	}
 }
 
-// besides is the mode in which all nodes send messages of a size, and what is
-// measured is a client of another group that sends small ones one at a time.
+// besides is the mode that measures the latency of a client that sends small messages
+// one at a time, while all nodes send messages of the given size to another group.
 const besides = "beside"
 
-// turn measures a stack for a spell.
+// turn measures a stack for one turn.
 func (l *bare) turn(b *testing.B, mode string, size int) (figure, error) {
 	b.Helper()
 	if mode != besides {
-		return l.clients(b, mode, size, spell)
+		return l.clients(b, mode, size, turnLength)
 	}
 	var f figure
 	var g errgroup.Group
 	g.Go(func() error {
-		_, err := l.clients(b, "all", size, 3*spell)
+		_, err := l.clients(b, "all", size, 3*turnLength)
 		return err
 	})
 	g.Go(func() error {
-		<-time.After(spell) // the others are under way
+		<-time.After(turnLength) // let the background traffic start
 		ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
 		defer cancel()
-		text, err := l.nodes[0].command(ctx, l.stack.lone, "lat", "100", fmt.Sprint(spell.Seconds()), "1", "beside").Output()
+		text, err := l.nodes[0].command(ctx, l.stack.lone, "lat", "100", fmt.Sprint(turnLength.Seconds()), "1", "beside").Output()
 		if err != nil {
 			return fmt.Errorf("%s: %w", l.stack.name, err)
 		}

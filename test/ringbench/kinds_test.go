@@ -10,17 +10,17 @@ import (
 	"testing"
 )
 
-// TreeVariable names another checkout of this project, for BenchmarkDuel to
-// compare with.
+// TreeVariable is the environment variable that names another checkout of this project
+// for BenchmarkDuel to compare with.
 const TreeVariable = "BENCH_TREE"
 
-// oursBare builds this stack's daemon and tools.
+// oursBare builds Quorate's daemon and tools from this checkout.
 func oursBare(tb testing.TB) kind {
 	tb.Helper()
 	return oursFrom(tb, "quorate", "../..")
 }
 
-// oursFrom builds those of a checkout.
+// oursFrom builds the daemon and tools from the given checkout.
 func oursFrom(tb testing.TB, name, tree string) kind {
 	tb.Helper()
 	bin := tb.TempDir()
@@ -38,12 +38,12 @@ func oursFrom(tb testing.TB, name, tree string) kind {
 	}
 }
 
-// peerBare finds corosync in $BENCH_PEER; nil if there is none.
+// peerBare returns the corosync in $BENCH_PEER, or nil if that is not set.
 func peerBare(tb testing.TB) *kind {
 	tb.Helper()
 	image := os.Getenv("BENCH_PEER")
 	if image == "" {
-		tb.Log("only this stack is measured: $BENCH_PEER names no other")
+		tb.Log("measuring only Quorate because $BENCH_PEER is not set")
 		return nil
 	}
 	bin := tb.TempDir()

@@ -19,34 +19,35 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// LoadVariable asks for TestRingsUnderLoad and says for how long, as 1h.
+// LoadVariable is the environment variable that enables TestRingsUnderLoad and sets its
+// duration, such as 1h.
 const LoadVariable = "QUORATE_LOAD"
 
-// loops is the number of busy programs beside the rings, all on one processor.
+// loops is the number of busy loops that share one CPU with the rings.
 const loops = 4
 
-// sampling is the time between two questions to the daemons.
+// sampling is the interval at which the daemons' counters are read.
 const sampling = time.Minute
 
-// A pair of rings of one configuration, one of each stack.
+// A loaded is a ring under load and its counters.
 type loaded struct {
 	*bare
 	title   string
-	quiet   []count // at the beginning, node by node
+	quiet   []count // each node's counters before the load began
 	last    []count
-	missing int // questions without an answer
+	missing int // number of failed queries
 }
 
-// TestRingsUnderLoad holds that under full load of the processor, with no
-// privilege over those that load it, a ring changes no more often than
-// corosync's beside it: each of three nodes, out of the box and with a token of
-// one second. Daemons and busy loops share one processor (a quota of it, and a claim
-// to it whatever else the machine does), at one
-// priority. What counts is the number of rings that each daemon itself counted.
+// TestRingsUnderLoad checks that Quorate's ring changes no more often than corosync's
+// when the CPU is saturated and the daemons have no scheduling privileges. Each stack
+// runs two three-node rings, one with default settings and one with a token timeout of
+// one second. The daemons and the busy loops run at the same priority in a cgroup that
+// is limited to one CPU and has a weight high enough to get it. The test compares the
+// number of rings that the daemons themselves counted.
 func TestRingsUnderLoad(t *testing.T) {
 	asked := os.Getenv(LoadVariable)
 	if asked == "" {
-		t.Skipf("takes an hour: $%s says for how long, as 1h", LoadVariable)
+		t.Skipf("set $%s to a duration such as 1h to run this test", LoadVariable)
 	}
 	period, err := time.ParseDuration(asked)
 	if err != nil {
@@ -59,7 +60,7 @@ func TestRingsUnderLoad(t *testing.T) {
 	both := kinds(t)
 	var rings []*loaded
 	for _, k := range both {
-		rings = append(rings, formLoaded(t, k, group, "out of the box"), formLoaded(t, withTotem(k, "token", "1000"), group, "token 1000"))
+		rings = append(rings, formLoaded(t, k, group, "default settings"), formLoaded(t, withTotem(k, "token", "1000"), group, "token 1000"))
 	}
 	for range loops {
 		busy(t, group)
@@ -73,15 +74,15 @@ func TestRingsUnderLoad(t *testing.T) {
 	judge(t, rings, group, len(both) > 1)
 }
 
-// processorGroup makes a control group of the v1 cpu controller.
+// processorGroup creates a cgroup for the v1 cpu controller.
 func processorGroup(tb testing.TB, name string, values map[string]string) string {
 	tb.Helper()
 	dir := filepath.Join("/sys/fs/cgroup/cpu", name+"-"+strconv.Itoa(os.Getpid()))
 	if err := os.Mkdir(dir, 0o755); err != nil {
-		tb.Skipf("no control group for the processor: %v", err)
+		tb.Skipf("cannot create a CPU cgroup: %v", err)
 	}
 	tb.Cleanup(func() {
-		for range 100 { // until the last process is gone
+		for range 100 { // wait for the last process to exit
 			if os.Remove(dir) == nil {
 				return
 			}
@@ -97,7 +98,7 @@ func processorGroup(tb testing.TB, name string, values map[string]string) string
 	return dir
 }
 
-// formLoaded makes a ring of three without the right to a priority.
+// formLoaded forms a three-node ring whose daemons cannot raise their priority.
 func formLoaded(t *testing.T, k kind, group, title string) *loaded {
 	t.Helper()
 	k.argv = append([]string{"setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", "--"}, k.argv...)
@@ -110,7 +111,7 @@ func formLoaded(t *testing.T, k kind, group, title string) *loaded {
 	for _, m := range r.nodes {
 		m.start(t)
 	}
-	lab.Until(t, 30*time.Second, k.name+": a ring at rest", func() error {
+	lab.Until(t, 30*time.Second, k.name+": a stable ring", func() error {
 		if err := r.joined(t.Context()); err != nil {
 			return err
 		}
@@ -132,7 +133,7 @@ func formLoaded(t *testing.T, k kind, group, title string) *loaded {
 	return r
 }
 
-// joined tells whether all nodes see three members, from the map of one.
+// joined returns an error unless every node's cmap lists all nodes as joined.
 func (l *loaded) joined(ctx context.Context) error {
 	for _, m := range l.nodes {
 		out, err := m.command(ctx, m.lab.stack.runtime()...).Output()
@@ -146,7 +147,7 @@ func (l *loaded) joined(ctx context.Context) error {
 	return nil
 }
 
-// runtime asks for the members.
+// runtime returns the command that lists the members.
 func (k kind) runtime() []string {
 	return append(append([]string{}, k.cmap...), "runtime.members.")
 }
@@ -168,7 +169,7 @@ func busy(t *testing.T, group string) {
 	})
 }
 
-// sample asks each node and tells of what changed since the last time.
+// sample reads each node's counters and logs those that changed since the last sample.
 func (l *loaded) sample(t *testing.T, at time.Duration) {
 	t.Helper()
 	for i, m := range l.nodes {
@@ -187,7 +188,8 @@ func (l *loaded) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// changes is the largest number of new rings that a node counted.
+// changes returns the largest numbers of new rings and of gather phases that any node
+// counted.
 func (l *loaded) changes() (rings, gathers int64) {
 	for i := range l.nodes {
 		rings = max(rings, l.last[i].rings-l.quiet[i].rings)
@@ -203,14 +205,14 @@ func judge(t *testing.T, rings []*loaded, group string, beside bool) {
 	peer := map[string]int64{}
 	for _, r := range rings {
 		n, g := r.changes()
-		t.Logf("%s, %s: %d changes of the ring, %d times gathered, %d questions unanswered", r.stack.name, r.title, n, g, r.missing)
+		t.Logf("%s, %s: %d ring changes, %d gather phases, %d failed queries", r.stack.name, r.title, n, g, r.missing)
 		if r.stack.server == "corosync" {
 			peer[r.title] = n
 		}
 	}
 	for _, r := range rings {
 		if n, _ := r.changes(); r.stack.server != "corosync" && beside && n > peer[r.title] {
-			t.Errorf("%s: %d changes of the ring under load, corosync had %d", r.title, n, peer[r.title])
+			t.Errorf("%s: %d ring changes under load, but corosync had %d", r.title, n, peer[r.title])
 			for _, m := range r.nodes {
 				t.Logf("%s node%d:\n%s", r.title, m.index, m.log())
 			}

@@ -17,14 +17,14 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// BenchmarkMembership gives the times from an event to the moment in which the
-// last client on the nodes that are left had been told of the new ring, and what
-// daemons at rest cost: of rings out of the box and of such with a token of one
-// second. $BENCH_PEER says where corosync is, as for BenchmarkRing.
+// BenchmarkMembership measures the time from an event until the last client on the
+// remaining nodes learns of the new ring. It also measures the resource usage of idle
+// daemons. It runs with default settings and with a token timeout of one second.
+// $BENCH_PEER locates corosync, as for BenchmarkRing.
 //
 //	go test ./test/ringbench -run - -bench Membership -benchtime 5x
 //
-// Each of the times is of b.N events; the worst follows the median.
+// Each result is the median and the maximum of b.N events.
 func BenchmarkMembership(b *testing.B) {
 	if why := lab.Missing(); why != "" {
 		b.Skip(why)
@@ -44,7 +44,7 @@ func BenchmarkMembership(b *testing.B) {
 	}
 }
 
-// kinds are all stacks that can be had.
+// kinds returns all available stacks.
 func kinds(tb testing.TB) []kind {
 	tb.Helper()
 	all := []kind{oursBare(tb)}
@@ -96,7 +96,7 @@ func benchMembership(b *testing.B, k kind, nodes int) {
 		b.ReportMetric(c.rss, "rss-MB")
 		b.ReportMetric(c.pss, "pss-MB")
 	})
-	cost := sync.OnceValue(func() atRest { return l.idle(b) }) // one period, however many events
+	cost := sync.OnceValue(func() atRest { return l.idle(b) }) // measured once, regardless of b.N
 	b.Run("idle", func(b *testing.B) {
 		c := cost()
 		b.ReportMetric(0, "ns/op")
@@ -106,8 +106,8 @@ func benchMembership(b *testing.B, k kind, nodes int) {
 	})
 }
 
-// formation powers all machines on anew, starts their daemons, and gives the time
-// until all are on one quorate ring.
+// formation reboots all machines, starts their daemons, and returns the time until all
+// of them are on one quorate ring.
 func (l *bare) formation(tb testing.TB) time.Duration {
 	tb.Helper()
 	for _, m := range l.nodes {
@@ -122,14 +122,14 @@ func (l *bare) formation(tb testing.TB) time.Duration {
 	for _, m := range l.nodes {
 		m.start(tb)
 	}
-	return l.told(tb, "start", settled(tb, began, l.nodes).Sub(began))
+	return l.logIfSlow(tb, "start", settled(tb, began, l.nodes).Sub(began))
 }
 
-// death cuts a machine's power and gives the time until all others are on a ring
-// without it; then it comes back.
+// death powers a machine off and returns the time until the others have formed a ring
+// without it. It then starts the machine again.
 func (l *bare) death(tb testing.TB, victim *bareNode) time.Duration {
 	tb.Helper()
-	l.whole(tb)
+	l.awaitFullRing(tb)
 	l.calm()
 	began := time.Now()
 	victim.power(true)
@@ -139,18 +139,18 @@ func (l *bare) death(tb testing.TB, victim *bareNode) time.Duration {
 			rest = append(rest, m)
 		}
 	}
-	took := l.told(tb, "death", settled(tb, began, rest).Sub(began))
+	took := l.logIfSlow(tb, "death", settled(tb, began, rest).Sub(began))
 	victim.boot(tb)
 	victim.watcher = victim.watch(tb)
 	victim.start(tb)
 	return took
 }
 
-// heal cuts a machine off until both sides have their rings, puts its cable back,
-// and gives the time until all are on one ring.
+// heal disconnects a machine until both sides have formed their own rings, reconnects
+// it, and returns the time until the rings have merged.
 func (l *bare) heal(tb testing.TB, victim *bareNode) time.Duration {
 	tb.Helper()
-	l.whole(tb)
+	l.awaitFullRing(tb)
 	began := time.Now()
 	l.ip(tb, "link", "set", victim.port(), "nomaster")
 	var rest []*bareNode
@@ -164,24 +164,25 @@ func (l *bare) heal(tb testing.TB, victim *bareNode) time.Duration {
 	l.calm()
 	began = time.Now()
 	l.ip(tb, "link", "set", victim.port(), "master", "br0")
-	return l.told(tb, "heal", settled(tb, began, l.nodes).Sub(began))
+	return l.logIfSlow(tb, "heal", settled(tb, began, l.nodes).Sub(began))
 }
 
-// told says how a slow event went.
-func (l *bare) told(tb testing.TB, what string, took time.Duration) time.Duration {
+// logIfSlow prints the nodes' logs if an event was slow. It returns took.
+func (l *bare) logIfSlow(tb testing.TB, what string, took time.Duration) time.Duration {
 	tb.Helper()
 	if slow, err := time.ParseDuration(os.Getenv(SlowVariable)); err == nil && took > slow {
-		fmt.Fprintf(os.Stderr, "%s: %s took %v until %v%s", tb.Name(), what, took, time.Now(), describe(l.nodes)) // a benchmark's own log is cut
+		// Benchmark logs get truncated.
+		fmt.Fprintf(os.Stderr, "%s: %s took %v until %v%s", tb.Name(), what, took, time.Now(), describe(l.nodes))
 	}
 	return took
 }
 
-// SlowVariable says from which time on, as 300ms, an event of BenchmarkMembership
-// has the nodes' logs printed.
+// SlowVariable is the environment variable that sets a duration such as 300ms.
+// BenchmarkMembership prints the nodes' logs for events that take longer.
 const SlowVariable = "QUORATE_SLOW"
 
-// whole waits for a ring of all.
-func (l *bare) whole(tb testing.TB) {
+// awaitFullRing waits until all nodes are on one ring.
+func (l *bare) awaitFullRing(tb testing.TB) {
 	tb.Helper()
 	if l.nodes[0].watcher == nil {
 		l.formation(tb)
@@ -189,8 +190,8 @@ func (l *bare) whole(tb testing.TB) {
 	settled(tb, time.Time{}, l.nodes)
 }
 
-// calm lets pass what belongs to the event before: timers of a ring just formed,
-// and the phase of what is periodic.
+// calm waits for the timers of the previous event to expire. The wait varies so that
+// events do not always hit the same phase of periodic timers.
 func (l *bare) calm() {
 	l.phase = (l.phase + calmStep) % calmSpread
 	<-time.After(calm + l.phase)
@@ -202,14 +203,14 @@ const (
 	calmSpread = time.Second
 )
 
-// atRest is what a daemon of a ring at rest uses: percent of a processor on the
-// average, MB of the largest.
+// atRest is the resource usage of the daemons of an idle ring: the average CPU usage in
+// percent and the largest memory usage in MB.
 type atRest struct{ cpu, rss, pss float64 }
 
 const idlePeriod = 30 * time.Second
 
 func (l *bare) idle(tb testing.TB) atRest {
-	l.whole(tb)
+	l.awaitFullRing(tb)
 	l.calm()
 	before := l.used(tb)
 	<-time.After(idlePeriod)
@@ -218,13 +219,13 @@ func (l *bare) idle(tb testing.TB) atRest {
 	return c
 }
 
-// settling is the time after which memory is looked at.
+// settling is how long to wait before measuring memory usage.
 const settling = 10 * time.Second
 
-// bulk gives what the daemons hold in memory some time after a client has sent
-// large messages for a while.
+// bulk returns the daemons' memory usage some time after a client has sent a stream of
+// large messages.
 func (l *bare) bulk(tb testing.TB) atRest {
-	l.whole(tb)
+	l.awaitFullRing(tb)
 	if _, err := l.clients(tb, "one", 64_000, 4*time.Second); err != nil {
 		tb.Fatal(err)
 	}
@@ -234,7 +235,7 @@ func (l *bare) bulk(tb testing.TB) atRest {
 	return c
 }
 
-// daemons are the daemons' processes.
+// daemons returns the /proc directories of the daemons.
 func (l *bare) daemons(tb testing.TB) []string {
 	tb.Helper()
 	var pids []string
@@ -255,7 +256,8 @@ func (l *bare) daemons(tb testing.TB) []string {
 	return pids
 }
 
-// used is the time on a processor of all daemons' threads, to the nanosecond.
+// used returns the total CPU time of all threads of all daemons, with nanosecond
+// resolution.
 func (l *bare) used(tb testing.TB) time.Duration {
 	tb.Helper()
 	var sum time.Duration
@@ -274,7 +276,7 @@ func (l *bare) used(tb testing.TB) time.Duration {
 	return sum
 }
 
-// memory is the largest of the daemons' resident and proportional set sizes.
+// memory returns the largest resident and proportional set sizes among the daemons.
 func (l *bare) memory(tb testing.TB) (rss, pss float64) {
 	tb.Helper()
 	for _, dir := range l.daemons(tb) {

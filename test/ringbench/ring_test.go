@@ -26,13 +26,13 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A stack is what is measured.
+// A stack is a cluster stack to be measured.
 type stack struct {
 	name   string
-	image  string // folder to lay over the machines' root, "" for what make install gives
+	image  string // directory to overlay on the machines' root, or "" for Quorate
 	unit   string
-	conf   string // totem section beyond version and name
-	server string // name of the daemon's process
+	conf   string // extra lines for the totem section
+	server string // process name of the daemon
 	build  func(b *testing.B, to string)
 }
 
@@ -47,11 +47,11 @@ func ours() stack {
 	}
 }
 
-// peers gives corosync in its two forms where it is to be had.
+// peers returns corosync with and without encryption, if it is available.
 func peers(b *testing.B) []stack {
 	image := os.Getenv("BENCH_PEER")
 	if image == "" {
-		b.Log("only this stack is measured: $BENCH_PEER names no other")
+		b.Log("measuring only Quorate because $BENCH_PEER is not set")
 		return nil
 	}
 	source, err := filepath.Abs("../../../shared/bench/cpgbench.c")
@@ -59,7 +59,7 @@ func peers(b *testing.B) []stack {
 		_, err = os.Stat(source)
 	}
 	if err != nil {
-		b.Logf("only this stack is measured: %v", err)
+		b.Logf("measuring only Quorate: %v", err)
 		return nil
 	}
 	build := func(b *testing.B, to string) {
@@ -81,7 +81,7 @@ func must(tb testing.TB, cmd *exec.Cmd) {
 	}
 }
 
-// A ring is a stack that runs.
+// A ring is a running stack.
 type ring struct {
 	stack
 	nodes []*lab.Node
@@ -89,7 +89,7 @@ type ring struct {
 
 const program = "/usr/local/bin/cpgbench"
 
-// form boots nodes with a stack on them and waits for the ring.
+// form boots nodes that run a stack and waits until they form a ring.
 func form(b *testing.B, s stack, nodes int) *ring {
 	b.Helper()
 	l, err := lab.Start(b.Context(), lab.Options{Nodes: nodes, Image: s.image, Log: b.Logf})
@@ -129,17 +129,19 @@ func form(b *testing.B, s stack, nodes int) *ring {
 	return r
 }
 
-// A figure is what a run of the clients gave; the slowest node counts.
+// A figure is the result of one run of the clients. The rates are those of the slowest
+// node.
 type figure struct {
 	Msgs, MB  float64
 	Delivered int
 	Order     string
 	LatUS     struct{ P50, P99 float64 } `json:"lat_us"`
-	cpu       time.Duration              // of all daemons
+	cpu       time.Duration              // CPU time of all daemons
 }
 
-// roleOf is what a node's client does: "one" is one that sends, "all" are all of
-// them, "lat" one that sends one message at a time.
+// roleOf returns the role of a node's client in a mode. In mode "one" the first node
+// sends, in "all" every node sends, and in "lat" the first node sends one message at a
+// time.
 func roleOf(mode string, node int) string {
 	switch {
 	case node == 0 && mode == "lat":
@@ -150,8 +152,7 @@ func roleOf(mode string, node int) string {
 	return "recv"
 }
 
-// measure has each node take its role: "one" sends from node1 alone, "all" from
-// each, "lat" one message at a time from node1.
+// measure runs a client on each node in the role that roleOf assigns to it.
 func (r *ring) measure(b *testing.B, mode string, size int, secs float64) figure {
 	b.Helper()
 	ctx, cancel := context.WithTimeout(b.Context(), 3*time.Minute)
@@ -174,7 +175,7 @@ func (r *ring) measure(b *testing.B, mode string, size int, secs float64) figure
 	f := out[0]
 	for _, o := range out {
 		if o.Order != f.Order || o.Delivered != f.Delivered {
-			b.Fatalf("the nodes delivered different messages, or in another order: %+v", out)
+			b.Fatalf("the nodes delivered different messages or used a different order: %+v", out)
 		}
 		f.Msgs, f.MB = min(f.Msgs, o.Msgs), min(f.MB, o.MB)
 	}
@@ -182,7 +183,7 @@ func (r *ring) measure(b *testing.B, mode string, size int, secs float64) figure
 	return f
 }
 
-// cpu is what the daemons of all nodes have used.
+// cpu returns the total CPU time that the daemons have used.
 func (r *ring) cpu(b *testing.B) time.Duration {
 	b.Helper()
 	var sum time.Duration
@@ -209,9 +210,9 @@ func processCPU(b *testing.B, pid int) time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond
 }
 
-// BenchmarkRing gives messages and megabytes per second and times from sending to
-// delivery. Each figure is of one run of two seconds; with another stack, its
-// figures and the ratio to them follow.
+// BenchmarkRing measures throughput in messages and megabytes per second, and the
+// latency from send to delivery. Each result comes from one two-second run. If corosync
+// is available, it is measured in the same way.
 func BenchmarkRing(b *testing.B) {
 	if why := lab.Missing(); why != "" {
 		b.Skip(why)

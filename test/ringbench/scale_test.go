@@ -20,17 +20,17 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// sizes are the rings of BenchmarkScale.
+// sizes lists the ring sizes for BenchmarkScale.
 var sizes = []int{2, 3, 4, 6, 8, 12, 16, 24, 32}
 
-// HoldVariable says for how long BenchmarkScale watches the largest ring, as 5m.
+// HoldVariable is the environment variable that sets how long BenchmarkScale watches
+// the largest ring, such as 5m.
 const HoldVariable = "QUORATE_HOLD"
 
-// BenchmarkScale gives, for rings of 2 to 32 nodes: the time from the start of all
-// daemons to one ring of which all clients know, messages per second from one
-// sender to all nodes, the time of a rotation of the token meanwhile, and that
-// from sending one message alone to its delivery. The ring of 32 is then watched,
-// and must not change.
+// BenchmarkScale measures rings of 2 to 32 nodes. It reports the time from starting the
+// daemons until all clients know of one ring, the throughput from one sender to all
+// nodes, the token rotation time under that load, and the latency of a single message.
+// It then watches the 32-node ring, which must not change.
 //
 //	go test ./test/ringbench -run - -bench Scale -benchtime 1x
 func BenchmarkScale(b *testing.B) {
@@ -60,7 +60,7 @@ func BenchmarkScale(b *testing.B) {
 	}
 }
 
-// hold watches that the ring does not change.
+// hold checks that the ring does not change for the time that HoldVariable sets.
 func (l *bare) hold(tb testing.TB) {
 	tb.Helper()
 	period, err := time.ParseDuration(os.Getenv(HoldVariable))
@@ -92,8 +92,8 @@ func (l *bare) counts(tb testing.TB) []count {
 	return all
 }
 
-// stream has the first node send for a while, and counts the token's rotations
-// while messages flow: in the busiest of the intervals that it looks at.
+// stream sends messages from the first node for the given period. It returns the result
+// and the shortest average token rotation time among the intervals that it sampled.
 func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration
@@ -125,7 +125,8 @@ func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, ti
 
 const interval = 400 * time.Millisecond
 
-// rotations counts the tokens that a node's daemon took, and says when.
+// rotations returns the number of tokens that a node's daemon has received and the time
+// of that reading.
 func (m *bareNode) rotations(ctx context.Context) (int64, time.Time, error) {
 	began := time.Now()
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats", "-g", "stats.srp.orf_token_rx")...).Output()
@@ -138,8 +139,8 @@ func (m *bareNode) rotations(ctx context.Context) (int64, time.Time, error) {
 	return n, at, err
 }
 
-// clients has the clients on all nodes take their roles (see roleOf). The slowest
-// node counts.
+// clients runs a client on each node in the role that roleOf assigns to it. The message
+// rate in the result is that of the slowest node.
 func (l *bare) clients(tb testing.TB, mode string, size int, period time.Duration) (figure, error) {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), 2*time.Minute)
@@ -159,7 +160,7 @@ func (l *bare) clients(tb testing.TB, mode string, size int, period time.Duratio
 	f := out[0]
 	for _, o := range out {
 		if err == nil && (o.Order != f.Order || o.Delivered != f.Delivered) {
-			err = fmt.Errorf("the nodes delivered different messages, or in another order: %+v", out)
+			err = fmt.Errorf("the nodes delivered different messages or used a different order: %+v", out)
 		}
 		f.Msgs = min(f.Msgs, o.Msgs)
 	}

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// A view is what a client on a node was told of ring and quorum.
+// A view is the ring and quorum state that a client received.
 type view struct {
 	at      time.Time
 	quorate bool
@@ -23,16 +23,17 @@ type view struct {
 	members string // "1,2,3"
 }
 
-// A watcher is a client on a node that notes each view.
+// A watcher is a client on a node that records each view.
 type watcher struct {
 	mu    sync.Mutex
 	views []view        // guarded by mu
-	come  chan struct{} // closed and made anew with each view; guarded by mu
+	come  chan struct{} // closed and replaced for each view; guarded by mu
 	stop  context.CancelFunc
 	done  chan struct{}
 }
 
-// watch starts a client on the machine, which ends with it.
+// watch starts a watcher on the machine. The watcher exits when the machine is powered
+// off.
 func (m *bareNode) watch(tb testing.TB) *watcher {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(tb.Context()))
@@ -71,7 +72,7 @@ func (w *watcher) note(line string) {
 	w.come = make(chan struct{})
 }
 
-// last is the newest view, and what tells of a newer one.
+// last returns the latest view and a channel that is closed when a newer one arrives.
 func (w *watcher) last() (view, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -81,7 +82,8 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	return w.views[len(w.views)-1], w.come
 }
 
-// since is when, after a moment, the client was first told what it still believes.
+// since returns the earliest time after moment since which the client's view has been
+// equal to v.
 func (w *watcher) since(moment time.Time, v view) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -95,8 +97,8 @@ func (w *watcher) since(moment time.Time, v view) time.Time {
 	return at
 }
 
-// settled waits until the nodes agree on one ring of just these members, and
-// gives the moment in which the last of their clients had been told.
+// settled waits until the nodes agree on one ring with exactly these members, and
+// returns the time at which the last of their clients learned of it.
 func settled(tb testing.TB, moment time.Time, nodes []*bareNode) time.Time {
 	tb.Helper()
 	var ids []string

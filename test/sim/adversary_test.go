@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// An adversary loses exactly the packets that he chooses, counted from the
-// moment at which a ring of three with messages under way is disturbed. Chance
-// hits the few packets of a recovery too seldom.
+// An adversary drops specific packets, numbered from the moment when a ring with
+// messages in flight is disturbed. Random loss would hit the few packets of a recovery
+// too rarely.
 type adversary struct {
 	disturb disturbance
 	lost    []int
-	late    time.Duration // not lost, but so late; 0: lost
+	late    time.Duration // delay the packets by this much; 0 drops them
 }
 
-// A disturbance is what happens to a ring of so many nodes when the adversary
-// begins: nothing but its formation, nothing at all, or a change of the ring.
+// A disturbance is the event during which the adversary drops packets: the formation of
+// a ring, normal operation, or a membership change.
 type disturbance struct {
 	nodes int
 	what  string
@@ -57,8 +57,8 @@ func (a adversary) String() string {
 	return fmt.Sprintf("%d nodes, %s, losing packets %v, late %v", a.disturb.nodes, a.disturb.what, a.lost, a.late)
 }
 
-// play gives the faults that were found, and how many packets the adversary saw
-// until all was over.
+// play runs the scenario. It returns the violations found and the number of packets
+// seen until the ring was stable.
 func (a adversary) play() ([]string, int) {
 	n := a.disturb.nodes
 	cfg := totem.DefaultConfig(1, n)
@@ -74,7 +74,7 @@ func (a adversary) play() ([]string, int) {
 		n.start(false)
 	}
 	if !c.w.Run(c.w.Now()+5*time.Second, func() bool { return c.failed() || c.whole() }) || c.failed() {
-		return []string{"no ring to begin with"}, 0
+		return []string{"the initial ring did not form"}, 0
 	}
 	if a.disturb.what == "merge" {
 		c.net.Partition([]int{0, 1, 1}[:n])
@@ -91,10 +91,10 @@ func (a adversary) play() ([]string, int) {
 		seen = a.begin(c)
 	}
 	for i, n := range c.nodes {
-		n.submit(150 + i) // packets that are under way at the blow count too
+		n.submit(150 + i) // so that packets are in flight during the disturbance
 	}
 	c.w.Run(c.w.Now()+2*time.Millisecond, c.failed)
-	a.strike(c)
+	a.inject(c)
 	settled := func() bool { return c.failed() || (c.whole() && c.drained()) }
 	c.w.Run(c.w.Now()+time.Millisecond, c.failed)
 	ok := c.w.Run(c.w.Now()+10*time.Second, settled)
@@ -106,7 +106,7 @@ func (a adversary) play() ([]string, int) {
 	return c.check.faults, *seen
 }
 
-// begin counts packets from here on and takes its own.
+// begin starts counting packets and dropping the chosen ones.
 func (a adversary) begin(c *cluster) *int {
 	seen, next := 0, 0
 	c.net.Drop = func(from, to int, packet []byte) bool {
@@ -123,7 +123,7 @@ func (a adversary) begin(c *cluster) *int {
 	return &seen
 }
 
-func (a adversary) strike(c *cluster) {
+func (a adversary) inject(c *cluster) {
 	suspects := func(dead int) {
 		for _, n := range c.nodes {
 			if n.index != dead {
@@ -149,7 +149,7 @@ func (a adversary) strike(c *cluster) {
 	}
 }
 
-// drained tells whether nothing waits any more.
+// drained reports whether no messages are queued or retained.
 func (c *cluster) drained() bool {
 	for _, n := range c.nodes {
 		if !n.host.Up() {
@@ -162,7 +162,8 @@ func (c *cluster) drained() bool {
 	return true
 }
 
-// depth is how many of a hundred triples are lost; all singles and pairs are.
+// depth returns the percentage of packet triples to test. All single packets and pairs
+// are tested.
 func depth(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
@@ -178,17 +179,18 @@ func depth(t *testing.T) int {
 	return percent
 }
 
-// A siege is the losses of one disturbance.
-type siege struct {
+// A lossSweep tests all combinations of losses for one disturbance.
+type lossSweep struct {
 	t       *testing.T
 	d       disturbance
 	percent int
-	// singles, pairs and triples count runs in which these were lost.
+	// The number of runs of each kind, and of failed runs.
 	singles, pairs, triples, late, bad atomic.Int64
 }
 
-// lose plays one run and gives how many packets it had until all was settled.
-func (s *siege) lose(count *atomic.Int64, late time.Duration, lost ...int) int {
+// lose runs one combination and returns the number of packets until the ring was
+// stable.
+func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) int {
 	count.Add(1)
 	a := adversary{s.d, lost, late}
 	faults, packets := a.play()
@@ -199,19 +201,18 @@ func (s *siege) lose(count *atomic.Int64, late time.Duration, lost ...int) int {
 	return packets
 }
 
-// from loses the i-th packet: alone, with each later one, and with each two later
-// ones. What comes after a loss depends on it: the packets of a run that has lost
-// some are counted until that run is settled, and what would be lost after that
-// changes nothing.
-func (s *siege) from(i int) {
+// from drops packet i alone, with each later packet, and with each later pair. A loss
+// changes the packets that follow it, so each level uses the packet count of the
+// previous run. Losses after the ring is stable make no difference.
+func (s *lossSweep) from(i int) {
 	n := s.lose(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {
 		s.lose(&s.late, late, i)
 	}
-	for j := i + 1; j < n && uint64(s.bad.Load()) < patience(); j++ {
+	for j := i + 1; j < n && uint64(s.bad.Load()) < maxFailures(); j++ {
 		m := s.lose(&s.pairs, 0, i, j)
 		s.lose(&s.late, 3*time.Millisecond, i, j)
-		for k := j + 1; k < m && uint64(s.bad.Load()) < patience(); k++ {
+		for k := j + 1; k < m && uint64(s.bad.Load()) < maxFailures(); k++ {
 			if (i*31+j*17+k*7)%100 < s.percent {
 				s.lose(&s.triples, 0, i, j, k)
 			}
@@ -219,9 +220,9 @@ func (s *siege) from(i int) {
 	}
 }
 
-// TestEveryLossIsSurvived loses every single packet from a disturbance until all
-// is settled again, every pair, and some of the triples; with QUORATE_SIM_DEPTH=100
-// every triple. Singles and pairs come late, too.
+// TestEveryLossIsSurvived drops every single packet, every pair and some triples
+// between a disturbance and the return to a stable ring. QUORATE_SIM_DEPTH=100 tests
+// every triple. Single packets and pairs are also delayed instead of dropped.
 func TestEveryLossIsSurvived(t *testing.T) {
 	percent := depth(t)
 	step := int64(1)
@@ -230,13 +231,13 @@ func TestEveryLossIsSurvived(t *testing.T) {
 	}
 	total := int64(0)
 	for _, d := range disturbances {
-		s := &siege{t: t, d: d, percent: percent}
+		s := &lossSweep{t: t, d: d, percent: percent}
 		_, packets := adversary{d, nil, 0}.play()
 		var next atomic.Int64
 		var wg sync.WaitGroup
 		for range runtime.GOMAXPROCS(0) {
 			wg.Go(func() {
-				for i := int(next.Add(step) - step); i < packets && uint64(s.bad.Load()) < patience(); i = int(next.Add(step) - step) {
+				for i := int(next.Add(step) - step); i < packets && uint64(s.bad.Load()) < maxFailures(); i = int(next.Add(step) - step) {
 					s.from(i)
 				}
 			})
@@ -245,7 +246,7 @@ func TestEveryLossIsSurvived(t *testing.T) {
 		runs := s.singles.Load() + s.pairs.Load() + s.triples.Load() + s.late.Load()
 		total += runs
 		t.Logf("%d nodes, %s: %d packets until all is settled; lost: %d single ones, %d pairs, %d triples; late: %d", d.nodes, d.what, packets, s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
-		if s.bad.Load() > 0 && patience() == 1 {
+		if s.bad.Load() > 0 && maxFailures() == 1 {
 			return
 		}
 	}

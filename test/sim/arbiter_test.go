@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Times of the device.
+// Timers of the quorum device.
 const (
 	deviceTimeout = 4 * time.Second
 	deviceSync    = 3 * time.Second
@@ -22,26 +22,26 @@ const (
 	deviceConnect = 2 * time.Second
 )
 
-// An arbiter is the arbitration server: the real core of messaging/qnetd, on a
-// machine of its own.
+// An arbiter is the arbitration server: the real core of messaging/qnetd on a separate
+// machine.
 type arbiter struct {
 	c     *cluster
 	core  *qnetd.Core // nil while it is down
 	conns map[qnetd.Client]*conn
 	last  qnetd.Client
-	cut   []bool // by node: not reached
+	cut   []bool // per node: the node cannot reach the server
 	alarm int
 }
 
-// A conn is a connection of a node with the server.
+// A conn is a connection between a node and the server.
 type conn struct {
 	id   qnetd.Client
 	n    *node
 	life int
-	// dead: nothing gets through any more, and nobody has noticed.
+	// dead means that the connection silently drops everything.
 	dead           bool
-	client, server bool          // who holds it open
-	up, down       time.Duration // when what is under way has arrived
+	client, server bool          // which sides consider it open
+	up, down       time.Duration // arrival time of the last message in each direction
 }
 
 func newArbiter(c *cluster) *arbiter {
@@ -86,7 +86,7 @@ func (a *arbiter) step(ev qnetd.Event) {
 	}
 }
 
-// recode sends a message over the wire.
+// recode passes a message through the encoder and decoder.
 func recode(m *qnet.Message) *qnet.Message {
 	b, err := m.Encode()
 	if err != nil {
@@ -99,7 +99,7 @@ func recode(m *qnet.Message) *qnet.Message {
 	return out
 }
 
-// toClient carries a message to the node; nil is the end of the connection.
+// toClient sends a message to the node. A nil message closes the connection.
 func (k *conn) toClient(c *cluster, m *qnet.Message) {
 	k.down = max(k.down, c.w.Now()+c.w.Between(200*time.Microsecond, 10*time.Millisecond))
 	c.w.After(k.down-c.w.Now(), func() {
@@ -121,7 +121,7 @@ func (k *conn) toClient(c *cluster, m *qnet.Message) {
 	})
 }
 
-// toServer carries a message to the server; nil is the end of the connection.
+// toServer sends a message to the server. A nil message closes the connection.
 func (k *conn) toServer(c *cluster, m *qnet.Message, orderly bool) {
 	core := c.arbiter.core
 	k.up = max(k.up, c.w.Now()+c.w.Between(200*time.Microsecond, 10*time.Millisecond))
@@ -138,8 +138,8 @@ func (k *conn) toServer(c *cluster, m *qnet.Message, orderly bool) {
 	})
 }
 
-// plague disturbs the server and the ways to it as long as faults rage.
-func (a *arbiter) plague(until time.Duration) {
+// injectFaults disturbs the server and its connections until the given time.
+func (a *arbiter) injectFaults(until time.Duration) {
 	w := a.c.w
 	w.After(w.Between(200*time.Millisecond, 3*time.Second), func() {
 		if w.Now() >= until {
@@ -164,11 +164,11 @@ func (a *arbiter) plague(until time.Duration) {
 				a.boot()
 			}
 		}
-		a.plague(until)
+		a.injectFaults(until)
 	})
 }
 
-// isolate keeps a node from the server, or ends that.
+// isolate disconnects a node from the server, or reconnects it.
 func (a *arbiter) isolate(i int, cut bool) {
 	a.cut[i] = cut
 	if d := a.c.nodes[i].device(); cut && d != nil && d.conn != nil {
@@ -198,7 +198,8 @@ func (a *arbiter) heal() {
 	}
 }
 
-// decides tells whether the device must have made one of these sides quorate.
+// decides reports whether the device is required to make one of these partitions
+// quorate.
 func (a *arbiter) decides(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
@@ -211,14 +212,14 @@ func (a *arbiter) decides(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
 			if n.groups.votes.core.Result().WaitForAll {
-				return false // it waits again since it has lost quorum
+				return false // wait_for_all applies again after a loss of quorum
 			}
 		}
 	}
 	return o.algorithm == qnet.LMS || 2*len(sides[0]) == len(a.c.nodes)
 }
 
-// device gives the node's side of the device, nil where there is none.
+// device returns the node's quorum device client, or nil if it has none.
 func (n *node) device() *device {
 	if n.groups == nil || n.groups.votes.device.core == nil {
 		return nil
@@ -226,18 +227,18 @@ func (n *node) device() *device {
 	return &n.groups.votes.device
 }
 
-// A device is a node's side of the arbitration: the real core of
-// messaging/qdevice, joined with the votes as client and engine do.
+// A device is a node's arbitration client: the real core of messaging/qdevice,
+// connected to the quorum core as in the engine.
 type device struct {
 	b     *ballots
 	core  *qdevice.Core
 	conn  *conn
-	gen   int // of attempts to connect
+	gen   int // generation of the connection attempt
 	vote  *qdevice.Vote
-	ring  messaging.RingID // that it was told of
+	ring  messaging.RingID // the last ring reported to the core
 	quora qdevice.Quorum
-	needs bool // the membership waits for its word
-	// denied: its no came before the members' words.
+	needs bool // the synchronization is waiting for the device's vote
+	// denied means that the device refused its vote before the synchronization ended.
 	denied                   bool
 	looking                  bool
 	alarm, patience, silence int // generations of timers
@@ -257,7 +258,7 @@ func (d *device) start(b *ballots) {
 	d.again()
 }
 
-// again gives the vote twice in the time in which it must be renewed.
+// again renews the vote twice per device timeout.
 func (d *device) again() {
 	d.b.n.host.After(deviceTimeout/2, func() {
 		if d.vote != nil {
@@ -326,7 +327,8 @@ func (d *device) dial() {
 	})
 }
 
-// crash ends the node: its kernel ends the connection, or goes down with it.
+// crash handles a crash of the node. Its kernel either closes the connection or dies
+// too.
 func (d *device) crash() {
 	if k := d.conn; k != nil {
 		if d.b.n.c.w.Rand().IntN(2) == 0 {
@@ -337,7 +339,7 @@ func (d *device) crash() {
 	}
 }
 
-// observe lets the device see the ring and the votes, soon.
+// observe reports the ring and the quorum state to the device after a short delay.
 func (d *device) observe() {
 	if d.core == nil || d.looking || d.b.n.ring.Seq == 0 {
 		return
@@ -363,8 +365,8 @@ func (d *device) observe() {
 	})
 }
 
-// regular takes the vote back with the ring for which it was given, and lets a
-// membership wait where it decides.
+// regular withdraws the vote of the previous ring, and delays the synchronization if
+// the device's vote is decisive.
 func (d *device) regular(b *ballots, a *totem.ConfChange) {
 	if d.core == nil {
 		return
@@ -387,7 +389,7 @@ func (d *device) regular(b *ballots, a *totem.ConfChange) {
 	})
 }
 
-// polled takes the device's word.
+// polled handles a vote from the device.
 func (d *device) polled(v *qdevice.Vote) {
 	b := d.b
 	if b.n.c.trace != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// ballots are a node's votes: the real core of messaging/quorum and its lease,
-// fed as the engine feeds them.
+// ballots holds a node's quorum state: the real core of messaging/quorum and its lease,
+// driven as the engine drives them.
 type ballots struct {
 	n       *node
 	g       *groups
@@ -25,21 +25,21 @@ type ballots struct {
 	device  device
 	waiting []operation
 	pumped  bool
-	window  int // generation of last_man_standing's
+	window  int // generation of the last_man_standing timer
 
 	tokens  uint64
-	lost    bool          // members went without a word
-	after   time.Duration // before which this node does not act on the new ring
-	holding bool          // its word waits
+	lost    bool          // members left without announcing it
+	after   time.Duration // earliest time to act on the new ring
+	holding bool          // the sync message is being held back
 
-	// What the checker knows of it.
-	ring     messaging.RingID // of the last view
+	// State used by the checker.
+	ring     messaging.RingID // ring of the last view
 	members  []messaging.NodeID
-	ops      int              // ordered operations since that
-	ever     messaging.RingID // the last quorate one of this life
-	tracked  uint32           // the most that were expected before the start
-	moving   bool             // the transitional configuration was there
-	standing bool             // counted as quorate when last looked at, on the ring
+	ops      int              // ordered operations since that view
+	ever     messaging.RingID // the last quorate ring of this life
+	tracked  uint32           // highest expected votes before this start
+	moving   bool             // the transitional configuration has been delivered
+	standing bool             // the node was quorate on ring stood at the last check
 	stood    messaging.RingID
 }
 
@@ -91,7 +91,7 @@ func (b *ballots) act(as []quorum.Action) {
 	b.device.observe()
 }
 
-// order hands an operation to the ring once that takes it.
+// order queues an operation to be multicast when the ring has room.
 func (b *ballots) order(op operation) {
 	b.waiting = append(b.waiting, op)
 	b.pump()
@@ -137,7 +137,7 @@ func (b *ballots) transitional(a *totem.ConfChange) {
 	b.lost = b.lost || slices.ContainsFunc(a.Left, func(id messaging.NodeID) bool { return !slices.Contains(a.LeftClean, id) })
 }
 
-// regular decides when this node's word about itself may go out.
+// regular determines when this node may send its sync message.
 func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
 	b.lost = false
@@ -149,7 +149,8 @@ func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
 	return b.release()
 }
 
-// release gives the word if nothing keeps it any more, or tries again later.
+// release returns the sync message if nothing holds it back any longer. Otherwise it
+// schedules a retry.
 func (b *ballots) release() []cpg.Action {
 	if !b.holding || b.device.needs {
 		return nil
@@ -175,7 +176,7 @@ func (b *ballots) release() []cpg.Action {
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// send carries out actions of the groups outside of the ring's steps.
+// send executes group actions outside a step of the ring.
 func (b *ballots) send(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
 		b.n.step(ev)
@@ -203,7 +204,7 @@ func (b *ballots) synced(a *cpg.Synced) {
 	b.act(as)
 }
 
-// service carries out an ordered operation.
+// service applies an ordered operation.
 func (b *ballots) service(s *cpg.Service) {
 	var op operation
 	if err := json.Unmarshal(s.Body, &op); err != nil {
@@ -241,12 +242,12 @@ func (b *ballots) service(s *cpg.Service) {
 	b.act(as)
 }
 
-// quorate tells whether the node may act now.
+// quorate reports whether the node may act now.
 func (b *ballots) quorate() bool {
 	return b.core.Result().Quorate && !b.device.denied && b.lease.Valid(b.n.host.Now())
 }
 
-// ask lets an administrator ask for something.
+// ask simulates an administrator's request.
 func (b *ballots) ask() {
 	r := b.n.c.w.Rand()
 	n := len(b.n.c.nodes)

@@ -13,22 +13,22 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// lifeID names one life of a node, from start to crash.
+// lifeID identifies one incarnation of a node, from its start to its crash.
 type lifeID struct {
 	node messaging.NodeID
 	life int
 }
 
-// A stream is what a sender's messages are in order in: those of a
-// synchronisation overtake others, and small ones those of other flows.
+// A stream is a sequence of one sender's messages that must stay in order. Sync
+// messages overtake other messages, and small messages overtake those of other flows.
 type stream struct {
 	from lifeID
 	sync bool
 	flow uint64
 }
 
-// A stay is what one life saw in one regular configuration: the messages
-// before and after the transitional configuration that ended it.
+// A stay is what one life saw in one regular configuration: the messages before and
+// after the transitional configuration that ended it.
 type stay struct {
 	ring      messaging.RingID
 	number    int32
@@ -36,17 +36,17 @@ type stay struct {
 	regular   []msgID
 	trans     []msgID
 	inTrans   bool
-	synced    []messaging.NodeID // whose synchronisation came
-	transMemb []messaging.NodeID // who comes along, of the transitional
-	next      messaging.RingID   // the ring after it, if it came to that
+	synced    []messaging.NodeID // nodes whose sync message was delivered
+	transMemb []messaging.NodeID // members of the transitional configuration
+	next      messaging.RingID   // the following ring, if there was one
 }
 
-// history is all that one life saw.
+// history is everything that one life saw.
 type history struct {
 	id      lifeID
 	stays   []*stay
-	seen    []int32           // ring of each message by its number, plus 1; 0: not delivered
-	last    map[stream]uint64 // newest count from each sender
+	seen    []int32           // by message number: its ring number plus 1, or 0 if not delivered
+	last    map[stream]uint64 // highest message count delivered per stream
 	crashed bool
 }
 
@@ -57,37 +57,37 @@ func (h *history) stay() *stay {
 	return h.stays[len(h.stays)-1]
 }
 
-// A checker records what applications see and finds what they must not.
-// Faults found at once and those found at the end go into the same list.
+// A checker records what applications see and detects violations of the rules.
+// Violations found during the run and at its end go into the same list.
 type checker struct {
 	sent    []sent
 	lives   map[lifeID]*history
 	order   []lifeID
 	rings   map[messaging.RingID][]messaging.NodeID // regular configurations by id
-	names   []messaging.RingID                      // rings by their number here
+	names   []messaging.RingID                      // ring IDs by the checker's ring number
 	numbers map[messaging.RingID]int32
-	ringSeq map[messaging.NodeID]uint64 // newest ring of a node over all lives
-	// versions are those of the protocol that rings use.
+	ringSeq map[messaging.NodeID]uint64 // each node's newest ring, across all its lives
+	// versions holds the protocol version of each ring.
 	versions map[messaging.RingID]protocol.Version
-	// holdSync says that ordinary messages wait for the synchronisation.
+	// holdSync is true if ordinary messages must wait for the synchronization.
 	holdSync bool
 	faults   []string
 	spans    *spans
-	tables   map[messaging.RingID]uint64 // of process groups after a synchronisation
-	often    [numOften]uint64            // checks of the rules that are checked at each delivery
-	checks   map[string]uint64           // how often each rule had something to check
+	tables   map[messaging.RingID]uint64 // digest of the process groups after each synchronization
+	often    [numOften]uint64            // check counts of the per-delivery rules
+	checks   map[string]uint64           // how often each rule was checked
 }
 
-// sent is what is known of a submitted message.
+// sent describes a submitted message.
 type sent struct {
 	id   msgID
 	sync bool
 	flow uint64
 	sum  uint32
-	ring int32 // in which it was delivered, plus 1
+	ring int32 // number of the ring in which it was delivered, plus 1
 }
 
-// often are the rules that are checked at each delivery.
+// often enumerates the rules that are checked on every delivery.
 type often int
 
 const (
@@ -104,7 +104,7 @@ const (
 
 var oftenNames = [numOften]string{
 	"no creation", "no duplication", "fifo", "one ring for a message", "message in its configuration",
-	"sender is a member", "synchronisation first", "transitional sender comes along",
+	"sender is a member", "synchronization first", "sender is a transitional member",
 }
 
 const maxFaults = 10
@@ -117,7 +117,7 @@ func newChecker() *checker {
 	}
 }
 
-// expect records a fault of a rule unless ok.
+// expect records a violation of rule unless ok is true.
 func (k *checker) expect(rule string, ok bool, format string, args ...any) {
 	k.checks[rule]++
 	if !ok && len(k.faults) < maxFaults {
@@ -138,7 +138,8 @@ func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sent{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// saw gives the ring that a life has delivered a message in, plus 1.
+// saw returns the number of the ring in which this life delivered message m, plus 1, or
+// 0 if it did not.
 func (h *history) saw(m int) int32 {
 	if m >= len(h.seen) {
 		return 0
@@ -146,7 +147,7 @@ func (h *history) saw(m int) int32 {
 	return h.seen[m]
 }
 
-// number gives the number of a ring.
+// number returns the number of a ring.
 func (k *checker) number(r messaging.RingID) int32 {
 	n, ok := k.numbers[r]
 	if !ok {
@@ -157,15 +158,16 @@ func (k *checker) number(r messaging.RingID) int32 {
 	return n
 }
 
-// synced compares the tables of process groups where a synchronisation ends.
+// synced checks that all nodes have the same process groups at the end of a
+// synchronization.
 func (k *checker) synced(n messaging.NodeID, life int, ring messaging.RingID, table uint64) {
 	if other, ok := k.tables[ring]; ok {
-		k.expect("groups agree", other == table, "node %d life %d: its groups at the end of the synchronisation on ring %v are not the others'", n, life, ring)
+		k.expect("groups agree", other == table, "node %d life %d: its groups differ from the other nodes' after the synchronization on ring %v", n, life, ring)
 	}
 	k.tables[ring] = table
 }
 
-// delivered checks what can be checked at each delivery.
+// delivered checks the per-delivery rules.
 func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync, ok bool) {
 	rule := func(r often, ok bool, format string, args ...any) {
 		if k.often[r]++; !ok {
@@ -222,7 +224,7 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 		if sync {
 			s.synced = append(s.synced, id.node)
 		} else {
-			rule(syncFirst, slices.Contains(s.synced, id.node), "its sender's synchronisation did not come before")
+			rule(syncFirst, slices.Contains(s.synced, id.node), "delivered before its sender's sync message")
 		}
 	}
 	if !s.inTrans {
@@ -230,10 +232,10 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 		return
 	}
 	s.trans = append(s.trans, id)
-	rule(transSender, slices.Contains(s.transMemb, id.node), "transitional members do not hold its sender")
+	rule(transSender, slices.Contains(s.transMemb, id.node), "its sender is not a transitional member")
 }
 
-// counts gives how often each rule had something to check.
+// counts returns how often each rule was checked.
 func (k *checker) counts() map[string]uint64 {
 	for r, n := range k.often {
 		k.checks[oftenNames[r]] += n
@@ -242,8 +244,8 @@ func (k *checker) counts() map[string]uint64 {
 	return k.checks
 }
 
-// configured checks a configuration change by itself and against the node's
-// last one.
+// configured checks a configuration change, on its own and against the node's previous
+// one.
 func (k *checker) configured(n messaging.NodeID, life int, c *totem.ConfChange) {
 	h := k.lives[lifeID{n, life}]
 	s := h.stay()
@@ -276,7 +278,7 @@ func (k *checker) configured(n messaging.NodeID, life int, c *totem.ConfChange) 
 	h.stays = append(h.stays, &stay{ring: c.Ring, number: k.number(c.Ring), members: c.Members})
 }
 
-// finish checks the whole run: agreement between nodes needs all histories.
+// finish checks the agreement between nodes, which needs the complete histories.
 func (k *checker) finish() {
 	byRing := map[messaging.RingID][]lifeID{}
 	var rings []messaging.RingID
@@ -302,8 +304,8 @@ func (k *checker) finish() {
 	k.selfDelivery()
 }
 
-// comeAlong checks a transitional configuration against where its members
-// really came from.
+// comeAlong checks a transitional configuration against the rings that the next ring's
+// members really came from.
 func (k *checker) comeAlong(ring messaging.RingID, id lifeID, byRing map[messaging.RingID][]lifeID) {
 	s := k.at(id, ring)
 	if !k.closed(id, s) {
@@ -316,7 +318,7 @@ func (k *checker) comeAlong(ring messaging.RingID, id lifeID, byRing map[messagi
 	}
 }
 
-// before gives the configuration that a life was in before the given one.
+// before returns the configuration that a life was in before the given one.
 func (k *checker) before(id lifeID, ring messaging.RingID) (r messaging.RingID) {
 	for _, s := range k.lives[id].stays {
 		if s.ring == ring {
@@ -355,13 +357,13 @@ func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y lifeID) {
 	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
-// closed tells whether a life went on to the configuration after this stay.
+// closed reports whether a life installed the configuration that followed this stay.
 func (k *checker) closed(id lifeID, s *stay) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
-// selfDelivery: what a node sent in a configuration, and somebody delivered, it
-// has delivered itself when it is in a later configuration.
+// selfDelivery checks that if any node delivered a message, its sender did too before
+// it moved to the next configuration.
 func (k *checker) selfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]
@@ -374,11 +376,11 @@ func (k *checker) selfDelivery() {
 		if s == nil || !k.closed(sender.id, s) {
 			continue
 		}
-		k.expect("self delivery", sender.saw(m) != 0, "message %v on ring %v: somebody has it, its sender has not", from.id, ring)
+		k.expect("self delivery", sender.saw(m) != 0, "message %v on ring %v was delivered, but not to its sender", from.id, ring)
 	}
 }
 
-// everythingArrived checks that the living have delivered what they sent.
+// everythingArrived checks that all messages of surviving nodes were delivered.
 func (k *checker) everythingArrived() {
 	for m := range k.sent {
 		from := &k.sent[m]
@@ -401,7 +403,7 @@ func (k *checker) everythingArrived() {
 	}
 }
 
-// arrived gives the number of messages that anybody delivered.
+// arrived returns the number of messages that anybody delivered.
 func (k *checker) arrived() (n int) {
 	for m := range k.sent {
 		if k.sent[m].ring != 0 {
@@ -430,7 +432,7 @@ func minus(a, b []messaging.NodeID) []messaging.NodeID {
 	return out
 }
 
-// sameOrder tells whether the common elements stand in the same order.
+// sameOrder reports whether the common elements of a and b are in the same order.
 func sameOrder(a, b []msgID) bool {
 	if len(a) == len(b) && slices.Equal(a, b) {
 		return true

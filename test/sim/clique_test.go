@@ -17,8 +17,9 @@ import (
 // oneWay is a set of directions that are cut, by pairs of node indexes.
 type oneWay [][2]int
 
-// settle cuts directions of a ring that runs, with the real seals and link
-// layer, and gives the rings that it ends in.
+// settle cuts the directions in a running ring that uses the real encryption and link
+// layer. It returns the resulting rings and the number of ring changes in the second
+// minute.
 func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -59,9 +60,9 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 	return fmt.Sprint(all), len(c.check.rings) - before
 }
 
-// Row 5 of the corner cases: whichever directions of three nodes stop working,
-// the rings are the same whoever notices first, all on a ring hear each other,
-// and after a minute nothing moves any more.
+// For every combination of failed directions between three nodes, the resulting rings
+// must not depend on which node notices first. All members of a ring must hear each
+// other, and the rings must be stable after a minute.
 func TestOneWayLinksEndInTheSameRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
@@ -90,13 +91,12 @@ func TestOneWayLinksEndInTheSameRings(t *testing.T) {
 	}
 }
 
-// maxUnrest bounds the rings made in a minute by all nodes together while several
-// links work one way at once: there is no rest always then, but flapping is
-// damped.
+// maxUnrest limits the rings formed per minute while several links work in only one
+// direction. The rings do not always settle then, but backoff limits the churn.
 const maxUnrest = 12
 
-// With more nodes, and up to three directions cut: only nodes that hear each
-// other are on a ring, and what does not come to rest moves seldom.
+// With more nodes and up to three failed directions, a ring may contain only nodes that
+// hear each other, and rings that do not settle must change rarely.
 func TestPartialMeshesAreDamped(t *testing.T) {
 	count := 60
 	if testing.Short() {
@@ -121,12 +121,12 @@ func TestPartialMeshesAreDamped(t *testing.T) {
 			t.Errorf("seed %d, %d nodes, cut %v: %d rings in the second minute: %s", seed, nodes, o, changes, rings)
 		}
 	}
-	t.Logf("%d of %d do not come to rest altogether", restless, count)
+	t.Logf("%d of %d do not settle completely", restless, count)
 }
 
-// A pause of a node is its own matter: while it sleeps and after it wakes up, the
-// others stay together, whatever it thinks of them at first.
-func TestAPausedNodePartsNoOthers(t *testing.T) {
+// Pausing one node must never separate the other nodes, either during the pause or
+// after it.
+func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 	for _, timersFirst := range []bool{false, true} {
 		for seed := range uint64(30) {
 			c, _ := formedSealed(t, seed, 3)
@@ -145,7 +145,7 @@ func TestAPausedNodePartsNoOthers(t *testing.T) {
 			if !c.whole() {
 				t.Errorf("seed %d: after a pause of %v: %s", seed, pause, c.describe())
 			}
-			// What a pause of less than the detector's limit costs: nothing.
+			// A pause below the failure detector's limit must not cause a ring change.
 			if pause < c.link.Limit-2*c.link.Interval && len(c.check.rings) != rings {
 				t.Errorf("seed %d: a pause of %v cost %d rings", seed, pause, len(c.check.rings)-rings)
 			}
@@ -166,7 +166,7 @@ func TestAPausedNodePartsNoOthers(t *testing.T) {
 	}
 }
 
-// formedSealed makes a ring with the real seals and link layer.
+// formedSealed forms a ring that uses the real encryption and link layer.
 func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -182,9 +182,9 @@ func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration
 	return c, c.w.Now()
 }
 
-// A node without its clock: the machine was suspended, or its program stopped for
-// a while without anybody noticing. Its own timers run off at once.
-func TestASuspendedNodeAccusesNobody(t *testing.T) {
+// After a machine is suspended, its clock has jumped ahead and all its timers fire at
+// once. The node must not declare its peers dead.
+func TestSuspendedNodeReportsNoPeerDown(t *testing.T) {
 	c, _ := formedSealed(t, 1, 3)
 	c.w.Run(c.w.Now()+time.Second, nil)
 	n := c.nodes[1]
@@ -192,7 +192,7 @@ func TestASuspendedNodeAccusesNobody(t *testing.T) {
 	before := c.check.checks["links go down"]
 	n.host.Pause()
 	c.w.Run(c.w.Now()+500*time.Millisecond, nil)
-	// The clock that counts suspend has gone on by an hour meanwhile.
+	// The boot-time clock has advanced by an hour during the suspend.
 	n.host.SetClock(sim.Clock{Origin: time.Hour})
 	n.host.ResumeTimersFirst()
 	c.w.Run(c.w.Now()+5*time.Second, nil)

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// msgID names one submitted message: who, in which life, the how-manyth.
+// msgID identifies a submitted message by its sender, the sender's life and a counter.
 type msgID struct {
 	node  messaging.NodeID
 	life  int
@@ -26,8 +26,8 @@ type msgID struct {
 
 func (m msgID) String() string { return fmt.Sprintf("%d.%d#%d", m.node, m.life, m.count) }
 
-// A body is a head that names the message, and contents: filler, or a message
-// of the process groups.
+// A message body is a header that identifies the message, followed by filler or a
+// process group message.
 const bodyHead = 4 + 4 + 8 + 1 + 4
 
 func makeBody(id msgID, number int, sync bool, contents []byte) []byte {
@@ -42,7 +42,8 @@ func makeBody(id msgID, number int, sync bool, contents []byte) []byte {
 	return append(b, contents...)
 }
 
-// filler gives bytes of which none can stand in for another.
+// filler returns pseudo-random bytes that depend on id, so that misplaced data is
+// detected.
 func filler(id msgID, size int) []byte {
 	b := make([]byte, (max(size, 0)+7)/8*8)
 	x := uint64(id.node)*0x9e3779b97f4a7c15 ^ id.count ^ uint64(id.life)<<32
@@ -53,7 +54,7 @@ func filler(id msgID, size int) []byte {
 	return b[:max(size, 0)]
 }
 
-// readBody gives the head that makeBody wrote.
+// readBody decodes the header written by makeBody.
 func readBody(b []byte) (id msgID, number int, sync, ok bool) {
 	if len(b) < bodyHead {
 		return id, 0, false, false
@@ -74,11 +75,11 @@ type node struct {
 	core  *totem.Core
 	life  int
 	disk  uint64 // persisted ring sequence
-	// tracked are the highest expected votes, on the disk.
+	// tracked is the highest expected votes, as stored on disk.
 	tracked  uint32
-	highest  uint32        // that the node ever expected, as long as the disk lasts
-	resuming bool          // it does what waited during a pause
-	wall     time.Duration // how far its calendar jumped
+	highest  uint32        // highest expected votes since the disk was last lost
+	resuming bool          // the node is processing events queued during a pause
+	wall     time.Duration // offset of the node's wall clock
 	// diskFree is when the last write ends.
 	diskFree time.Duration
 	count    uint64 // messages submitted in this life
@@ -86,20 +87,20 @@ type node struct {
 	left     bool
 
 	state  totem.State
-	since  time.Duration // of the last regular configuration
+	since  time.Duration // time of the last regular configuration
 	synced map[messaging.NodeID]bool
 	ring   messaging.RingID
 	membs  []messaging.NodeID
-	down   []bool // suspicions told
+	down   []bool // per peer: a suspicion has been reported
 
 	history *history
 	digests []uint64
-	writes  uint64 // of the ring number, in this life
+	writes  uint64 // ring number writes in this life
 	tape    *tape.Tape
-	groups  *groups     // nil: the application is a simple one
-	wire    *sealedWire // nil: packets travel in the clear
-	ports   int         // links that the node has
-	vital   bool        // what the present step sends had better not be lost
+	groups  *groups     // nil unless the application uses process groups
+	wire    *sealedWire // nil if packets are not encrypted
+	ports   int         // number of links
+	vital   bool        // the current step's packets should be sent on all links
 }
 
 // A cluster is N nodes on one network.
@@ -111,9 +112,9 @@ type cluster struct {
 	cfg   totem.Config
 	trace func(format string, args ...any)
 	acts  uint64
-	// garble is until when states of the groups may be damaged.
+	// garble is the time until which sync messages may be corrupted.
 	garble time.Duration
-	// settled is how long it took to one ring after the faults.
+	// settled is how long it took to form one ring after the faults ended.
 	settled time.Duration
 	// maxSteps bounds the events of the run.
 	maxSteps uint64
@@ -121,12 +122,12 @@ type cluster struct {
 	diskDelay time.Duration
 	cover     *coverage
 	watch     watcher
-	// record gives each node a recorder, grouped an application with process
-	// groups, sealed seals and a link layer.
+	// record gives each node a recorder, grouped gives it process groups, and sealed
+	// gives it encryption and a link layer.
 	record, grouped, sealed bool
-	link                    link.Config // with seals
-	lateLinks               bool        // nodes take up their last link after a while
-	options                 *options    // of the quorum, with process groups
+	link                    link.Config // used if sealed is set
+	lateLinks               bool        // nodes bring up their last link after a delay
+	options                 *options    // quorum options, if grouped is set
 	truth                   *truth
 	arbiter                 *arbiter // nil: no device
 	digests                 bool     // keep the digest of each step
@@ -148,7 +149,7 @@ func newCluster(seed uint64, n int, cfg totem.Config) *cluster {
 	return c
 }
 
-// start boots a node. Without its disk it goes by the clock.
+// start boots a node. If its disk was lost, it derives its ring number from the clock.
 func (n *node) start(lostDisk bool) {
 	n.life++
 	n.count = 0
@@ -178,7 +179,7 @@ func (n *node) start(lostDisk bool) {
 	if n.c.grouped {
 		n.groups = newGroups(n)
 	}
-	var links *tape.Links // a tape has all cores before the first event
+	var links *tape.Links // all cores must be on the tape before the first event
 	if n.c.sealed {
 		links = newLinks(n)
 	}
@@ -221,10 +222,11 @@ func (n *node) submit(size int) bool {
 	return true
 }
 
-// flows is how many flows a node's messages belong to, with that of none.
+// flows is the number of flows that a node uses, including flow 0.
 const flows = 4
 
-// message makes a submission the next message.
+// message adds the next message header to a submission and registers it with the
+// checker.
 func (n *node) message(ev *totem.Submit) *totem.Submit {
 	n.count++
 	id := msgID{n.id, n.life, n.count}
@@ -233,11 +235,11 @@ func (n *node) message(ev *totem.Submit) *totem.Submit {
 	return ev
 }
 
-// maxActions bounds what one step may lead to: a send window, a queue of
-// deliveries, the copies of a recovery.
+// maxActions limits the actions of one step. It allows for a send window, a queue of
+// deliveries and the retransmissions of a recovery.
 const maxActions = 3 * 16384
 
-// step runs the core and carries its actions out in order.
+// step runs the core and executes its actions in order.
 func (n *node) step(ev totem.Event) {
 	c := n.c
 	if c.trace != nil {
@@ -253,7 +255,7 @@ func (n *node) step(ev totem.Event) {
 		n.digests = append(n.digests, n.core.Digest())
 	}
 	c.check.expect("bounded work", len(actions) <= maxActions, "node %d: %d actions of %T", n.id, len(actions), ev)
-	var later []totem.Event // what the application answers, after this step
+	var later []totem.Event // the application's responses, fed in after this step
 	for _, a := range actions {
 		c.acts++
 		if c.trace != nil {
@@ -303,8 +305,8 @@ func (n *node) step(ev totem.Event) {
 	}
 }
 
-// persist writes to the disk, which takes a while; a crash loses what is under
-// way. Writes end in the order in which they were asked for.
+// persist simulates a disk write, which takes time and is lost in a crash. Writes
+// complete in the order in which they were requested.
 func (n *node) persist(seq uint64) {
 	n.writes++
 	n.diskFree = max(n.diskFree, n.c.w.Now()) + n.c.w.Between(0, n.c.diskDelay)
@@ -327,7 +329,7 @@ func (n *node) transmit(a *totem.Send) {
 	}
 }
 
-// configured starts the synchronisation of the application.
+// configured starts the application's synchronization.
 func (n *node) configured(a *totem.ConfChange) []totem.Event {
 	n.since = n.c.w.Now()
 	n.ring, n.membs = a.Ring, a.Members
@@ -341,7 +343,7 @@ func (n *node) configured(a *totem.ConfChange) []totem.Event {
 	return []totem.Event{n.message(&totem.Submit{Sync: true, Body: filler(msgID{}, 20)})}
 }
 
-// deliver checks a message; the last one of a synchronisation ends it.
+// deliver checks a delivered message. The last sync message ends the synchronization.
 func (n *node) deliver(a *totem.Deliver) []totem.Event {
 	id, number, sync, ok := readBody(a.Body)
 	n.c.check.delivered(n.history, a, id, number, sync, ok)
@@ -359,7 +361,7 @@ func (n *node) deliver(a *totem.Deliver) []totem.Event {
 	return []totem.Event{&totem.SyncDone{}}
 }
 
-// whole tells whether all nodes that run are on one ring of just them.
+// whole reports whether all running nodes, and only those, are on one ring.
 func (c *cluster) whole() bool {
 	var first *node
 	up := 0

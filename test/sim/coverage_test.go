@@ -10,9 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// coverage counts what a run came across: why nodes gathered and from where,
-// what came in which state, which fault struck a node in which state. What never
-// happened was not tested.
+// coverage counts what a run exercised: the reasons for gathering, and the events and
+// faults that occurred in each protocol state.
 type coverage struct {
 	counts  map[string]uint64
 	packets [5][8]uint64 // by state and type
@@ -35,7 +34,7 @@ func (c *coverage) add(o *coverage) {
 	}
 }
 
-// words without the numbers in them.
+// class removes the node IDs from a gather reason.
 func class(why string) string {
 	for _, p := range []string{"join from", "leave of", "merge detect from", "links to"} {
 		if strings.HasPrefix(why, p) {
@@ -75,7 +74,7 @@ var packetNames = [8]string{"nothing", "token", "mcast", "merge detect", "join",
 
 func (c *coverage) fault(name string, s totem.State) { c.counts["fault "+name+" in "+s.String()]++ }
 
-// demanded lists what a long run must have come across.
+// demanded lists what a long run must have exercised.
 func demanded() []string {
 	var out []string
 	states := []totem.State{totem.Operational, totem.Gather, totem.Commit, totem.Recovery}

@@ -17,15 +17,15 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// groups is the application of a node in seeds that have process groups: the
-// real core of messaging/cpg with clients that join, leave and talk.
+// groups is a node's application in seeds with process groups: the real core of
+// messaging/cpg, with clients that join, leave and send.
 type groups struct {
 	n       *node
 	core    *tape.Groups
 	votes   *ballots
-	next    uint64                          // client
-	clients map[uint64][]messaging.MemberID // the last members each was told of
-	left    map[uint64]bool                 // asked to leave
+	next    uint64                          // the most recent client ID
+	clients map[uint64][]messaging.MemberID // each client's last member list
+	left    map[uint64]bool                 // clients that have asked to leave
 	table   map[messaging.MemberID]messaging.Reason
 }
 
@@ -40,7 +40,7 @@ func newGroups(n *node) *groups {
 	return g
 }
 
-// work lets a client do something, if the engine would take it now.
+// work makes a client join, leave or send, if the engine would accept that now.
 func (g *groups) work(size int) {
 	n := g.n
 	if g.core.Syncing() || !n.core.Room(size+100) {
@@ -83,7 +83,7 @@ func (g *groups) transitional(a *totem.ConfChange) {
 
 func (g *groups) regular(a *totem.ConfChange) []totem.Event {
 	round := g.core.Regular(a.Ring, a.Members)
-	out := g.act(round[:len(round)-1]) // the last is this node's word
+	out := g.act(round[:len(round)-1]) // the last action is this node's sync message
 	return append(out, g.act(g.votes.regular(a))...)
 }
 
@@ -100,7 +100,7 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 		case *cpg.Deliver:
 			g.event(a)
 		case *cpg.Synced:
-			k.expect("synchronisation completes", a.Ring == n.ring, "node %d: %v on %v", n.id, a.Ring, n.ring)
+			k.expect("synchronization completes", a.Ring == n.ring, "node %d: %v on %v", n.id, a.Ring, n.ring)
 			g.votes.synced(a)
 		case *cpg.Service:
 			g.votes.service(a)
@@ -116,7 +116,7 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 	return out
 }
 
-// garble gives until when states may be damaged, 0 for never.
+// garble returns the time until which sync messages may be corrupted, or 0.
 func (s *scenario) garble() time.Duration {
 	if s.seed%3 == 1 {
 		return s.chaos
@@ -124,8 +124,8 @@ func (s *scenario) garble() time.Duration {
 	return 0
 }
 
-// garbled gives what a node submits to the groups; in some seeds its state is damaged
-// on the way out now and then, as long as faults rage.
+// garbled returns the body to submit. In some seeds, it occasionally corrupts a sync
+// message during the fault phase.
 func (n *node) garbled(a *cpg.Submit) []byte {
 	if a.Sync && n.c.w.Now() < n.c.garble && garbles(n.ring, n.id) {
 		return a.Body[:len(a.Body)-1]
@@ -133,15 +133,15 @@ func (n *node) garbled(a *cpg.Submit) []byte {
 	return a.Body
 }
 
-// garbles tells whether a node's state for a ring may be damaged.
+// garbles reports whether a node's sync message for a ring may be corrupted.
 func garbles(ring messaging.RingID, id messaging.NodeID) bool {
 	return (ring.Seq/4+uint64(id))%5 == 0
 }
 
-// refuse parts from a member whose state is none, as the engine does.
+// refuse excludes a member whose sync message is invalid, as the engine does.
 func (g *groups) refuse(a *cpg.Refused) totem.Event {
 	k, n := g.n.c.check, g.n
-	k.expect("only a damaged state is refused", n.c.garble > 0 && garbles(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
+	k.expect("only corrupt sync messages are refused", n.c.garble > 0 && garbles(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
 	if a.Node != n.id {
 		return &totem.Exclude{Nodes: []messaging.NodeID{a.Node}}
 	}
@@ -155,7 +155,7 @@ func (g *groups) refuse(a *cpg.Refused) totem.Event {
 	return &totem.Exclude{Nodes: n.membs}
 }
 
-// digest stands for the tables of all groups.
+// digest returns a hash of all groups and their members.
 func (g *groups) digest() uint64 {
 	h := fnv.New64a()
 	all := g.core.Groups()
@@ -165,7 +165,7 @@ func (g *groups) digest() uint64 {
 	return h.Sum64()
 }
 
-// event checks what a client is told.
+// event checks an event delivered to a client.
 func (g *groups) event(d *cpg.Deliver) {
 	k, n := g.n.c.check, g.n
 	have := g.clients[d.Client]
@@ -211,7 +211,7 @@ func compareMembers(a, b messaging.MemberID) int {
 // spans compares what clients saw between the same two views of a group.
 type spans struct {
 	now  map[messaging.MemberID]*span
-	seen map[string]string // from view and to view: messages
+	seen map[string]string // the messages seen between each pair of views
 }
 
 type span struct {
@@ -230,12 +230,12 @@ func (s *spans) add(n *node, client uint64, text string) {
 
 func (s *spans) view(k *checker, n *node, client uint64, ev *messaging.ConfigChange) {
 	id := messaging.MemberID{Node: n.id, Client: client}
-	// A view is named by its ring and members; the same two after each other
-	// within one ring happen when somebody joins and leaves again.
+	// A view is identified by its ring and members. The same view can recur within one
+	// ring when a client joins and leaves again.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
-		// Nodes that part and meet again have the same members then, but see
-		// each other leave and join.
+		// Nodes that separate and merge again have the same members, but see each other
+		// leave and join.
 		key := fmt.Sprint(sp.from, " to ", name, ev.Joined, ev.Left)
 		got := sp.msgs.String()
 		if want, ok := s.seen[key]; ok {

@@ -14,23 +14,24 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A cabling is what a seed with several links chooses.
+// A cabling is the link configuration of a seed with several links.
 type cabling struct {
-	ports    []int // how many links each node has: the first ones
+	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
-	// late lets a node take up its last link some time after it has started.
+	// late makes each node bring up its last link some time after it starts.
 	late bool
 }
 
-// onlyLinks gives all seeds several links, by QUORATE_SIM_LINKS.
+// onlyLinks gives every seed several links. It is set by QUORATE_SIM_LINKS.
 var onlyLinks = os.Getenv("QUORATE_SIM_LINKS") != ""
 
-// maxCabled bounds the nodes of such a seed: each two of them send each other
-// heartbeats on each link.
+// maxCabled limits the number of nodes in such a seed, because every pair exchanges
+// heartbeats on every link.
 const maxCabled = 6
 
-// drawCabling picks the links of a seed; nil: one, as most have.
+// drawCabling picks the links of a seed. It returns nil for a single link, which most
+// seeds have.
 func drawCabling(seed uint64, nodes int) *cabling {
 	r := sim.New(seed ^ 0x11_2c_ab_1e).Rand()
 	if r.IntN(8) != 0 && !onlyLinks || nodes == 1 || nodes > maxCabled {
@@ -58,15 +59,15 @@ func (b *cabling) String() string {
 	return fmt.Sprintf("links %v mode %d priorities %v late %v", b.ports, b.mode, b.priority[:slices.Max(b.ports)], b.late)
 }
 
-// config gives the link layer what the seed chose.
+// config applies the cabling to the scenario's link configuration.
 func (b *cabling) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
-	// Messages that were lost with a link are no reason to leave the ring.
+	// Messages lost with a link must not make a node leave the ring.
 	s.cfg.FailToReceive = totem.DefaultConfig(1, s.nodes).FailToReceive
 }
 
-// connect lays the links of a cluster.
+// connect creates the links of a cluster.
 func (b *cabling) connect(c *cluster) {
 	c.lay(slices.Max(b.ports))
 	for i, n := range c.nodes {
@@ -74,15 +75,15 @@ func (b *cabling) connect(c *cluster) {
 	}
 }
 
-// A wiring is the networks of all links. What it is told holds for each of them;
-// the one that is embedded is link 0's.
+// A wiring holds the networks of all links. Its methods apply to all of them. The
+// embedded network is that of link 0.
 type wiring struct {
 	*sim.Network
 	c     *cluster
 	links []*sim.Network
 	ways  map[way]*state
-	limit time.Duration // see spared
-	spare bool          // only faults that leave each two nodes a good link
+	limit time.Duration // how long a link must be loss-free to count as good
+	spare bool          // inject only faults that leave every pair a good link
 }
 
 // A way is one direction between two nodes on a link.
@@ -90,13 +91,13 @@ type way struct{ link, from, to int }
 
 func (w way) back() way { return way{w.link, w.to, w.from} }
 
-// state is that of a way.
+// state is the loss state of a way.
 type state struct {
 	loss  float64
-	since time.Duration // that it loses nothing
+	since time.Duration // when the loss ended
 }
 
-// lay makes the networks of so many links.
+// lay creates the networks for the given number of links.
 func (c *cluster) lay(links int) {
 	hosts := make([]*sim.Host, len(c.nodes))
 	for i, n := range c.nodes {
@@ -123,7 +124,7 @@ func (c *cluster) lay(links int) {
 	c.net.Network = c.net.links[0]
 }
 
-// SetFaults says how all links treat packets.
+// SetFaults sets the packet faults of all links.
 func (w *wiring) SetFaults(f sim.Faults) {
 	for _, n := range w.links {
 		n.SetFaults(f)
@@ -137,7 +138,7 @@ func (w *wiring) Cut(from, to int, closed bool) {
 	}
 }
 
-// Partition lets hosts talk only within their side.
+// Partition lets hosts communicate only within their side.
 func (w *wiring) Partition(side []int) {
 	for _, n := range w.links {
 		n.Partition(side)
@@ -151,13 +152,13 @@ func (w *wiring) Heal() {
 	}
 }
 
-// mend ends all faults of single links.
-func (w *wiring) mend() { clear(w.ways) }
+// clearLinkFaults ends all faults of individual links.
+func (w *wiring) clearLinkFaults() { clear(w.ways) }
 
 // common is how many links two nodes share.
 func (w *wiring) common(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
 
-// good tells whether a link has lost nothing in both directions for a link's limit.
+// good reports whether a link has been loss-free in both directions for w.limit.
 func (w *wiring) good(y way) bool {
 	for _, d := range []way{y, y.back()} {
 		if s := w.ways[d]; s != nil && (s.loss > 0 || w.c.w.Now()-s.since < w.limit) {
@@ -167,7 +168,7 @@ func (w *wiring) good(y way) bool {
 	return true
 }
 
-// spared tells whether the nodes at both ends of a way have another good link.
+// spared reports whether the nodes at both ends of a way have another good link.
 func (w *wiring) spared(y way) bool {
 	for l := range w.common(y.from, y.to) {
 		if l != y.link && w.good(way{l, y.from, y.to}) {
@@ -177,8 +178,8 @@ func (w *wiring) spared(y way) bool {
 	return false
 }
 
-// fail lets some ways of a link lose packets for a while, unless one of them does
-// already or has to be spared.
+// fail makes some ways of a link lose packets for d. It does nothing if one of them is
+// already lossy or must be spared.
 func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	if slices.ContainsFunc(ways, func(y way) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.spared(y) }) {
 		return
@@ -199,7 +200,7 @@ func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	})
 }
 
-// of gives the ways of a link: all, those of a node, or those of a pair.
+// of returns the ways of a link: all, those of a node, or those of a pair.
 func (w *wiring) of(l int, node, peer *node) (out []way) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
@@ -211,11 +212,11 @@ func (w *wiring) of(l int, node, peer *node) (out []way) {
 	return out
 }
 
-// linkFaults strike single links.
+// linkFaults are the faults that affect individual links.
 var linkFaults = []string{"link_cut", "link_one_way", "link_lossy", "link_flap", "links_in_turn"}
 
-// plagueLinks plays faults of links until a time.
-func (s *scenario) plagueLinks(c *cluster, until time.Duration) {
+// injectLinkFaults injects link faults until the given time.
+func (s *scenario) injectLinkFaults(c *cluster, until time.Duration) {
 	c.w.After(c.w.Between(0, s.cfg.Token), func() {
 		if c.w.Now() >= until {
 			return
@@ -225,12 +226,12 @@ func (s *scenario) plagueLinks(c *cluster, until time.Duration) {
 		if n.host.Up() {
 			c.cover.fault(name, n.state)
 		}
-		s.strikeLink(c, name, n, until)
-		s.plagueLinks(c, until)
+		s.injectLinkFault(c, name, n, until)
+		s.injectLinkFaults(c, until)
 	})
 }
 
-func (s *scenario) strikeLink(c *cluster, name string, n *node, until time.Duration) {
+func (s *scenario) injectLinkFault(c *cluster, name string, n *node, until time.Duration) {
 	r := c.w.Rand()
 	l, peer := r.IntN(n.ports), c.nodes[r.IntN(len(c.nodes))]
 	d := c.w.Between(s.cfg.Token/10, 3*s.cfg.Token)
@@ -262,8 +263,7 @@ func (s *scenario) strikeLink(c *cluster, name string, n *node, until time.Durat
 	}
 }
 
-// flapLink lets ways fail again and again, near the times by which links are
-// judged.
+// flapLink makes ways fail repeatedly, with periods close to the link layer's timeouts.
 func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Duration) {
 	if times == 0 || c.w.Now() >= until {
 		return
@@ -273,22 +273,22 @@ func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Durati
 	c.w.After(d+c.w.Between(c.link.Tick(), 2*c.link.Limit), func() { s.flapLink(c, ways, times-1, until) })
 }
 
-// wear lets links fail in a ring that is whole, but leaves each two nodes one that
-// has been good for a while. The ring stays.
+// wear injects link faults into a complete ring, but leaves every pair of nodes a link
+// that has been good for a while. The ring must not change.
 func (s *scenario) wear(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)
-	for _, n := range c.nodes { // as a reload does, with the limits of the links
+	for _, n := range c.nodes { // restore the timers that match the link limits
 		n.step(&totem.Reconfigure{Config: s.cfg})
 	}
-	c.net.mend()
+	c.net.clearLinkFaults()
 	c.w.Run(c.w.Now()+3*s.cfg.Token, c.failed)
-	if !c.w.Run(c.w.Now()+s.patience(), func() bool { return c.failed() || c.whole() }) || c.failed() {
+	if !c.w.Run(c.w.Now()+s.settleTimeout(), func() bool { return c.failed() || c.whole() }) || c.failed() {
 		return
 	}
 	ring, until := c.nodes[0].ring, c.w.Now()+s.cfg.Token*time.Duration(5+c.w.Rand().IntN(20))
 	c.net.limit, c.net.spare = c.link.Limit, true
-	s.plagueLinks(c, until)
+	s.injectLinkFaults(c, until)
 	for c.w.Now() < until && c.nodes[0].ring == ring && !c.failed() {
 		n := c.nodes[c.w.Rand().IntN(len(c.nodes))]
 		if n.groups != nil {
@@ -300,5 +300,5 @@ func (s *scenario) wear(c *cluster) {
 	}
 	c.w.Run(c.w.Now()+s.cfg.Token, c.failed)
 	c.check.expect("links keep the ring", c.whole() && c.nodes[0].ring == ring, "it was %v: %s", ring, c.describe())
-	c.net.mend()
+	c.net.clearLinkFaults()
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// lossyRun is what became of some rings while packets got lost.
+// lossyRun is the result of running several rings with packet loss.
 type lossyRun struct {
-	delivered, sentAgain float64 // messages to, and tokens of, node 1, a second
-	rings                uint64  // that it installed
-	whole                float64 // the part of the time in which all were on one ring
+	delivered, sentAgain float64 // node 1's deliveries and token retransmissions per second
+	rings                uint64  // rings that node 1 installed
+	whole                float64 // fraction of the time with all nodes on one ring
 }
 
-// underLoss lets rings of n nodes, with seals and links, send 50 small messages a
-// second each while packets get lost.
+// underLoss runs rings of n nodes, with encryption and link monitoring, under packet
+// loss. Each node sends 50 small messages per second.
 func underLoss(t *testing.T, n int, loss float64) lossyRun {
 	t.Helper()
 	const seeds, lasts, pace = 3, 30 * time.Second, 20 * time.Millisecond
@@ -60,13 +60,12 @@ func underLoss(t *testing.T, n int, loss float64) lossyRun {
 	return run
 }
 
-// A ring holds while a third of all packets get lost, and messages pass while half
-// of them do.
+// A ring must survive 30% packet loss, and must still deliver messages at 50%.
 func TestLossSlowsTheRingAndDoesNotEndIt(t *testing.T) {
 	for _, c := range []struct {
 		nodes, percent int
-		rings          uint64  // at most
-		delivered      float64 // of what is sent, at least
+		rings          uint64  // maximum number of ring changes
+		delivered      float64 // minimum fraction of the sent messages
 	}{
 		{3, 0, 0, 0.99},
 		{3, 5, 0, 0.99},

@@ -17,39 +17,39 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// options is the quorum section of the configuration that a seed plays with, and
-// what its documentation promises.
+// options is the quorum configuration of a seed, together with the guarantees
+// documented for it.
 type options struct {
 	name    string
-	cfg     quorum.Config // without the node
-	weights []uint32      // votes of the nodes; nil: one each
+	cfg     quorum.Config // without Self
+	weights []uint32      // votes of each node; nil means one each
 	lease   time.Duration
-	// algorithm is that of the arbitration server, where there is a device.
+	// algorithm is the arbitration server's algorithm, if there is a device.
 	algorithm qnet.Algorithm
 	tie       qnet.TieBreaker
-	// admin is what an administrator asks for at run time, "" for nothing.
+	// admin is the kind of request that an administrator makes at run time, or "".
 	admin string
-	// static tells that any two quorate memberships of the whole run share a
-	// node: votes and expected votes stay, and nothing but them counts.
+	// static means that any two quorate memberships of the run must share a node,
+	// because only fixed votes decide.
 	static bool
-	// mayBreak tells that the documentation allows two quorate sides: two_node
-	// (fencing decides), last_man_standing without wait_for_all, a device whose
-	// master wins, and an administrator who lowers the expected votes.
+	// mayBreak means that the documentation allows two quorate partitions. That applies
+	// to two_node, last_man_standing without wait_for_all, master_wins, and an
+	// administrator who lowers the expected votes.
 	mayBreak bool
 }
 
-// maxDriftWithLease bounds the clocks where there is a lease, in parts of a
-// million: the margin of the lease is for rates that differ by less than 1/64.
+// maxDriftWithLease limits clock drift in seeds with a lease, in parts per million. The
+// lease's margin allows for rates that differ by less than 1/64.
 const maxDriftWithLease = 7000
 
-// optionKinds are the sections that seeds draw from.
+// optionKinds lists the quorum configurations that seeds choose from.
 var optionKinds = []string{
 	"plain", "votes", "two_node", "auto_tie_breaker", "last_man_standing", "last_man_standing auto_tie_breaker", "allow_downscale",
 	"expected_votes_tracking", "device ffsplit", "device lms", "administrator raise", "administrator lower", "administrator votes", "administrator cancel",
 }
 
-// onlyOptions is what all seeds play, by QUORATE_SIM_QUORUM; with "+lease" at its
-// end there is a lease, too.
+// onlyOptions forces one kind for all seeds. It is set by QUORATE_SIM_QUORUM, and the
+// suffix "+lease" adds a lease.
 var onlyOptions = os.Getenv("QUORATE_SIM_QUORUM")
 
 // drawOptions picks the options of a seed.
@@ -148,9 +148,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// expectLess expects one vote less than there are: what is expected grows when all
-// are there. With an odd number of nodes a majority of one less is a majority of
-// all.
+// expectLess configures one expected vote fewer than there are nodes, so that the value
+// grows once all are present. That is safe for an odd number of nodes n, where a
+// majority of n-1 is also a majority of n.
 func (o *options) expectLess(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
@@ -179,7 +179,7 @@ func (o *options) administrator(asks string) {
 	}
 }
 
-// of gives a node's own section.
+// of returns the quorum configuration of one node.
 func (o *options) of(id messaging.NodeID) quorum.Config {
 	cfg := o.cfg
 	cfg.Self = id
@@ -189,7 +189,7 @@ func (o *options) of(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// breaker gives the node that breaks ties after a quorate view of these members.
+// breaker returns the node that breaks ties after a quorate view of these members.
 func (o *options) breaker(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// packetCount is how many packets each of these tests tries.
+// packetCount returns how many packets each of these tests tries.
 func packetCount() int {
 	if testing.Short() {
 		return 30_000
@@ -24,8 +24,8 @@ func packetCount() int {
 	return 1_000_000
 }
 
-// capture runs a ring with traffic for a while and gives the packets that came
-// to node 1, and those that were lost on their way to it.
+// capture runs a ring with traffic and returns the packets to node 1 that were
+// delivered and those that were dropped.
 func capture(t *testing.T, c *cluster) (came, lost [][]byte) {
 	t.Helper()
 	c.net.Drop = func(_, to int, packet []byte) bool {
@@ -53,7 +53,7 @@ func capture(t *testing.T, c *cluster) (came, lost [][]byte) {
 	return came, lost
 }
 
-// mutate changes a packet so that it differs.
+// mutate returns a modified copy of packet.
 func mutate(r *rand.Rand, packet []byte) []byte {
 	for {
 		b := bytes.Clone(packet)
@@ -79,11 +79,11 @@ func mutate(r *rand.Rand, packet []byte) []byte {
 	}
 }
 
-// refuses hands a packet to a node's guard and demands that it is refused.
+// refuses passes a packet to a node's guard and requires it to be rejected.
 func refuses(t *testing.T, n *node, packet []byte, why string) {
 	t.Helper()
 	if o, err := n.wire.guard.Open(nil, n.host.Now(), netip.Addr{}, packet); err == nil {
-		t.Fatalf("%s was taken: from %d, kind %v", why, o.From, o.Kind)
+		t.Fatalf("%s was accepted: from %d, kind %v", why, o.From, o.Kind)
 	}
 	n.wire.receive(0, packet)
 }
@@ -106,7 +106,7 @@ func TestAMillionMutatedPacketsChangeNothing(t *testing.T) {
 			t.Errorf("the link's state has changed: %+v, was %+v", s, heard[i])
 		}
 	}
-	// And the true packets are still good.
+	// The genuine packets must still be accepted.
 	taken := 0
 	for _, p := range lost {
 		if _, err := n.wire.guard.Open(nil, n.host.Now(), netip.Addr{}, p); err == nil {
@@ -114,7 +114,7 @@ func TestAMillionMutatedPacketsChangeNothing(t *testing.T) {
 		}
 	}
 	if taken < len(lost)/2 {
-		t.Errorf("of %d true packets that were lost before %d are taken", len(lost), taken)
+		t.Errorf("of %d genuine packets that had been dropped, only %d are accepted", len(lost), taken)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestAMillionReplaysAreRefused(t *testing.T) {
 		}
 	}
 	replay(packetCount()/2, "a replay")
-	// The sender restarts: what its former life sent is as worthless.
+	// After the sender restarts, packets from its previous run must be rejected too.
 	c.nodes[1].crash()
 	c.nodes[1].start(false)
 	c.w.Run(c.w.Now()+5*time.Second, nil)
@@ -140,7 +140,7 @@ func TestAMillionReplaysAreRefused(t *testing.T) {
 		t.Fatal(c.describe())
 	}
 	replay(packetCount()/4, "a replay after the sender's restart")
-	// So does the receiver, which remembers nothing.
+	// The same must hold after the receiver restarts and loses its state.
 	n.crash()
 	n.start(false)
 	for i := range packetCount() / 8 {
@@ -154,9 +154,9 @@ func TestAMillionReplaysAreRefused(t *testing.T) {
 	done(t, c)
 }
 
-// Packets that pass the seal come from a member, which may be a broken one: they
-// may upset the ring, but never end the program nor let it grow.
-func TestAMillionBrokenMembersPacketsNeitherPanicNorGrow(t *testing.T) {
+// An authenticated packet may come from a faulty member. It may disrupt the ring, but
+// must not cause a panic or unbounded growth.
+func TestFaultyMemberPacketsCauseNoPanicOrGrowth(t *testing.T) {
 	var states [][]byte
 	var packets [][]byte
 	for seed := range uint64(12) {
@@ -197,8 +197,8 @@ func TestAMillionBrokenMembersPacketsNeitherPanicNorGrow(t *testing.T) {
 		for range 500 {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
-				// The head mostly stays, and often the ring is the node's own, so
-				// that what is behind it is looked at.
+				// The header usually stays intact, and the ring ID is often set to the
+				// node's own, so that the rest of the packet is processed.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {

@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Rounds of partitions of a seed whose quorum remembers what was.
+// partings is the number of partitions for a seed whose quorum depends on history.
 const partings = 3
 
-// part lets the network be parted for long, and everybody be settled: once, or
-// where the votes depend on what was before, some times in different ways.
+// part partitions the network for long enough that all nodes settle. If quorum depends
+// on history, it does so several times with different partitions.
 func (s *scenario) part(c *cluster) {
 	c.w.Run(c.w.Now()+2*time.Second, func() bool { return c.failed() || c.whole() })
 	rounds := 1
@@ -21,8 +21,7 @@ func (s *scenario) part(c *cluster) {
 		rounds = partings
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
-		// All are alone for a moment, and those who meet again have not lost each
-		// other by that.
+		// Isolate all nodes briefly, so that the following merges lose no members.
 		alone := make([]int, len(c.nodes))
 		for i := range alone {
 			alone[i] = i
@@ -64,7 +63,7 @@ func (s *scenario) partOnce(c *cluster) {
 	}
 }
 
-// ringOf tells whether these nodes are one ring and have counted its votes.
+// ringOf reports whether these nodes form one ring and have counted its votes.
 func (c *cluster) ringOf(side []*node) bool {
 	for _, n := range side {
 		if n.state != totem.Operational || n.ring != side[0].ring || len(n.membs) != len(side) || n.groups.votes.ring != n.ring {

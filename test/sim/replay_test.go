@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// recording is what a node has recorded, nil if it does not.
+// recording returns a node's recording, or nil if it has no recorder.
 func (n *node) recording() *recorder.Recording {
 	if n.tape == nil || n.tape.Recorder() == nil {
 		return nil
@@ -26,11 +26,11 @@ func (n *node) recording() *recorder.Recording {
 	return rec
 }
 
-// player replays recordings of the simulation; messages of the groups have a head.
+// player returns a Player for the simulation, whose group messages have an extra
+// header.
 func player(show func(tape.Played)) *tape.Player { return &tape.Player{Show: show, Head: bodyHead} }
 
-// replay plays again what a node recorded, and wants the same answers and the
-// same state.
+// replay replays a node's recording and requires the same outputs and state.
 func (n *node) replay() {
 	if rec := n.recording(); rec != nil {
 		_, err := player(nil).Replay(rec)
@@ -38,7 +38,7 @@ func (n *node) replay() {
 	}
 }
 
-// recorded plays scenarios in which each node has all cores, count of them.
+// recorded runs count scenarios in which every node has all cores.
 func recorded(count int, f func(seed uint64, c *cluster)) {
 	for seed := uint64(0); count > 0; seed++ {
 		if s := newScenario(seed); s.grouped && s.sealed {
@@ -50,8 +50,8 @@ func recorded(count int, f func(seed uint64, c *cluster)) {
 	}
 }
 
-// What each node of a random run records can be played again, and the replayed
-// cores are at each step in the state that the recorded ones were in.
+// Each node's recording of a random run must replay, with the cores in the recorded
+// state after every step.
 func TestARunIsReplayedBitForBit(t *testing.T) {
 	events, segments := 0, 0
 	cores := map[string]int{}
@@ -75,7 +75,7 @@ func TestARunIsReplayedBitForBit(t *testing.T) {
 				t.Fatalf("seed %d node %d: %v", seed, n.id, err)
 			}
 			if want := n.digests[len(n.digests)-len(got):]; !slices.Equal(got, want) {
-				t.Fatalf("seed %d node %d: the ring was in other states", seed, n.id)
+				t.Fatalf("seed %d node %d: the replayed ring went through different states", seed, n.id)
 			}
 			for _, s := range rec.Segments {
 				for _, r := range s.Records {
@@ -93,9 +93,9 @@ func TestARunIsReplayedBitForBit(t *testing.T) {
 	}
 }
 
-// A core that had decided otherwise just once is found out: by its next answer, or
-// by the state at the end of the segment.
-func TestAReplayNoticesAPlantedDifference(t *testing.T) {
+// A single divergence in any core must be detected, either in its next output or in the
+// state at the end of the segment.
+func TestReplayDetectsInjectedDifference(t *testing.T) {
 	planted := map[string]int{}
 	plants := map[string]func(*tape.Cores){
 		"ring":   func(c *tape.Cores) { c.Ring.Step(0, &totem.Leave{}) },

@@ -16,32 +16,32 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A scenario is what a seed chooses. Each fault is on or off as a whole (swarm
-// testing), so that extremes meet.
+// A scenario is the configuration generated from a seed. Each kind of fault is enabled
+// or disabled for the whole run (swarm testing), which produces extreme combinations.
 type scenario struct {
 	seed     uint64
 	nodes    int
 	cfg      totem.Config
 	faults   sim.Faults
-	chaos    time.Duration // how long faults rage
+	chaos    time.Duration // length of the fault phase
 	load     time.Duration // mean time between two messages of a node
 	maxBody  int
 	bigBody  bool
-	evidence time.Duration // silence until the link layer suspects; 0: no link layer
-	link     link.Config   // of the real link layer, in seeds with seals
+	evidence time.Duration // silence until a simulated suspicion; 0 disables them
+	link     link.Config   // for the real link layer, if sealed is set
 	cabling  *cabling      // nil: one link
-	// directed lets the link layer judge each direction by itself.
+	// directed makes the simulated link layer judge each direction separately.
 	directed bool
-	// options are those of the quorum, where there are process groups.
+	// options holds the quorum options, if grouped is set.
 	options *options
-	// timersFirst lets a node that was paused run its timers before its packets.
+	// timersFirst makes a resumed node handle its timers before its packets.
 	timersFirst bool
 	// grouped, sealed, record: see cluster.
 	grouped, sealed, record bool
 	burst                   bool
 	digests                 bool          // keep the digest of each step
-	drift                   int64         // of clocks, at most, in parts of a million
-	diskDelay               time.Duration // at most
+	drift                   int64         // maximum clock drift, in parts per million
+	diskDelay               time.Duration // maximum duration of a disk write
 	on                      map[string]bool
 	every                   time.Duration // mean time between two faults
 }
@@ -170,7 +170,7 @@ func (s *scenario) String() string {
 		s.faults.Late, s.faults.LateBy, s.evidence, s.cabling, strings.Join(on, " "))
 }
 
-// result is what a run leaves behind.
+// result is the outcome of a run.
 type result struct {
 	hash      uint64
 	steps     uint64
@@ -183,7 +183,7 @@ type result struct {
 	settled   time.Duration // from the end of the faults to one ring
 }
 
-// run plays a scenario.
+// run runs a scenario.
 func (s *scenario) run() result {
 	_, res := s.play()
 	return res
@@ -198,12 +198,12 @@ func (s *scenario) play() (*cluster, result) {
 		c.truth = newTruth(c, c.options)
 		if c.options.cfg.Device.Name != "" {
 			c.arbiter = newArbiter(c)
-			c.arbiter.plague(s.chaos)
+			c.arbiter.injectFaults(s.chaos)
 		}
 	}
 	if s.cabling != nil {
 		s.cabling.connect(c)
-		s.plagueLinks(c, s.chaos)
+		s.injectLinkFaults(c, s.chaos)
 	}
 	c.net.SetFaults(s.faults)
 	for _, n := range c.nodes {
@@ -220,7 +220,7 @@ func (s *scenario) play() (*cluster, result) {
 	if s.evidence > 0 {
 		s.watchLinks(c)
 	}
-	s.plague(c)
+	s.injectFaults(c)
 	c.w.Run(s.chaos, c.failed)
 	s.recover(c)
 	c.check.finish()
@@ -243,7 +243,7 @@ func (s *scenario) play() (*cluster, result) {
 	return c, res
 }
 
-// bounded checks what a core keeps and what waits anywhere.
+// bounded checks the limits on retained packets, queued bytes and pending events.
 func (c *cluster) bounded() {
 	for _, n := range c.nodes {
 		if n.core == nil {
@@ -255,7 +255,7 @@ func (c *cluster) bounded() {
 	}
 }
 
-// maxSteps bounds the events of one run: a core that never rests is at fault.
+// maxSteps limits the events of one run, to detect a core that never goes idle.
 const maxSteps = 1_000_000
 
 func (c *cluster) failed() bool {
@@ -265,8 +265,8 @@ func (c *cluster) failed() bool {
 	return len(c.check.faults) > 0
 }
 
-// heartbeats gives how many events the link layer may have led to by now: it
-// never rests.
+// heartbeats returns an upper bound on the events caused by the link layer so far,
+// since it never goes idle.
 func (c *cluster) heartbeats() uint64 {
 	if !c.sealed {
 		return 0
@@ -275,7 +275,7 @@ func (c *cluster) heartbeats() uint64 {
 	return uint64(len(c.net.links)) * n * (n + 1) * uint64(c.w.Now()/c.link.Tick()+1)
 }
 
-// work lets a node's application send as long as faults rage.
+// work makes a node's application send messages during the fault phase.
 func (s *scenario) work(c *cluster, n *node) {
 	c.w.After(c.w.Between(0, 2*s.load), func() {
 		if c.w.Now() > s.chaos {
@@ -300,8 +300,8 @@ func (s *scenario) work(c *cluster, n *node) {
 	})
 }
 
-// plague plays faults until chaos ends.
-func (s *scenario) plague(c *cluster) {
+// injectFaults injects random faults during the fault phase.
+func (s *scenario) injectFaults(c *cluster) {
 	c.w.After(c.w.Between(0, 2*s.every), func() {
 		if c.w.Now() >= s.chaos {
 			return
@@ -309,14 +309,14 @@ func (s *scenario) plague(c *cluster) {
 		c.bounded()
 		name := faultNames[c.w.Rand().IntN(len(faultNames))]
 		if s.on[name] {
-			s.strike(c, name, c.nodes[c.w.Rand().IntN(len(c.nodes))])
+			s.inject(c, name, c.nodes[c.w.Rand().IntN(len(c.nodes))])
 		}
-		s.plague(c)
+		s.injectFaults(c)
 	})
 }
 
-// strike plays one fault.
-func (s *scenario) strike(c *cluster, name string, n *node) {
+// inject injects one fault.
+func (s *scenario) inject(c *cluster, name string, n *node) {
 	r := c.w.Rand()
 	some := func(of time.Duration) time.Duration { return c.w.Between(of/10, 3*of) }
 	other := c.nodes[r.IntN(len(c.nodes))]
@@ -370,7 +370,8 @@ func (s *scenario) strike(c *cluster, name string, n *node) {
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
-		// Only who lost the disk looks at the calendar, and must find it right.
+		// Only a node that lost its disk reads the wall clock, and it needs a correct
+		// one.
 		if !s.on["lose_disk"] {
 			n.wall += c.w.Between(-time.Hour, time.Hour)
 		}
@@ -404,7 +405,7 @@ func (s *scenario) resume(n *node) {
 	}
 }
 
-// deafen keeps data from a node while tokens pass, as a wrong packet size does.
+// deafen drops data packets to a node but lets tokens through, as a wrong MTU does.
 func (s *scenario) deafen(c *cluster, n *node, d time.Duration) {
 	until := c.w.Now() + d
 	before := c.net.Drop
@@ -414,7 +415,7 @@ func (s *scenario) deafen(c *cluster, n *node, d time.Duration) {
 	}
 }
 
-// reconfigure gives all nodes other settings, one after the other.
+// reconfigure gives all nodes new settings, at different times.
 func (s *scenario) reconfigure(c *cluster) {
 	cfg := s.cfg
 	cfg.Window = 1 + c.w.Rand().IntN(60)
@@ -432,7 +433,8 @@ func (s *scenario) reconfigure(c *cluster) {
 	}
 }
 
-// flap cuts a node off and joins it again, near the period of the token.
+// flap repeatedly disconnects and reconnects a node, with a period close to the token
+// timeout.
 func (s *scenario) flap(c *cluster, n *node, times int) {
 	if times == 0 || c.w.Now() > s.chaos {
 		return
@@ -445,7 +447,8 @@ func (s *scenario) flap(c *cluster, n *node, times int) {
 	c.w.After(c.w.Between(s.cfg.Token/2, s.cfg.Token*3/2), func() { s.flap(c, n, times-1) })
 }
 
-// watchLinks is the link layer: it suspects who was out of reach for a while.
+// watchLinks simulates the link layer. It reports nodes that have been unreachable for
+// a while.
 func (s *scenario) watchLinks(c *cluster) {
 	silent := map[[2]int]time.Duration{}
 	var tick func()
@@ -483,7 +486,7 @@ func (s *scenario) watchLink(c *cluster, n, o *node, silent map[[2]int]time.Dura
 	}
 }
 
-// recover heals everything and demands progress.
+// recover heals all faults and requires the ring to make progress.
 func (s *scenario) recover(c *cluster) {
 	if c.failed() {
 		return
@@ -509,7 +512,7 @@ func (s *scenario) recover(c *cluster) {
 	if c.arbiter != nil {
 		c.arbiter.heal()
 	}
-	quiet := 4*s.cfg.Token + s.cfg.Consensus // delayed packets and half played faults run out
+	quiet := 4*s.cfg.Token + s.cfg.Consensus // for delayed packets and pending faults to end
 	c.w.Run(c.w.Now()+quiet, c.failed)
 	c.net.Heal()
 	c.net.SetFaults(s.faults)
@@ -517,7 +520,7 @@ func (s *scenario) recover(c *cluster) {
 		s.part(c)
 	}
 	from := c.w.Now()
-	bound := from + s.patience()
+	bound := from + s.settleTimeout()
 	ok := c.w.Run(bound, func() bool { return c.failed() || c.whole() })
 	c.settled = c.w.Now() - from
 	c.check.expect("one ring after the faults", ok, "after %v: %s", bound, c.describe())
@@ -538,7 +541,7 @@ func (s *scenario) recover(c *cluster) {
 		}
 	}
 	for before := -1; before < c.sent(); {
-		before = c.sent() // a narrow window takes long: what counts is progress
+		before = c.sent() // a small window is slow, so require only progress
 		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.idle() }) {
 			break
 		}
@@ -559,15 +562,15 @@ func (s *scenario) recover(c *cluster) {
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
-// patience is how long nodes may take to one ring: the longest penalty of one that
-// flapped, by a clock that runs slow, and then some attempts, since some packets
-// still get lost.
-func (s *scenario) patience() time.Duration {
+// settleTimeout returns how long the nodes may take to form one ring. It allows for the
+// longest backoff on a slow clock, plus several attempts, since some packets are still
+// lost.
+func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge
 }
 
-// idle tells whether all nodes are on one ring and have nothing left to say.
+// idle reports whether all nodes are on one ring and have nothing left to send.
 func (c *cluster) idle() bool {
 	for _, n := range c.nodes {
 		if st := n.core.Stats(); st.QueuedMessages > 0 || st.Unreleased > 0 || n.groups != nil && n.groups.core.Syncing() {
@@ -577,7 +580,7 @@ func (c *cluster) idle() bool {
 	return c.whole()
 }
 
-// sent gives the packets that the nodes have numbered, or sent again.
+// sent returns the number of data packets sent, including retransmissions.
 func (c *cluster) sent() int {
 	total := uint64(0)
 	for _, n := range c.nodes {

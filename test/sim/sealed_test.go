@@ -17,19 +17,19 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A sealedWire is what lies between a node's core and the network in seeds that
-// have seals: the real guard and the real link layer, joined as the engine does.
+// A sealedWire connects a node's core to the network in seeds with encryption. It
+// combines the real guard and link layer as the engine does.
 type sealedWire struct {
 	n      *node
 	life   int
 	guard  *auth.Guard
 	links  *tape.Links
-	open   int // links that are taken up
+	open   int // number of links that are up
 	hellos map[messaging.NodeID]int
 	period time.Duration
 }
 
-// seededReader gives a life its randomness.
+// seededReader is a deterministic random source.
 type seededReader struct{ r *rand.Rand }
 
 func (s seededReader) Read(b []byte) (int, error) {
@@ -47,7 +47,7 @@ var simKey = func() auth.Key {
 	return k
 }()
 
-// newLinks makes the judge of the links to all others.
+// newLinks creates a node's link core.
 func newLinks(n *node) *tape.Links {
 	core, err := link.New(n.c.link)
 	if err != nil {
@@ -73,7 +73,7 @@ func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	return w
 }
 
-// takeUp lets the node use its first links.
+// takeUp brings up the node's first count links.
 func (w *sealedWire) takeUp(count int) {
 	for l := w.open; l < count; l++ {
 		for _, o := range w.n.c.nodes {
@@ -94,7 +94,7 @@ func (w *sealedWire) tick() {
 	w.n.host.After(w.n.c.link.Tick(), w.tick)
 }
 
-// send seals one packet for one node or for all that are heard.
+// send encrypts a packet and sends it to one node or to all nodes that are heard.
 func (w *sealedWire) send(a *totem.Send) {
 	kind := auth.Data
 	if a.Token {
@@ -131,7 +131,7 @@ func (w *sealedWire) hello(l int, to messaging.NodeID) {
 	}
 }
 
-// receive opens a packet from the network, which may be anything.
+// receive handles an arbitrary packet from the network.
 func (w *sealedWire) receive(l int, packet []byte) {
 	if l >= w.open {
 		return // there is no socket yet

@@ -14,9 +14,8 @@ import (
 	"time"
 )
 
-// patience is how many seeds may fail before a run ends: one where only the
-// first is of interest.
-func patience() uint64 {
+// maxFailures returns how many seeds may fail before the test stops.
+func maxFailures() uint64 {
 	if os.Getenv("QUORATE_SIM_FAILFAST") != "" {
 		return 1
 	}
@@ -26,7 +25,7 @@ func patience() uint64 {
 const (
 	defaultSeeds = 5000
 	shortSeeds   = 100
-	replayEvery  = 25 // each so manyth seed runs twice
+	replayEvery  = 25 // run one seed in this many twice, to check determinism
 )
 
 func seeds(t *testing.T) (first, count uint64) {
@@ -48,8 +47,8 @@ func seeds(t *testing.T) (first, count uint64) {
 	return first, count
 }
 
-// TestRings runs many seeds; QUORATE_SIM_SEEDS sets how many, QUORATE_SIM_FIRST
-// the first of them, QUORATE_SIM_TRACE prints everything that happens.
+// TestRings runs many seeds. QUORATE_SIM_SEEDS sets their number, QUORATE_SIM_FIRST
+// sets the first seed, and QUORATE_SIM_TRACE prints every event.
 func TestRings(t *testing.T) {
 	first, count := seeds(t)
 	var next, steps, delivered, rings, bad atomic.Uint64
@@ -60,14 +59,14 @@ func TestRings(t *testing.T) {
 	var slowest struct {
 		seed  uint64
 		after time.Duration
-		many  int // seeds beyond a second
+		many  int // seeds that took more than a second
 	}
 	var wg sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		wg.Go(func() {
 			for {
 				seed := next.Add(1) - 1
-				if seed >= first+count || bad.Load() >= patience() {
+				if seed >= first+count || bad.Load() >= maxFailures() {
 					return
 				}
 				res := newScenario(seed).run()
@@ -101,36 +100,36 @@ func TestRings(t *testing.T) {
 	}
 	wg.Wait()
 	t.Logf("%d seeds, %d events, %d messages, %d rings", count, steps.Load(), delivered.Load(), rings.Load())
-	t.Logf("%d seeds took more than a second to one ring after the faults, at most %v (seed %d)", slowest.many, slowest.after, slowest.seed)
+	t.Logf("%d seeds took more than a second to form one ring after the faults, at most %v (seed %d)", slowest.many, slowest.after, slowest.seed)
 	for _, rule := range rules {
 		if checks[rule] == 0 && onlyOptions == "" && (count >= defaultSeeds || count >= shortSeeds && !slices.Contains(rare, rule)) {
-			t.Errorf("rule %q had nothing to check", rule)
+			t.Errorf("rule %q was never checked", rule)
 		}
 	}
 	for _, what := range demanded() {
 		if cover.counts[what] == 0 && count >= defaultSeeds {
-			t.Errorf("never came across: %s", what)
+			t.Errorf("never exercised: %s", what)
 		}
 	}
 }
 
-// rules are those that must have had something to check in a long run.
+// rules lists the rules that a long run must have checked at least once.
 var rules = []string{
 	"no creation", "no duplication", "fifo", "one ring for a message", "message in its configuration",
-	"sender is a member", "transitional sender comes along", "member of my configuration", "alternation",
+	"sender is a member", "sender is a transitional member", "member of my configuration", "alternation",
 	"transitional members", "left list", "joined list", "ring of the change", "ring ids grow",
 	"one member list for a ring id", "total order", "virtual synchrony", "transitional agreement",
-	"self delivery", "synchronisation first", "one ring after the faults", "one version on a ring", "the highest version that all speak", "everything is sent and released", "liveness", "bounded work", "bounded state", "ring number durable",
-	"only a damaged state is refused", "groups agree", "group changes once", "sender is in the group", "virtual synchrony of groups", "synchronisation completes",
+	"self delivery", "synchronization first", "one ring after the faults", "one version on a ring", "highest common version", "everything is sent and released", "liveness", "bounded work", "bounded state", "ring number durable",
+	"only corrupt sync messages are refused", "groups agree", "group changes once", "sender is in the group", "virtual synchrony of groups", "synchronization completes",
 	"one quorate side", "members agree on quorum", "wait for all", "two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "expected votes are kept", "requests keep quorum", "lease",
-	"one side has the device's vote", "the device decides", "only where the device decides it is waited for", "one quorate side for long", "all together are quorate", "window", "requests end", "ring numbers are written seldom", "replay", "sealed packets", "links go down", "links keep the ring",
+	"one side has the device's vote", "the device decides", "only a decisive device is waited for", "one quorate side in a long partition", "all together are quorate", "window", "requests end", "ring numbers are written rarely", "replay", "sealed packets", "links go down", "links keep the ring",
 }
 
-// rare are the rules of single options: they need more seeds than a short run has.
+// rare lists the rules of individual options, which a short run may never check.
 var rare = []string{
-	"only a damaged state is refused",
+	"only corrupt sync messages are refused",
 	"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "requests keep quorum", "lease",
-	"one side has the device's vote", "the device decides", "only where the device decides it is waited for",
+	"one side has the device's vote", "the device decides", "only a decisive device is waited for",
 }
 
 func report(t *testing.T, seed uint64, res result) {
@@ -144,17 +143,17 @@ func report(t *testing.T, seed uint64, res result) {
 	t.Errorf("replay: QUORATE_SIM_FIRST=%d QUORATE_SIM_SEEDS=1 QUORATE_SIM_TRACE=1 go test ./test/sim -run TestRings", seed)
 }
 
-// seedsThatFailed are those of which each found something once: faults of the
-// ring, of the groups, or of a checker.
+// seedsThatFailed lists seeds that once exposed a bug in the ring, the groups or a
+// checker.
 var seedsThatFailed = []uint64{
-	17, 62, // a word that a node was deaf outlived its deafness: no merge
-	87, 231, 354, // clients of two sides saw other messages between the same views of a group
+	17, 62, // a stale connectivity report prevented a merge
+	87, 231, 354, // two partitions saw different messages between the same group views
 	115402, 121280, 123540, 125802, 126792, 200338, 203904, // members of a ring disagreed on quorum
 	131824, // many requests and a narrow window
 }
 
-// TestSeedsThatFailed plays them again. What a seed plays changes with the
-// scenarios, so that each of these faults has a test of its own, too.
+// TestSeedsThatFailed runs those seeds again. A seed's scenario changes along with the
+// generator, so each of these bugs also has its own test.
 func TestSeedsThatFailed(t *testing.T) {
 	for _, seed := range seedsThatFailed {
 		if res := newScenario(seed).run(); len(res.faults) > 0 {

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// testFuncs gives the tests and fuzz targets below some folders.
+// testFuncs returns the tests and fuzz targets under the given directories.
 func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}
@@ -35,8 +35,8 @@ func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 	return found
 }
 
-// The table of what shows each promise names tests, scripts, rules, faults and
-// mutants: all of them exist.
+// Every test, script, rule, fault and mutant named in docs/design/messaging-checks.md
+// must exist.
 func TestTheTableNamesWhatExists(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-checks.md")
 	if err != nil {
@@ -51,7 +51,8 @@ func TestTheTableNamesWhatExists(t *testing.T) {
 		kind := ""
 		for i, part := range strings.Split(line, "`") {
 			if i%2 == 0 {
-				// The last such word before the name says what it is; lists go on.
+				// The last of these words before a name determines its kind, which
+				// carries over through a list.
 				last := -1
 				for _, k := range []string{"rule", "mutant", "fault ", "script"} {
 					if at := strings.LastIndex(part, k); at > last {

@@ -15,8 +15,8 @@ import (
 // lan is a quiet local network.
 var lan = sim.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: 300 * time.Microsecond}
 
-// formed makes n nodes with the default configuration, started within the given
-// time, and gives the time from the last start to one ring.
+// formed starts n nodes with the default configuration within the given period, and
+// returns the time at which they formed one ring.
 func formed(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, time.Duration) {
 	t.Helper()
 	c := newCluster(seed, n, totem.DefaultConfig(1, n))
@@ -58,7 +58,8 @@ func TestFreshNodesFormOneRingWithinHalfASecond(t *testing.T) {
 	t.Logf("three nodes started within 300 ms: one ring at most %v after the first start", worst)
 }
 
-// survivors runs until the nodes but the given one are on a ring without it.
+// survivors returns a function that reports whether all nodes except but are on a ring
+// without it.
 func survivors(c *cluster, but *node) func() bool {
 	return func() bool {
 		for _, n := range c.nodes {
@@ -70,8 +71,8 @@ func survivors(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestSilentDeathWithEvidenceCostsNoConsensusTimeout(t *testing.T) {
-	const silence = 800 * time.Millisecond // the link layer's verdict
+func TestLinkEvidenceAvoidsConsensusTimeout(t *testing.T) {
+	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
 		c, _ := formed(t, seed, 3, 0)
@@ -105,7 +106,8 @@ func TestSilentDeathWithLateEvidenceIsFoundByTheToken(t *testing.T) {
 		died := c.w.Now()
 		victim.crash()
 		cfg := c.cfg
-		// Evidence comes in gather, after the token is lost.
+		// The link layer reports the failure in the gather state, after the token
+		// timeout.
 		for _, n := range c.nodes {
 			if n != victim {
 				n.host.After(cfg.Token+cfg.Token/5, func() { n.step(&totem.SuspectDown{Nodes: []messaging.NodeID{victim.id}}) })
@@ -188,10 +190,9 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 	}
 }
 
-// An idle ring turns once in a hold interval; besides there are merge detects.
-// The first JOIN is lost: the links have not met yet. When they do, a word from
-// them is enough.
-func TestLinksThatMeetLateCostNoRingOfOne(t *testing.T) {
+// The first JOIN is lost because the links are not up yet. When they come up, the nodes
+// must form one ring immediately, without forming single-node rings first.
+func TestLateLinksCauseNoSingleNodeRing(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
 	c.net.Partition([]int{0, 1, 2})
@@ -229,13 +230,12 @@ func TestIdleRingIsQuiet(t *testing.T) {
 			t.Errorf("%d nodes: %d events in 10 s", n, got)
 		}
 		if hold.TokenRetransmits > 0 {
-			t.Errorf("%d nodes: an idle ring sends tokens again: %+v", n, hold)
+			t.Errorf("%d nodes: an idle ring retransmits tokens: %+v", n, hold)
 		}
 	}
 }
 
-// A token that was sent again, or that the network doubled, moves nothing: the
-// ring is as quiet as without.
+// Retransmitted or duplicated tokens must have no effect on an idle ring.
 func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
 	c, _ := formed(t, 1, 3, 0)
 	f := lan

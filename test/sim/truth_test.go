@@ -11,17 +11,18 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// A truth sees what all nodes make of the votes and finds what their options do
-// not allow.
+// A truth observes the quorum decisions of all nodes and checks them against the
+// guarantees of their options.
 type truth struct {
 	c *cluster
 	o *options
-	// outcomes of each ring after its synchronisation and each ordered operation.
+	// outcomes holds each ring's result after its synchronization and after each
+	// ordered operation.
 	outcomes map[messaging.RingID][]outcome
-	// quorate are the rings that somebody took for quorate.
+	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
-	order   []messaging.RingID // of these
-	// asked tells that an administrator has asked for something.
+	order   []messaging.RingID // the keys of quorate, in order of appearance
+	// asked is true once an administrator has made a request.
 	asked bool
 }
 
@@ -30,8 +31,8 @@ type outcome struct {
 	expected uint32
 }
 
-// A word is what a node says of itself in a synchronisation, with what the
-// checker wants to know of it at that time.
+// A word is the content of a node's sync message, with extra information for the
+// checker.
 type word struct {
 	Info quorum.Info
 	Ever messaging.RingID // the last quorate ring of its life
@@ -45,7 +46,7 @@ func apart(a, b []messaging.NodeID) bool {
 	return !slices.ContainsFunc(a, func(n messaging.NodeID) bool { return slices.Contains(b, n) })
 }
 
-// synced looks at the votes of a ring, counted for the first time by a node.
+// synced checks a node's first vote count on a ring.
 func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 	k.counted(b)
 	r, check, o := b.core.Result(), k.c.check, k.o
@@ -59,10 +60,10 @@ func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 		}
 	}
 	if o.cfg.WaitForAll && r.Quorate && !k.asked {
-		check.expect("wait for all", all || last.Seq > 0, "node %d: ring %v of %v is quorate and none of them was before", b.n.id, b.ring, b.members)
+		check.expect("wait for all", all || last.Seq > 0, "node %d: ring %v of %v is quorate although none of its members was quorate before", b.n.id, b.ring, b.members)
 	}
 	if o.cfg.TwoNode && len(b.members) == 1 && known {
-		check.expect("two_node", r.Quorate, "node %d was quorate and is not alone, on ring %v", b.n.id, b.ring)
+		check.expect("two_node", r.Quorate, "node %d lost quorum when it was left alone on ring %v", b.n.id, b.ring)
 	}
 	if o.cfg.AutoTieBreaker && !r.WaitForAll && !o.cfg.LastManStanding && known && 2*len(b.members) == len(k.c.nodes) {
 		tie := o.breaker(k.quorate[last])
@@ -74,7 +75,7 @@ func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 	}
 }
 
-// everybody tells whether these have all votes that wait_for_all waits for.
+// everybody reports whether members have all the votes that wait_for_all requires.
 func (k *truth) everybody(members []messaging.NodeID) bool {
 	votes := k.o.cfg.Device.Votes
 	for _, id := range members {
@@ -83,15 +84,15 @@ func (k *truth) everybody(members []messaging.NodeID) bool {
 	return votes >= k.o.cfg.ExpectedVotes
 }
 
-// waits: a membership waits for the device only where its vote decides.
+// waits checks that a membership waits for the device only if its vote is decisive.
 func (k *truth) waits(b *ballots, members []messaging.NodeID) {
 	need := (k.o.cfg.ExpectedVotes + 2) / 2
 	votes := uint32(len(members))
-	k.c.check.expect("only where the device decides it is waited for", votes < need && (k.o.cfg.Device.MasterWins || votes+k.o.cfg.Device.Votes >= need),
+	k.c.check.expect("only a decisive device is waited for", votes < need && (k.o.cfg.Device.MasterWins || votes+k.o.cfg.Device.Votes >= need),
 		"node %d waits for the device on a ring of %v, %d votes are expected", b.n.id, members, k.o.cfg.ExpectedVotes)
 }
 
-// counted compares what nodes of a ring count at the same place of the order.
+// counted checks that the nodes of a ring agree at the same point in the total order.
 func (k *truth) counted(b *ballots) {
 	r := b.core.Result()
 	b.n.highest = max(b.n.highest, r.ExpectedVotes)
@@ -99,7 +100,7 @@ func (k *truth) counted(b *ballots) {
 		k.c.check.expect("expected votes are kept", r.ExpectedVotes >= k.o.cfg.ExpectedVotes, "node %d expects %d votes on ring %v, %d are configured", b.n.id, r.ExpectedVotes, b.ring, k.o.cfg.ExpectedVotes)
 	}
 	if b.moving || k.o.cfg.Device.Name != "" {
-		return // the device's word comes to each node by itself
+		return // each node receives the device's vote separately
 	}
 	now := outcome{r.Quorate, r.ExpectedVotes}
 	list := k.outcomes[b.ring]
@@ -110,7 +111,7 @@ func (k *truth) counted(b *ballots) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// left looks at the votes when members have left with a word.
+// left checks the votes after members have left cleanly.
 func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result) {
 	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.asked {
 		return
@@ -120,7 +121,7 @@ func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result)
 	k.c.check.expect("allow_downscale", r.ExpectedVotes == want, "node %d expects %d votes after %v left, was %d: want %d", b.n.id, r.ExpectedVotes, clean, before.ExpectedVotes, want)
 }
 
-// expired looks at the votes at the end of the window of last_man_standing.
+// expired checks the votes at the end of the last_man_standing window.
 func (k *truth) expired(b *ballots) {
 	r := b.core.Result()
 	if r.Quorate && !k.asked {
@@ -128,13 +129,14 @@ func (k *truth) expired(b *ballots) {
 	}
 }
 
-// kept: what an administrator may ask for takes quorum from nobody.
+// kept checks that an accepted request did not cause a loss of quorum.
 func (k *truth) kept(b *ballots, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
-// look is called whenever a node may have become quorate: nobody else may be who
-// has no member in common with it, or with a lease, who is not one of its members.
+// look is called whenever a node may have become quorate. It checks that no node with a
+// disjoint membership is quorate. With a lease, no node outside its membership may be
+// quorate.
 func (k *truth) look(b *ballots) {
 	if b.core.Result().Quorate {
 		b.ever = b.ring
@@ -162,8 +164,8 @@ func (k *truth) look(b *ballots) {
 		}
 		v := n.groups.votes
 		if k.o.lease > 0 {
-			// Who is still on an older ring is not lost by the others if the newer
-			// one has him.
+			// A node that is still on an older ring has not been lost if the newer ring
+			// includes it.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
 			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
@@ -175,7 +177,7 @@ func (k *truth) look(b *ballots) {
 	}
 }
 
-// first looks at a ring that nobody has taken for quorate yet.
+// first checks a ring that is considered quorate for the first time.
 func (k *truth) first(b *ballots) {
 	if k.o.cfg.WaitForAll && len(k.order) == 0 && !k.asked && k.o.lease == 0 {
 		k.c.check.expect("wait for all", k.everybody(b.members), "ring %v of %v is the first quorate one", b.ring, b.members)
@@ -188,8 +190,8 @@ func (k *truth) first(b *ballots) {
 	}
 }
 
-// superseded tells whether a member of a node's view has been in a later quorate
-// one: the node does not know yet that the others have gone on.
+// superseded reports whether a member of a node's view has been in a later quorate
+// view, which means that the node has not yet noticed the change.
 func (k *truth) superseded(v *ballots) bool {
 	for _, ring := range k.order {
 		if ring.Seq > v.ring.Seq && !apart(k.quorate[ring], v.members) {
@@ -199,9 +201,9 @@ func (k *truth) superseded(v *ballots) bool {
 	return false
 }
 
-// oneVote: the device's vote is on one ring only. With lms and wait_for_all a node
-// that the server has lost keeps it for the ring that it had, as long as it does
-// not know of the next.
+// oneVote checks that only one ring has the device's vote. With lms and wait_for_all, a
+// node that has lost the server keeps the vote for its ring until it learns of the next
+// ring.
 func (k *truth) oneVote(b *ballots) {
 	if k.o.cfg.Device.Name == "" || !b.core.Result().DeviceCast || b.device.denied {
 		return
@@ -216,8 +218,7 @@ func (k *truth) oneVote(b *ballots) {
 	}
 }
 
-// sides looks at a network that has been parted for long: who is quorate now stays
-// so. Each side is one ring.
+// sides checks the steady state after a long partition, in which each side is one ring.
 func (k *truth) sides(sides [][]*node) {
 	quorate := 0
 	for _, side := range sides {
@@ -230,20 +231,21 @@ func (k *truth) sides(sides [][]*node) {
 		}
 	}
 	if !k.o.mayBreak {
-		k.c.check.expect("one quorate side for long", quorate <= 1, "%d of %d sides are quorate: %s", quorate, len(sides), k.c.describe())
+		k.c.check.expect("one quorate side in a long partition", quorate <= 1, "%d of %d sides are quorate: %s", quorate, len(sides), k.c.describe())
 	}
 	if k.o.algorithm != 0 && k.c.arbiter.decides(sides) {
 		k.c.check.expect("the device decides", quorate >= 1, "none of %d sides is quorate: %s", len(sides), k.c.describe())
 	}
 }
 
-// together: all nodes in one ring have quorum.
+// together checks that a ring of all nodes is quorate.
 func (k *truth) together() {
 	if k.asked {
 		return
 	}
 	if k.o.algorithm != 0 {
-		// Nodes reach the server again, and it waits for votes that it gave before.
+		// Allow time for the nodes to reconnect and for the server's earlier votes to
+		// expire.
 		k.c.w.Run(k.c.w.Now()+deviceConnect+deviceTimeout+deviceBeat, k.c.failed)
 	}
 	for _, n := range k.c.nodes {

@@ -1,18 +1,18 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package hub is a network of TAP devices whose faults are known: a switch in
-// this process that carries each frame from the device of one node to that of
-// another and on the way loses, delays, reorders, doubles, changes, cuts or holds
-// it back as the [Faults] of that direction say.
+// Package hub implements an Ethernet switch that injects faults. It runs in the test
+// process and forwards frames between the TAP devices of the nodes. On the way it
+// drops, delays, reorders, duplicates, corrupts or truncates them according to the
+// [Faults] of each direction.
 //
-// What happens to a frame is decided by a [Model], a pure core: time goes in, and
-// each direction draws from a stream of random numbers of its own, so one seed
-// gives one schedule of faults. The shell, [Hub], has a thread for each device and
-// a goroutine for frames that are due later. The last frames are kept with what
-// became of them, as evidence ([Hub.Log], [Hub.WritePcap]) and for replays
+// A [Model] is the pure core that decides what happens to each frame. It takes the time
+// as an input and uses a separate random number generator for each direction, so a seed
+// determines the schedule of faults. [Hub] is the shell around it, with one thread per
+// device and one goroutine for delayed frames. The hub keeps the most recent frames and
+// their outcomes for debugging ([Hub.Log], [Hub.WritePcap]) and for replay
 // ([Hub.Captured], [Hub.Inject]).
 //
-// The package knows Ethernet, and IPv4 and UDP as far as it changes them; it knows
-// nothing of the ring.
+// The package understands Ethernet, and enough of IPv4 and UDP to modify packets. It
+// knows nothing about the ring protocol.
 package hub

@@ -20,21 +20,21 @@ func (h *Hub) keep(f Frame) {
 	h.next = (h.next + 1) % maxKept
 }
 
-// Stats counts frames by what became of them.
+// Stats returns the number of frames for each outcome.
 func (h *Hub) Stats() map[Fate]int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return maps.Clone(h.stats)
 }
 
-// Captured returns the frames that are kept, oldest first.
+// Captured returns the most recent frames, oldest first.
 func (h *Hub) Captured() []Frame {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return append(append([]Frame{}, h.kept[h.next:]...), h.kept[:h.next]...)
 }
 
-// Log writes one line for each frame that is kept.
+// Log writes one line for each captured frame.
 func (h *Hub) Log(w io.Writer) error {
 	for _, f := range h.Captured() {
 		if _, err := fmt.Fprintf(w, "%12.6f %d>%d %4d %s\n", f.At.Seconds(), f.Pair.From, f.Pair.To, len(f.Data), f.Fate); err != nil {
@@ -44,13 +44,15 @@ func (h *Hub) Log(w io.Writer) error {
 	return nil
 }
 
-// pcap's numbers: magic of microseconds, version, kind of link.
+// Constants of the pcap file format: the magic number for microsecond timestamps, and
+// the link type.
 const (
 	pcapMagic    = 0xa1b2c3d4
 	pcapEthernet = 1
 )
 
-// WritePcap writes the frames that are kept, as they were sent.
+// WritePcap writes the captured frames in pcap format, as they were before any fault
+// was applied.
 func (h *Hub) WritePcap(w io.Writer) error {
 	out := binary.LittleEndian.AppendUint32(nil, pcapMagic)
 	out = binary.LittleEndian.AppendUint16(out, 2)

@@ -21,14 +21,15 @@ const (
 	protoUDP = 17
 )
 
-// isUDP tells whether a frame is an unfragmented UDP packet over IPv4 without
+// isUDP reports whether a frame is an unfragmented UDP packet over IPv4 without
 // options.
 func isUDP(f []byte) bool {
 	return len(f) >= headers && binary.BigEndian.Uint16(f[12:]) == typeIPv4 && f[14] == 0x45 && f[23] == protoUDP &&
 		binary.BigEndian.Uint16(f[20:])&0x3fff == 0
 }
 
-// Payload returns what the UDP packet in a frame carries, nil where there is none.
+// Payload returns the UDP payload of a frame, or nil if the frame is not a valid UDP
+// packet.
 func Payload(f []byte) []byte {
 	if !isUDP(f) {
 		return nil
@@ -40,7 +41,8 @@ func Payload(f []byte) []byte {
 	return f[headers:end]
 }
 
-// corrupt changes one bit of the payload of a copy, whose checksum is left out.
+// corrupt returns a copy of the frame with one payload bit flipped and without a UDP
+// checksum.
 func corrupt(f []byte, r *rand.Rand) []byte {
 	n := len(Payload(f))
 	if n == 0 {
@@ -51,8 +53,8 @@ func corrupt(f []byte, r *rand.Rand) []byte {
 	return seal(out)
 }
 
-// truncate cuts the payload of a copy at a random place; the lengths in its
-// headers say so.
+// truncate returns a copy of the frame with the payload cut at a random position and
+// the headers adjusted to match.
 func truncate(f []byte, r *rand.Rand) []byte {
 	n := len(Payload(f))
 	if n == 0 {
@@ -61,11 +63,11 @@ func truncate(f []byte, r *rand.Rand) []byte {
 	return seal(slices.Clone(f[:headers+r.IntN(n)]))
 }
 
-// seal makes lengths and checksums of a UDP frame right again.
+// seal updates the lengths and checksums of a UDP frame.
 func seal(f []byte) []byte {
 	binary.BigEndian.PutUint16(f[16:], uint16(len(f)-etherHeader))
 	binary.BigEndian.PutUint16(f[38:], uint16(len(f)-etherHeader-ipHeader))
-	f[24], f[25], f[40], f[41] = 0, 0, 0, 0 // no UDP checksum: allowed over IPv4
+	f[24], f[25], f[40], f[41] = 0, 0, 0, 0 // the UDP checksum is optional over IPv4
 	sum := uint32(0)
 	for i := etherHeader; i < etherHeader+ipHeader; i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(f[i:]))
@@ -77,7 +79,7 @@ func seal(f []byte) []byte {
 	return f
 }
 
-// UDP makes a frame that carries a UDP packet.
+// UDP builds a frame that carries a UDP packet.
 func UDP(srcMAC, dstMAC net.HardwareAddr, src, dst netip.AddrPort, payload []byte) []byte {
 	f := make([]byte, headers, headers+len(payload))
 	copy(f, dstMAC)

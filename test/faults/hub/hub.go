@@ -20,26 +20,26 @@ import (
 
 const (
 	maxFrame   = 64 << 10
-	maxPending = 1 << 16 // frames that wait for their time; what comes then is lost
-	maxKept    = 1 << 15 // frames kept as evidence
-	priority   = -20     // a switch has no scheduler that others could fill
+	maxPending = 1 << 16 // limit on delayed frames; further ones are dropped
+	maxKept    = 1 << 15 // number of frames to capture
+	priority   = -20     // nice value, so that load does not delay the switch
 )
 
-// A Hub is a switch with faults.
+// A Hub is a switch that injects faults.
 type Hub struct {
 	began time.Time
 	wake  chan struct{}
-	quit  int // an event: readers end when it is readable
+	quit  int // an eventfd; the readers exit when it is readable
 	done  sync.WaitGroup
 
 	mu      sync.Mutex
 	closed  bool         // guarded by mu
 	model   *Model       // guarded by mu
-	sockets []*socket    // by port; guarded by mu
+	sockets []*socket    // indexed by port; guarded by mu
 	pending deliveries   // guarded by mu
-	count   uint64       // frames put into pending; guarded by mu
-	kept    []Frame      // a ring; guarded by mu
-	next    int          // where the next one goes; guarded by mu
+	count   uint64       // number of frames ever added to pending; guarded by mu
+	kept    []Frame      // ring buffer of captured frames; guarded by mu
+	next    int          // next index to overwrite in kept; guarded by mu
 	stats   map[Fate]int // guarded by mu
 }
 
@@ -49,7 +49,7 @@ type socket struct {
 	group int
 }
 
-// A Frame is one that was sent, with what became of it in one direction.
+// A Frame is a captured frame and its outcome in one direction.
 type Frame struct {
 	At   time.Duration
 	Pair Pair
@@ -57,7 +57,7 @@ type Frame struct {
 	Data []byte
 }
 
-// New makes a hub whose faults follow from a seed.
+// New returns a hub whose random faults are determined by seed.
 func New(seed uint64) (*Hub, error) {
 	quit, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
 	if err != nil {
@@ -68,12 +68,12 @@ func New(seed uint64) (*Hub, error) {
 	return h, nil
 }
 
-// Now is the time of the model.
+// Now returns the current time on the model's clock.
 func (h *Hub) Now() time.Duration { return time.Since(h.began) }
 
-// Plug makes a TAP device in a network namespace and puts it into a socket of the
-// switch. Only ports of one group reach each other. The address is the device's;
-// frames to it go to this port.
+// Plug creates a TAP device in a network namespace and connects it to a new port. Only
+// ports in the same group can reach each other. Frames addressed to mac are forwarded
+// to this port.
 func (h *Hub) Plug(ns netns.NsHandle, name string, group int, mac net.HardwareAddr) (Port, error) {
 	fd, err := openTAP(ns, name)
 	if err != nil {
@@ -87,16 +87,16 @@ func (h *Hub) Plug(ns netns.NsHandle, name string, group int, mac net.HardwareAd
 	return p, nil
 }
 
-// Alias lets frames to an address go to a port too, as to a machine that has
-// another's address.
+// Alias also forwards frames addressed to mac to port p, as if that machine used
+// another machine's address.
 func (h *Hub) Alias(p Port, mac net.HardwareAddr) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sockets[p].macs = append(h.sockets[p].macs, mac)
 }
 
-// openTAP works on a thread of its own, which ends: a device belongs to the
-// namespace of the thread that opens it.
+// openTAP creates a TAP device in ns. A device belongs to the namespace of the thread
+// that opens it, so openTAP uses a dedicated thread that exits afterwards.
 func openTAP(ns netns.NsHandle, name string) (int, error) {
 	type result struct {
 		fd  int
@@ -131,14 +131,14 @@ func tapHere(ns netns.NsHandle, name string) (int, error) {
 	return fd, nil
 }
 
-// Set gives a direction its faults from now on.
+// Set replaces the faults of a direction.
 func (h *Hub) Set(p Pair, f Faults) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.model.Set(p, f)
 }
 
-// Change changes the faults of a direction.
+// Change modifies the faults of a direction.
 func (h *Hub) Change(p Pair, change func(*Faults)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -147,7 +147,7 @@ func (h *Hub) Change(p Pair, change func(*Faults)) {
 	h.model.Set(p, f)
 }
 
-// Close ends the hub; its devices go away.
+// Close stops the hub and removes its devices.
 func (h *Hub) Close() error {
 	h.mu.Lock()
 	if h.closed {
@@ -165,8 +165,8 @@ func (h *Hub) Close() error {
 	return errors.Join(err, unix.Close(h.quit))
 }
 
-// read takes what a device sends, on a thread of its own with a priority of its
-// own.
+// read forwards the frames that a device sends. It runs on a dedicated high-priority
+// thread.
 func (h *Hub) read(p Port, fd int) {
 	runtime.LockOSThread()
 	_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), priority)
@@ -192,8 +192,8 @@ func (h *Hub) read(p Port, fd int) {
 // Inject sends a frame as if it came from a port.
 func (h *Hub) Inject(from Port, frame []byte) { h.forward(from, slices.Clone(frame)) }
 
-// Deliver hands a frame to a port's device, past all faults and without a trace:
-// for floods, which are not to hold up the switch.
+// Deliver writes a frame directly to a port's device, without applying faults or
+// capturing it. Floods use it so that they do not slow down the switch.
 func (h *Hub) Deliver(to Port, frame []byte) error {
 	h.mu.Lock()
 	fd := h.sockets[to].fd
@@ -222,7 +222,7 @@ func (h *Hub) forward(from Port, frame []byte) {
 }
 
 func (s *socket) takes(frame []byte) bool {
-	if frame[0]&1 != 0 { // to all, or to a group
+	if frame[0]&1 != 0 { // broadcast or multicast
 		return true
 	}
 	return slices.ContainsFunc(s.macs, func(m net.HardwareAddr) bool { return bytes.Equal(m, frame[:6]) })
@@ -230,7 +230,7 @@ func (s *socket) takes(frame []byte) bool {
 
 func (h *Hub) pass(now time.Duration, d Delivery) {
 	if d.At <= now {
-		_, _ = unix.Write(h.sockets[d.To].fd, d.Frame) // a device that is down loses it, as a cable would
+		_, _ = unix.Write(h.sockets[d.To].fd, d.Frame) // the frame is lost if the device is down
 		return
 	}
 	if len(h.pending) >= maxPending {
@@ -251,7 +251,7 @@ func (h *Hub) kick() {
 	}
 }
 
-// deliverDue hands over what was held back.
+// deliverDue delivers delayed frames when they are due.
 func (h *Hub) deliverDue() {
 	runtime.LockOSThread()
 	_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), priority)
@@ -289,7 +289,7 @@ type due struct {
 	order uint64
 }
 
-// deliveries is a heap by time, then by the order in which they came.
+// deliveries is a heap ordered by due time, then by arrival.
 type deliveries []due
 
 func (q deliveries) Len() int { return len(q) }
@@ -298,10 +298,10 @@ func (q deliveries) Less(i, j int) bool {
 }
 func (q deliveries) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
 
-// Push is for package heap.
+// Push implements heap.Interface.
 func (q *deliveries) Push(x any) { *q = append(*q, x.(due)) }
 
-// Pop is for package heap.
+// Pop implements heap.Interface.
 func (q *deliveries) Pop() any {
 	last := (*q)[len(*q)-1]
 	*q = (*q)[:len(*q)-1]

@@ -9,41 +9,42 @@ import (
 	"time"
 )
 
-// A Port is one socket of the switch.
+// A Port identifies a port of the switch.
 type Port int
 
 // A Pair is one direction between two ports.
 type Pair struct{ From, To Port }
 
-// Faults say what a direction does to frames. The zero value carries all at once.
+// Faults describes what happens to the frames in one direction. The zero value forwards
+// every frame immediately.
 type Faults struct {
-	// Cut loses everything.
+	// Cut drops all frames.
 	Cut bool
-	// Loss, Duplicate, Corrupt and Truncate are shares of frames, 0 to 1. Corrupt
-	// and Truncate change the content of UDP packets such that the receiver's
-	// kernel still takes them.
+	// Loss, Duplicate, Corrupt and Truncate are probabilities between 0 and 1. Corrupt
+	// and Truncate modify UDP packets in a way that the receiver's kernel still
+	// accepts.
 	Loss, Duplicate, Corrupt, Truncate float64
-	// Delay holds each frame back, and up to Jitter longer; frames overtake each
-	// other unless Ordered.
+	// Each frame is delayed by Delay plus a random time of up to Jitter. Frames can
+	// overtake each other unless Ordered is set.
 	Delay, Jitter time.Duration
 	Ordered       bool
-	// Reorder is the share of frames that are held back by Late in addition.
+	// Reorder is the probability that a frame is delayed by an additional Late.
 	Reorder float64
 	Late    time.Duration
-	// MTU loses, without a word, IP packets that are larger; 0 is no limit.
+	// IP packets larger than MTU are dropped silently. Zero means no limit.
 	MTU int
-	// Rate is in bytes per second, 0 is no limit; up to Queue bytes wait, what
-	// comes then is lost.
+	// Rate limits the bandwidth in bytes per second. Zero means no limit. Up to Queue
+	// bytes are buffered, and further frames are dropped.
 	Rate, Queue int
-	// Down and Up, both set, lose everything for Down, then nothing for Up, and so
-	// on from the beginning of the model's time.
+	// If both Down and Up are set, the link alternates between dropping all frames for
+	// Down and working for Up, starting at time zero of the model.
 	Down, Up time.Duration
 }
 
-// A Fate is what becomes of one frame in one direction.
+// A Fate is the outcome of one frame in one direction.
 type Fate string
 
-// The fates.
+// The possible outcomes.
 const (
 	Carried   Fate = "carried"
 	Lost      Fate = "lost"
@@ -55,14 +56,14 @@ const (
 	Doubled   Fate = "doubled"
 )
 
-// A Delivery is a frame that is due at a time.
+// A Delivery is a frame and the time at which it is due.
 type Delivery struct {
 	At    time.Duration
 	To    Port
 	Frame []byte
 }
 
-// A Model decides what becomes of frames. It is not safe for concurrent use.
+// A Model decides what happens to each frame. It is not safe for concurrent use.
 type Model struct {
 	seed  uint64
 	pairs map[Pair]*direction
@@ -71,11 +72,11 @@ type Model struct {
 type direction struct {
 	faults Faults
 	rand   *rand.Rand
-	free   time.Duration // when the rate lets the next frame go
-	last   time.Duration // when the last one is due, for Ordered
+	free   time.Duration // when the rate limit allows the next frame
+	last   time.Duration // when the previous frame is due; used for Ordered
 }
 
-// NewModel makes a model without faults.
+// NewModel returns a model without faults.
 func NewModel(seed uint64) *Model { return &Model{seed: seed, pairs: map[Pair]*direction{}} }
 
 func (m *Model) direction(p Pair) *direction {
@@ -87,13 +88,14 @@ func (m *Model) direction(p Pair) *direction {
 	return d
 }
 
-// Set gives a direction its faults from now on.
+// Set replaces the faults of a direction.
 func (m *Model) Set(p Pair, f Faults) { m.direction(p).faults = f }
 
 // Faults returns the faults of a direction.
 func (m *Model) Faults(p Pair) Faults { return m.direction(p).faults }
 
-// Step takes a frame that was sent at now. Frames that it changes are copies.
+// Step processes a frame that was sent at now and returns its deliveries and outcome.
+// It never modifies frame; corrupted and truncated frames are copies.
 func (m *Model) Step(now time.Duration, p Pair, frame []byte) ([]Delivery, Fate) {
 	d := m.direction(p)
 	f := &d.faults
@@ -144,8 +146,9 @@ func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {
 	return false, ""
 }
 
-// hit draws only where there is something to draw for: so a fault that is
-// switched on does not shift the fates of others.
+// hit returns true with the given probability. It draws no random number if the
+// probability is zero, so that disabled faults do not affect the sequence that the
+// others see.
 func (d *direction) hit(share float64) bool { return share > 0 && d.rand.Float64() < share }
 
 func (d *direction) due(at time.Duration) time.Duration {

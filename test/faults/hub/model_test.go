@@ -21,7 +21,7 @@ func testFrame(payload int) []byte {
 	return UDP(mac, mac, netip.MustParseAddrPort("192.0.2.1:5405"), netip.MustParseAddrPort("192.0.2.2:5405"), bytes.Repeat([]byte{7}, payload))
 }
 
-// run sends n frames, one each millisecond.
+// run sends n frames, one per millisecond.
 func run(m *Model, n int, frame []byte) (out []Delivery, fates map[Fate]int) {
 	fates = map[Fate]int{}
 	for i := range n {
@@ -40,7 +40,7 @@ func TestWithoutFaultsFramesPassAtOnce(t *testing.T) {
 	}
 }
 
-func TestOneSeedGivesOneSchedule(t *testing.T) {
+func TestSeedDeterminesSchedule(t *testing.T) {
 	f := Faults{Loss: 0.2, Duplicate: 0.2, Corrupt: 0.2, Truncate: 0.1, Delay: time.Millisecond, Jitter: 9 * time.Millisecond, Reorder: 0.1, Late: time.Second}
 	var texts []string
 	for _, seed := range []uint64{7, 7, 8} {
@@ -50,15 +50,15 @@ func TestOneSeedGivesOneSchedule(t *testing.T) {
 		texts = append(texts, fmt.Sprint(out))
 	}
 	if texts[0] != texts[1] {
-		t.Error("the same seed gave two schedules")
+		t.Error("the same seed produced different schedules")
 	}
 	if texts[0] == texts[2] {
-		t.Error("two seeds gave the same schedule")
+		t.Error("different seeds produced the same schedule")
 	}
 }
 
-// Each fault does about what its share says, and only to its direction.
-func TestSharesAreKept(t *testing.T) {
+// Each fault occurs at about its configured rate, and only in its own direction.
+func TestFaultRates(t *testing.T) {
 	const n = 4000
 	for _, c := range []struct {
 		faults Faults
@@ -94,7 +94,7 @@ func TestDelayAndJitter(t *testing.T) {
 	overtaken := 0
 	for i, d := range out {
 		if held := d.At - time.Duration(i)*time.Millisecond; held < 10*time.Millisecond || held >= 30*time.Millisecond {
-			t.Fatalf("frame %d was held back for %v", i, held)
+			t.Fatalf("frame %d was delayed by %v", i, held)
 		}
 		if i > 0 && d.At < out[i-1].At {
 			overtaken++
@@ -107,14 +107,14 @@ func TestDelayAndJitter(t *testing.T) {
 	out, _ = run(m, 1000, testFrame(10))
 	for i := 1; i < len(out); i++ {
 		if out[i].At < out[i-1].At {
-			t.Fatalf("ordered: frame %d overtook the one before", i)
+			t.Fatalf("frame %d overtook the previous one although Ordered is set", i)
 		}
 	}
 }
 
-func TestRateLetsTheQueueWait(t *testing.T) {
+func TestRateLimitQueuesFrames(t *testing.T) {
 	m := NewModel(1)
-	m.Set(there, Faults{Rate: 142_000, Queue: 1420}) // one frame of 142 bytes each ms, ten wait
+	m.Set(there, Faults{Rate: 142_000, Queue: 1420}) // one 142-byte frame per ms, with a queue of ten
 	var at []time.Duration
 	full := 0
 	for range 15 {
@@ -131,7 +131,7 @@ func TestRateLetsTheQueueWait(t *testing.T) {
 	}
 }
 
-// What is changed still has the headers that a kernel takes.
+// A modified frame must still have headers that a kernel accepts.
 func TestChangedFramesAreValidPackets(t *testing.T) {
 	m := NewModel(1)
 	for _, f := range []Faults{{Corrupt: 1}, {Truncate: 1}} {
@@ -141,7 +141,7 @@ func TestChangedFramesAreValidPackets(t *testing.T) {
 			d, _ := m.Step(0, there, frame)
 			got := d[0].Frame
 			if bytes.Equal(got, frame) || !bytes.Equal(frame, testFrame(64)) {
-				t.Fatalf("%+v: frame not changed, or the original too", f)
+				t.Fatalf("%+v: the frame was not changed, or the original was modified", f)
 			}
 			if p := Payload(got); p == nil || len(p) != len(got)-headers || f.Corrupt > 0 && len(p) != 64 {
 				t.Fatalf("%+v: payload of %d bytes in a frame of %d", f, len(p), len(got))

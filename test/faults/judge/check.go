@@ -13,14 +13,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// maxFindings bounds what Check reports.
+// maxFindings limits the number of violations that Check reports.
 const maxFindings = 20
 
-// Check returns what the recordings show to be broken, in words.
+// Check returns a description of each violation in the recordings.
 func Check(recs []Recording) []string {
 	c := &checker{recs: recs}
-	c.eachStay(c.whole)
-	c.eachStay(c.members)
+	c.eachMembership(c.whole)
+	c.eachMembership(c.members)
 	c.accepted()
 	c.totalOrder()
 	c.virtualSynchrony()
@@ -40,7 +40,7 @@ func (c *checker) find(format string, args ...any) {
 	}
 }
 
-func (c *checker) eachStay(check func(node messaging.NodeID, s *Membership)) {
+func (c *checker) eachMembership(check func(node messaging.NodeID, s *Membership)) {
 	for i := range c.recs {
 		for j := range c.recs[i].Memberships {
 			check(c.recs[i].Node, &c.recs[i].Memberships[j])
@@ -48,8 +48,8 @@ func (c *checker) eachStay(check func(node messaging.NodeID, s *Membership)) {
 	}
 }
 
-// whole: what is delivered has the bytes that were sent, once, in the order of its
-// sender, without a gap while the sender is a member.
+// whole checks that messages are delivered intact, exactly once and in their sender's
+// order, without gaps while the sender is a member.
 func (c *checker) whole(node messaging.NodeID, s *Membership) {
 	last := map[messaging.MemberID]uint64{}
 	for _, e := range s.Events {
@@ -61,24 +61,25 @@ func (c *checker) whole(node messaging.NodeID, s *Membership) {
 		}
 		m := e.Message
 		if m.Broken != "" {
-			c.find("E9 node %d: message %d of %v is broken: %s", node, m.Seq, m.From, m.Broken)
+			c.find("E9 node %d: message %d from %v is corrupt: %s", node, m.Seq, m.From, m.Broken)
 		}
 		if before, seen := last[m.From]; seen && m.Seq != before+1 {
-			c.find("E1/E3 node %d: message %d of %v after %d", node, m.Seq, m.From, before)
+			c.find("E1/E3 node %d: message %d from %v follows message %d", node, m.Seq, m.From, before)
 		}
 		last[m.From] = m.Seq
 	}
 }
 
-// members: changes follow from each other, and senders are members.
+// members checks that each configuration change is consistent with the previous one and
+// that every sender is a member.
 func (c *checker) members(node messaging.NodeID, s *Membership) {
 	var now map[messaging.MemberID]bool
 	for i, e := range s.Events {
 		if e.Change == nil {
 			if now == nil {
-				c.find("E8 node %d: a message before the first change", node)
+				c.find("E8 node %d: a message was delivered before the first configuration change", node)
 			} else if !now[e.Message.From] {
-				c.find("E8 node %d: a message of %v, who is no member", node, e.Message.From)
+				c.find("E8 node %d: a message from %v, which is not a member", node, e.Message.From)
 			}
 			continue
 		}
@@ -87,7 +88,7 @@ func (c *checker) members(node messaging.NodeID, s *Membership) {
 			next[m] = true
 		}
 		if !next[s.Self] {
-			c.find("E8 node %d: a change without the own membership", node)
+			c.find("E8 node %d: a configuration change does not include the local member", node)
 		}
 		if i > 0 && now != nil {
 			for _, l := range e.Change.Left {
@@ -104,26 +105,27 @@ func (c *checker) members(node messaging.NodeID, s *Membership) {
 	}
 }
 
-// accepted: a message that was delivered was sent; one that was accepted comes
-// back to a sender whose stay goes on (the last second of it may be under way).
+// accepted checks that every delivered message was sent, and that a sender that is
+// still a member has received all of its own accepted messages.
 func (c *checker) accepted() {
 	sent := map[messaging.MemberID]uint64{}
-	c.eachStay(func(_ messaging.NodeID, s *Membership) { sent[s.Self] = s.Accepted })
-	c.eachStay(func(node messaging.NodeID, s *Membership) {
+	c.eachMembership(func(_ messaging.NodeID, s *Membership) { sent[s.Self] = s.Accepted })
+	c.eachMembership(func(node messaging.NodeID, s *Membership) {
 		own := uint64(0)
 		for _, e := range s.Events {
 			if e.Change != nil {
 				continue
 			}
-			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 { // one may be on its way to be accepted
-				c.find("E1 node %d: message %d of %v was never sent (%d were)", node, e.Message.Seq, e.Message.From, n)
+			// One Multicast call may not have returned yet.
+			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
+				c.find("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}
 			if e.Message.From == s.Self {
 				own = e.Message.Seq
 			}
 		}
 		if s.Ended == nil && own < s.Accepted {
-			c.find("E2 node %d: own message %d was accepted, %d is the last that came back", node, s.Accepted, own)
+			c.find("E2 node %d: its own message %d was accepted, but the last one delivered is %d", node, s.Accepted, own)
 		}
 	})
 }
@@ -133,7 +135,8 @@ type messageKey struct {
 	seq  uint64
 }
 
-// totalOrder: any two stays deliver the messages that both deliver in one order.
+// totalOrder checks that any two members deliver their common messages in the same
+// order.
 func (c *checker) totalOrder() {
 	type history struct {
 		node  messaging.NodeID
@@ -141,13 +144,13 @@ func (c *checker) totalOrder() {
 		at    map[messageKey]int
 	}
 	var all []history
-	c.eachStay(func(node messaging.NodeID, s *Membership) {
+	c.eachMembership(func(node messaging.NodeID, s *Membership) {
 		h := history{node: node, at: map[messageKey]int{}}
 		for _, e := range s.Events {
 			if e.Change == nil {
 				k := messageKey{e.Message.From, e.Message.Seq}
 				if _, twice := h.at[k]; twice {
-					c.find("E1 node %d: message %d of %v twice", node, k.seq, k.from)
+					c.find("E1 node %d: message %d from %v was delivered twice", node, k.seq, k.from)
 				}
 				h.at[k] = len(h.order)
 				h.order = append(h.order, k)
@@ -161,7 +164,7 @@ func (c *checker) totalOrder() {
 			for _, k := range a.order {
 				at, both := b.at[k]
 				if both && at < last {
-					c.find("E4 nodes %d and %d: message %d of %v in another order", a.node, b.node, k.seq, k.from)
+					c.find("E4 nodes %d and %d: message %d from %v was delivered in a different order", a.node, b.node, k.seq, k.from)
 					break
 				}
 				if both {
@@ -172,14 +175,15 @@ func (c *checker) totalOrder() {
 	}
 }
 
-// virtualSynchrony: stays that share two consecutive changes saw the same between.
+// virtualSynchrony checks that members that see the same two consecutive configuration
+// changes deliver the same messages between them.
 func (c *checker) virtualSynchrony() {
 	type period struct {
 		node     messaging.NodeID
 		messages []messageKey
 	}
 	seen := map[string]period{}
-	c.eachStay(func(node messaging.NodeID, s *Membership) {
+	c.eachMembership(func(node messaging.NodeID, s *Membership) {
 		var from string
 		var now []messageKey
 		for _, e := range s.Events {
@@ -193,7 +197,7 @@ func (c *checker) virtualSynchrony() {
 				if other, ok := seen[key]; !ok {
 					seen[key] = period{node, now}
 				} else if !slices.Equal(other.messages, now) {
-					c.find("E5 nodes %d and %d: from %s they saw %d and %d messages, or others", other.node, node, key, len(other.messages), len(now))
+					c.find("E5 nodes %d and %d: in the interval %s they delivered different messages (%d and %d)", other.node, node, key, len(other.messages), len(now))
 				}
 			}
 			from, now = to, nil
@@ -201,8 +205,8 @@ func (c *checker) virtualSynchrony() {
 	})
 }
 
-// rings: the ring of a node's views only grows, over restarts too, and a ring has
-// one list of members.
+// rings checks that a node's ring sequence number never decreases, even across
+// restarts, and that all nodes agree on the members of a ring.
 func (c *checker) rings() {
 	lists := map[messaging.RingID]string{}
 	for _, r := range c.recs {
@@ -212,19 +216,19 @@ func (c *checker) rings() {
 				continue
 			}
 			if v.Ring.Seq < last {
-				c.find("E7 node %d: ring %v after number %x", r.Node, v.Ring, last)
+				c.find("E7 node %d: ring %v follows sequence number %x", r.Node, v.Ring, last)
 			}
 			last = v.Ring.Seq
 			list := fmt.Sprint(Members(v.QuorumView))
 			if before, ok := lists[v.Ring]; ok && before != list {
-				c.find("E7 ring %v has the members %s and %s", v.Ring, before, list)
+				c.find("E7 ring %v has two member lists, %s and %s", v.Ring, before, list)
 			}
 			lists[v.Ring] = list
 		}
 	}
 }
 
-// Members lists the members of a view.
+// Members returns the IDs of the members in a view.
 func Members(v messaging.QuorumView) []messaging.NodeID {
 	var out []messaging.NodeID
 	for _, n := range v.Nodes {
@@ -235,7 +239,7 @@ func Members(v messaging.QuorumView) []messaging.NodeID {
 	return out
 }
 
-// A Reign is a time in which a node took a partition for quorate.
+// A Reign is a period during which a node considered its partition quorate.
 type Reign struct {
 	Node     messaging.NodeID
 	Ring     messaging.RingID
@@ -243,7 +247,8 @@ type Reign struct {
 	From, To time.Time
 }
 
-// Reigns lists them by time. One that goes on ends now.
+// Reigns returns all quorate periods, sorted by start time. A period that has not ended
+// is given the current time as its end.
 func Reigns(recs []Recording) []Reign {
 	var out []Reign
 	for _, r := range recs {
@@ -262,13 +267,13 @@ func Reigns(recs []Recording) []Reign {
 	return out
 }
 
-// quorum: no two partitions without a common member are quorate at a time.
+// quorum checks that two disjoint partitions are never quorate at the same time.
 func (c *checker) quorum() {
 	all := Reigns(c.recs)
 	for i, a := range all {
 		for _, b := range all[i+1:] {
 			if b.From.Before(a.To) && disjoint(a.Members, b.Members) {
-				c.find("S4 %v (node %d) and %v (node %d) were quorate at a time for %v", a.Members, a.Node, b.Members, b.Node, minTime(a.To, b.To).Sub(b.From))
+				c.find("S4 %v (node %d) and %v (node %d) were both quorate for %v", a.Members, a.Node, b.Members, b.Node, minTime(a.To, b.To).Sub(b.From))
 			}
 		}
 	}
@@ -285,8 +290,8 @@ func minTime(a, b time.Time) time.Time {
 	return b
 }
 
-// Rings lists the rings that a node was on since a time, each once, the one it
-// was on then first.
+// Rings returns the rings that a node has been on since the given time, starting with
+// the one that was current at that time.
 func (r Recording) Rings(since time.Time) []messaging.RingID {
 	var out []messaging.RingID
 	for i, v := range r.Views {

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The recordings of a cluster in which all is well: nodes 1 and 2 send, node 3
-// comes, a ring changes.
-func well() []Recording {
+// validRecordings returns the recordings of a correct run, in which nodes 1 and 2 send
+// messages and node 3 then joins on a new ring.
+func validRecordings() []Recording {
 	a, b, d := messaging.MemberID{Node: 1, Client: 1}, messaging.MemberID{Node: 2, Client: 1}, messaging.MemberID{Node: 3, Client: 1}
 	ring := func(n uint64) messaging.RingID { return messaging.RingID{Rep: 1, Seq: n} }
 	change := func(r messaging.RingID, members []messaging.MemberID, joined ...messaging.MemberID) Delivery {
@@ -51,20 +51,20 @@ func well() []Recording {
 	return out
 }
 
-func TestNothingIsFoundWhereAllIsWell(t *testing.T) {
-	if f := Check(well()); len(f) > 0 {
+func TestValidRecordingsPass(t *testing.T) {
+	if f := Check(validRecordings()); len(f) > 0 {
 		t.Error(f)
 	}
 }
 
-// Each planted fault is found under its name.
+// Each injected violation must be reported with the right code.
 func TestPlantedFaultsAreFound(t *testing.T) {
 	for _, tc := range []struct {
 		name, want string
 		plant      func(r []Recording)
 	}{
-		{"a broken message", "E9 node 2", func(r []Recording) { r[1].Memberships[0].Events[2].Message.Broken = "wrong checksum" }},
-		{"a message twice", "E1 node 3", func(r []Recording) {
+		{"a corrupt message", "E9 node 2", func(r []Recording) { r[1].Memberships[0].Events[2].Message.Broken = "wrong checksum" }},
+		{"a duplicate message", "E1 node 3", func(r []Recording) {
 			e := &r[2].Memberships[0].Events
 			*e = append(*e, (*e)[3])
 		}},
@@ -72,7 +72,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			e := &r[1].Memberships[0].Events
 			*e = slices.Delete(*e, 3, 4)
 		}},
-		{"another order", "E4 nodes 1 and 2", func(r []Recording) {
+		{"a different order", "E4 nodes 1 and 2", func(r []Recording) {
 			e := r[1].Memberships[0].Events
 			e[1], e[2] = e[2], e[1]
 		}},
@@ -83,19 +83,19 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			last := Delivery{Change: &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: 12}, Members: e[3].Change.Members}}
 			*e2 = append(*e2, last)
 		}},
-		{"a message of nobody", "E1 node 3", func(r []Recording) { r[2].Memberships[0].Events[2].Message.Seq = 9 }},
-		{"a sender that is no member", "E8 node 2", func(r []Recording) {
+		{"a message that was never sent", "E1 node 3", func(r []Recording) { r[2].Memberships[0].Events[2].Message.Seq = 9 }},
+		{"a sender that is not a member", "E8 node 2", func(r []Recording) {
 			r[1].Memberships[0].Events[1].Message = Message{From: messaging.MemberID{Node: 3, Client: 1}, Seq: 1}
 		}},
-		{"a change that follows from nothing", "E8 node 2", func(r []Recording) { r[1].Memberships[0].Events[4].Change.Joined = nil }},
-		{"an own message that is lost", "E2 node 1", func(r []Recording) { r[0].Memberships[0].Accepted = 4 }},
-		{"a ring that goes back", "E7 node 1", func(r []Recording) { r[0].Views[1].Ring.Seq = 2 }},
-		{"two lists of one ring", "E7 ring 1.8", func(r []Recording) { r[2].Views[1].Nodes = r[2].Views[1].Nodes[:2] }},
+		{"an inconsistent configuration change", "E8 node 2", func(r []Recording) { r[1].Memberships[0].Events[4].Change.Joined = nil }},
+		{"a sender loses its own message", "E2 node 1", func(r []Recording) { r[0].Memberships[0].Accepted = 4 }},
+		{"a decreasing ring number", "E7 node 1", func(r []Recording) { r[0].Views[1].Ring.Seq = 2 }},
+		{"two member lists for one ring", "E7 ring 1.8", func(r []Recording) { r[2].Views[1].Nodes = r[2].Views[1].Nodes[:2] }},
 		{"two quorate sides", "S4", func(r []Recording) {
 			r[2].Views[0].Quorate, r[2].Views[0].At = true, time.Unix(12, 0)
 		}},
 	} {
-		r := well()
+		r := validRecordings()
 		tc.plant(r)
 		if f := Check(r); !slices.ContainsFunc(f, func(s string) bool { return strings.HasPrefix(s, tc.want) }) {
 			t.Errorf("%s: found %q, want %s", tc.name, f, tc.want)
@@ -103,7 +103,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 	}
 }
 
-func TestMessagesComeBackAsTheyWere(t *testing.T) {
+func TestComposeParseRoundTrip(t *testing.T) {
 	from := messaging.MemberID{Node: 7, Client: 1 << 40}
 	for seq := uint64(1); seq < 50; seq++ {
 		b := compose(from, seq)
@@ -112,10 +112,10 @@ func TestMessagesComeBackAsTheyWere(t *testing.T) {
 		}
 		b[len(b)-1]++
 		if m := parse(&messaging.Message{From: from, Body: b[:len(b)-1]}); m.Broken == "" {
-			t.Fatalf("message %d cut at its end is whole", seq)
+			t.Fatalf("message %d was truncated, but parse accepted it", seq)
 		}
 		if m := parse(&messaging.Message{From: from, Body: b}); m.Broken == "" && len(b) > head {
-			t.Fatalf("message %d of %d bytes changed at its end is whole", seq, len(b))
+			t.Fatalf("message %d of %d bytes was corrupted, but parse accepted it", seq, len(b))
 		}
 	}
 }

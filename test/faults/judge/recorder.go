@@ -20,66 +20,70 @@ import (
 
 const (
 	groupName   = "judge"
-	retryPeriod = 20 * time.Millisecond // until the daemon is there
-	maxEvents   = 1 << 20               // of one recorder
+	retryPeriod = 20 * time.Millisecond // between attempts to connect to the daemon
+	maxEvents   = 1 << 20               // per recorder
 )
 
-// A Delivery is one event of the group, with the time it came. Message is valid
-// where Change is nil.
+// A Delivery is a group event and its arrival time. Message is valid only if Change is
+// nil.
 type Delivery struct {
 	At      time.Time
 	Change  *messaging.ConfigChange
 	Message Message
 }
 
-// A Message names a message of a recorder. Broken says what is wrong with its
-// bytes, if anything is.
+// A Message identifies a message that a recorder sent. Broken describes the damage if
+// its content is corrupt.
 type Message struct {
 	From   messaging.MemberID
 	Seq    uint64
 	Broken string
 }
 
-// A Membership is what one stay in the group saw, from the first change on.
+// A Membership holds the events that a client received while it was in the group,
+// starting with its first configuration change.
 type Membership struct {
 	Self   messaging.MemberID
 	Events []Delivery
-	// Accepted is the number of messages that were accepted; they are numbered
-	// from 1.
+	// Accepted is the number of messages that the daemon accepted. Messages are
+	// numbered from 1.
 	Accepted uint64
 	Ended    error
 }
 
-// A View is a view of the quorum with the time it came.
+// A View is a quorum view and its arrival time.
 type View struct {
 	At time.Time
-	// Gone tells that the daemon's connection ended: there is no view since.
+	// Gone reports that the connection to the daemon ended, so there is no view from
+	// this time on.
 	Gone bool
 	messaging.QuorumView
 }
 
-// A Recording is all that a recorder saw. The last membership may still go on.
+// A Recording holds everything that a recorder saw. The last membership may not have
+// ended yet.
 type Recording struct {
 	Node        messaging.NodeID
 	Memberships []Membership
 	Views       []View
 }
 
-// A Recorder is a client of a node's daemon, over all its lives.
+// A Recorder is a client of a node's daemon. It reconnects when the daemon restarts.
 type Recorder struct {
 	node   messaging.NodeID
 	socket string
-	pace   atomic.Int64 // between two messages
+	pace   atomic.Int64 // interval between messages
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
 	mu    sync.Mutex
 	stays []*Membership // guarded by mu
 	views []View        // guarded by mu
-	total int           // events of all stays; guarded by mu
+	total int           // number of events in all memberships; guarded by mu
 }
 
-// Record starts a recorder that sends a message each pace; 0 sends none.
+// Record starts a recorder that sends a message at every interval of pace. If pace is
+// zero, it sends nothing.
 func Record(node messaging.NodeID, socket string, pace time.Duration) *Recorder {
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &Recorder{node: node, socket: socket, cancel: cancel}
@@ -89,16 +93,16 @@ func Record(node messaging.NodeID, socket string, pace time.Duration) *Recorder 
 	return r
 }
 
-// Pace changes the time between two messages; 0 sends none.
+// Pace sets the interval between messages. Zero stops sending.
 func (r *Recorder) Pace(d time.Duration) { r.pace.Store(int64(d)) }
 
-// Stop ends the recorder.
+// Stop stops the recorder and waits for it to finish.
 func (r *Recorder) Stop() {
 	r.cancel()
 	r.done.Wait()
 }
 
-// Recording returns what was seen so far.
+// Recording returns a copy of what has been recorded so far.
 func (r *Recorder) Recording() Recording {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,7 +115,7 @@ func (r *Recorder) Recording() Recording {
 	return out
 }
 
-// View is the latest view; Gone where there is none.
+// View returns the latest view. Its Gone field is set if there is none.
 func (r *Recorder) View() View {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -121,8 +125,8 @@ func (r *Recorder) View() View {
 	return r.views[len(r.views)-1]
 }
 
-// Delivered counts the messages of a sender that were delivered in the latest
-// stay.
+// Delivered returns the number of messages from a node that were delivered during the
+// latest membership.
 func (r *Recorder) Delivered(from messaging.NodeID) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,7 +163,7 @@ func (r *Recorder) watch(ctx context.Context, b *client.Bus) {
 	for {
 		v, err := w.Next(ctx)
 		if ctx.Err() != nil {
-			return // the end of the recording is not the end of the daemon
+			return // the recorder was stopped; the daemon is not gone
 		}
 		r.mu.Lock()
 		if err == nil || len(r.views) > 0 && !r.views[len(r.views)-1].Gone {
@@ -216,7 +220,7 @@ func (r *Recorder) note(s *Membership, ev messaging.Event) bool {
 	return r.total < maxEvents
 }
 
-// send sends numbered messages until it may not any more.
+// send sends numbered messages until ctx is canceled or a send fails.
 func (r *Recorder) send(ctx context.Context, g messaging.Group, s *Membership) {
 	for seq := uint64(1); ; {
 		pace := time.Duration(r.pace.Load())
@@ -242,8 +246,9 @@ func (r *Recorder) send(ctx context.Context, g messaging.Group, s *Membership) {
 	}
 }
 
-// A body is sender, number, length and checksum, then filler. The sizes are of
-// every kind: small ones, some that fill a packet to the byte, some cut in many.
+// A message body consists of the sender, sequence number, length and checksum, followed
+// by filler. The sizes include small messages, messages near the packet size, and
+// messages that need many fragments.
 const head = 4 + 8 + 8 + 4 + 4
 
 var sizes = []int{head, 64, 200, 900, 1300, 1301, 1400, 1472, 2900, 9000, 33000}

@@ -1,17 +1,20 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Cpgbench measures totally ordered multicast between the nodes of a ring: one
-// process a node, all in one group.
+// Cpgbench measures totally ordered multicast between the nodes of a ring. One process
+// runs on each node, and all of them join the same group.
 //
 //	cpgbench send|recv|lat SIZE SECONDS MEMBERS [GROUP]
 //
-// send multicasts messages of SIZE bytes as fast as the ring takes them, recv only
-// delivers, lat sends one, waits for its own delivery, and repeats. A run ends
-// when the last message of every sender is delivered. It prints one line of JSON:
-// messages and megabytes (10⁶ bytes) per second as delivered here, times from
-// sending to delivery in µs over all senders (the nodes must share one clock), and
-// a hash of (sender, number) of all deliveries: equal hashes, equal order.
+// In send mode it multicasts messages of SIZE bytes as fast as the ring accepts them.
+// In recv mode it only receives. In lat mode it sends one message, waits for its
+// delivery, and repeats. A run ends when every sender's last message has been
+// delivered.
+//
+// Cpgbench prints one line of JSON with the messages and megabytes (10⁶ bytes) per
+// second that were delivered locally, the latency from send to delivery in µs over all
+// senders, and a hash of the sender and sequence number of every delivery. Equal hashes
+// mean equal order. The latencies require that the nodes share one clock.
 package main
 
 import (
@@ -39,7 +42,7 @@ func main() {
 	}
 }
 
-// limit bounds a run that does not end by itself.
+// limit is the timeout for a run.
 const limit = 2 * time.Minute
 
 func run(args []string) error {
@@ -61,7 +64,7 @@ func run(args []string) error {
 		return err
 	}
 	defer func() { _ = bus.Close() }()
-	bus.ReuseMemory() // as a client of libcpg has it
+	bus.ReuseMemory() // as a libcpg client does
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	g, err := bus.Join(ctx, group)
@@ -83,7 +86,8 @@ const (
 	end
 )
 
-// head is at the beginning of each message: sender, number, kind, time sent.
+// headSize is the size of the header that starts each message. The header holds the
+// sender, sequence number, kind and send time.
 const headSize = 24
 
 type head struct {
@@ -96,9 +100,9 @@ type bench struct {
 	mode       string
 	size, want int
 	own        chan struct{}
-	body       []byte // of what is sent
+	body       []byte // buffer for outgoing messages
 
-	hellos        map[uint32]bool // of which nodes
+	hellos        map[uint32]bool // nodes whose hello has arrived
 	senders, ends int
 	first, last   time.Duration
 	delivered     int
@@ -140,8 +144,8 @@ func (b *bench) run(ctx context.Context, d time.Duration) (*result, error) {
 		}
 		switch ev := ev.(type) {
 		case *messaging.ConfigChange:
-			// Members of the run before may still be there, so that who has come is
-			// told by hellos alone, again to each newcomer.
+			// Members of the previous run may still be in the group, so only hello
+			// messages show who takes part. Repeat the hello for each new member.
 			if len(ev.Joined) > 0 && started != nil {
 				if err := b.multicast(ctx, headSize, hello, sender); err != nil {
 					return nil, err
@@ -181,7 +185,7 @@ func (b *bench) multicast(ctx context.Context, size int, kind, seq uint32) error
 	if b.body == nil {
 		b.body = make([]byte, max(b.size, headSize))
 	}
-	body := b.body[:size] // one goroutine sends at a time
+	body := b.body[:size] // only one goroutine sends at a time
 	binary.LittleEndian.PutUint32(body, uint32(b.g.Self().Node))
 	binary.LittleEndian.PutUint32(body[4:], seq)
 	binary.LittleEndian.PutUint32(body[8:], kind)
@@ -235,7 +239,7 @@ func (b *bench) result() *result {
 	}
 }
 
-// now is the machine's monotonic clock, which nodes in containers share.
+// now reads the host's monotonic clock, which nodes in containers share.
 func now() time.Duration {
 	var ts unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts) // cannot fail

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Viewwatch prints one line for each view of the quorum that a client is told of:
-// the time in nanoseconds since 1970, whether it is quorate, the ring, the members.
-// It waits for the daemon, and starts anew when that goes.
+// Viewwatch prints one line for each quorum view that it receives. The line holds the
+// Unix time in nanoseconds, whether the view is quorate, the ring ID and the members.
+// Viewwatch waits for the daemon to start and reconnects if it exits.
 package main
 
 import (
@@ -18,12 +18,12 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// retry is the time between two attempts to reach the daemon.
+// retry is the interval between attempts to connect to the daemon.
 const retry = time.Millisecond
 
 func main() {
 	for {
-		_ = watch(context.Background()) // until the daemon is there again
+		_ = watch(context.Background()) // retry until the daemon is back
 		<-time.After(retry)
 	}
 }
