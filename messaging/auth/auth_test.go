@@ -301,7 +301,7 @@ func TestLoadKeyRejectsUnsafeOrInvalidFiles(t *testing.T) {
 		}
 	}
 	if _, err := LoadKey(dir, "c"); !errors.Is(err, ErrKey) {
-		t.Errorf("a folder: %v", err)
+		t.Errorf("a directory: %v", err)
 	}
 	if _, err := LoadKey(filepath.Join(dir, "none"), "c"); !errors.Is(err, ErrKey) || !strings.Contains(err.Error(), "corosync-keygen") {
 		t.Errorf("no file: %v", err)

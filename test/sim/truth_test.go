@@ -35,7 +35,7 @@ type outcome struct {
 // checker.
 type word struct {
 	Info quorum.Info
-	Ever messaging.RingID // the last quorate ring of its life
+	Ever messaging.RingID // the last quorate ring since the node started
 }
 
 func newTruth(c *cluster, o *options) *truth {
