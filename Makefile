@@ -27,7 +27,7 @@ COMMIT  := $(shell git -c safe.directory='*' describe --always --abbrev=7 --dirt
 TAG     := $(shell git -c safe.directory='*' describe --tags --abbrev=0 --match='v[0-9]*' 2>/dev/null)
 LDFLAGS := -s -w
 
-.PHONY: all build install uninstall deb docs demo test check bench fuzz generate verify clean tools vuln
+.PHONY: all build install uninstall deb docs demo test test-full soak check bench fuzz generate verify clean tools vuln
 
 all: build
 
@@ -62,6 +62,15 @@ demo: build
 test:
 	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$')
 	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
+
+# soak runs random faults on booted nodes; it needs root. SCRIPT='...' replays printed
+# rounds, and PROVE=1 shows that the checks can fail.
+SEED    ?= 1
+MINUTES ?= 15
+OVERLAP ?= 0.6
+soak:
+	$(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
+	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.script='$(SCRIPT)'
 
 # The race detector looks at packages that start goroutines or guard against others:
 # it finds nothing in pure cores, and takes minutes for them.

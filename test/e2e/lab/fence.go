@@ -21,11 +21,12 @@ type Fence struct {
 	quit chan struct{}
 	done chan struct{}
 
-	mu      sync.Mutex
-	refuse  bool          // guarded by mu
-	lie     bool          // guarded by mu
-	delay   time.Duration // guarded by mu
-	records []Fencing     // guarded by mu
+	mu       sync.Mutex
+	refuse   bool          // guarded by mu
+	lie      bool          // guarded by mu
+	delay    time.Duration // guarded by mu
+	records  []Fencing     // guarded by mu
+	powerOff func(*Node)   // guarded by mu
 }
 
 // A Fencing is one request to power a node off and what became of it.
@@ -41,6 +42,7 @@ const fencePoll = 10 * time.Millisecond
 
 func newFence(l *Lab) (*Fence, error) {
 	f := &Fence{lab: l, dir: filepath.Join(l.dir, "fence"), quit: make(chan struct{}), done: make(chan struct{})}
+	f.powerOff = (*Node).Kill
 	nodes := filepath.Join(f.dir, "nodes")
 	if err := os.MkdirAll(nodes, 0o755); err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
@@ -75,6 +77,17 @@ func (f *Fence) Delay(d time.Duration) {
 	defer f.mu.Unlock()
 	f.delay = d
 }
+
+// SetPowerOff makes the switch call powerOff instead of [Node.Kill]. The switch
+// confirms the fencing after powerOff has returned.
+func (f *Fence) SetPowerOff(powerOff func(*Node)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.powerOff = powerOff
+}
+
+// SharedDir returns the directory that every node has mounted at /run/lab.
+func (l *Lab) SharedDir() string { return l.fence.dir }
 
 // Records lists what was asked of the switch, in order.
 func (f *Fence) Records() []Fencing {
@@ -146,7 +159,7 @@ func (f *Fence) answer(request string) {
 
 func (f *Fence) off(n *Node, asked time.Time, reply func(string)) {
 	f.mu.Lock()
-	refuse, lie, delay := f.refuse, f.lie, f.delay
+	refuse, lie, delay, powerOff := f.refuse, f.lie, f.delay, f.powerOff
 	i := len(f.records)
 	f.records = append(f.records, Fencing{Node: n.Name, Asked: asked, Refused: refuse})
 	f.mu.Unlock()
@@ -155,7 +168,7 @@ func (f *Fence) off(n *Node, asked time.Time, reply func(string)) {
 		return
 	}
 	if !lie {
-		n.Kill()
+		powerOff(n)
 	}
 	off := time.Now()
 	if delay > 0 {

@@ -1,0 +1,173 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package soak
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+	"github.com/quorate/quorate/test/internal/soak/judge"
+)
+
+var (
+	seed    = flag.Uint64("soak.seed", 1, "seed of the random rounds")
+	minutes = flag.Float64("soak.minutes", 0, "how long to begin new rounds; 0 skips the soak")
+	overlap = flag.Float64("soak.overlap", 0.6, "probability that another step joins a round")
+	script  = flag.String("soak.script", "", "play these rounds instead of random ones")
+)
+
+func TestMain(m *testing.M) {
+	lab.Reap()
+	os.Exit(m.Run())
+}
+
+func TestPrintedRoundsCanBeReplayed(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 0))
+	for range 200 {
+		want := drawRound(rng, 0.6)
+		got, err := parseScript(want.String())
+		if err != nil || len(got) != 1 || !slices.Equal(got[0], want) {
+			t.Fatalf("%v is parsed as %v: %v", want, got, err)
+		}
+	}
+	for _, bad := range []string{"", "explode", "freeze node=node9", "freeze hold=long", "freeze &"} {
+		if _, err := parseScript(bad); err == nil {
+			t.Errorf("%q is accepted", bad)
+		}
+	}
+}
+
+func startLab(t *testing.T) *lab.Lab {
+	t.Helper()
+	if *minutes == 0 {
+		t.Skip("run it with make soak")
+	}
+	if why := lab.Missing(); why != "" {
+		t.Fatal(why)
+	}
+	l, err := lab.Start(t.Context(), lab.Options{Nodes: len(layout.Nodes) + 1, Image: os.Getenv("E2E_IMAGE")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := l.Down(); err != nil {
+			t.Error(err)
+		}
+	})
+	return l
+}
+
+func startCluster(t *testing.T, l *lab.Lab) *cluster {
+	t.Helper()
+	c, err := newCluster(t.Context(), l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.close)
+	if !report(t, c, "setup", c.finish(t.Context())) {
+		t.FailNow()
+	}
+	return c
+}
+
+// report fails the test and saves the logs if there are violations. It reports
+// whether there were none.
+func report(t *testing.T, c *cluster, name string, violations []judge.Violation) bool {
+	t.Helper()
+	if len(violations) == 0 {
+		return true
+	}
+	for _, v := range violations {
+		t.Errorf("%s: %s", v.Guarantee, v.Text)
+	}
+	dir, err := os.MkdirTemp(os.Getenv("E2E_LOGS"), "quorate-soak-"+name+"-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, err := os.ReadFile(c.witness.in.Name())
+	err = errors.Join(err, os.WriteFile(filepath.Join(dir, "events.txt"), events, 0o644), c.lab.SaveLogs(t.Context(), dir))
+	t.Logf("logs: %s", dir)
+	if err != nil {
+		t.Error(err)
+	}
+	return false
+}
+
+func TestSoak(t *testing.T) {
+	var scripted []round
+	if *script != "" {
+		var err error
+		if scripted, err = parseScript(*script); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l := startLab(t)
+	c := startCluster(t, l)
+	rng := rand.New(rand.NewPCG(*seed, 0))
+	deadline := time.Now().Add(time.Duration(*minutes * float64(time.Minute)))
+	for i := 0; i < len(scripted) || scripted == nil && time.Now().Before(deadline); i++ {
+		if c == nil {
+			c = startCluster(t, l)
+		}
+		r := drawRound(rng, *overlap)
+		if scripted != nil {
+			r = scripted[i]
+		}
+		t.Logf("round %d at %s: %v", i+1, time.Now().Format(time.TimeOnly), r)
+		c.play(t.Context(), r)
+		if !report(t, c, "round"+strconv.Itoa(i+1), c.finish(t.Context())) {
+			c.close() // The damage must not spill into later rounds.
+			c = nil
+		}
+	}
+}
+
+// Each act of sabotage breaks one guarantee behind the cluster's back.
+func TestSabotageIsNoticed(t *testing.T) {
+	c := startCluster(t, startLab(t))
+	holder := func() string { return cmp.Or(c.witness.holders("vm")...) }
+	for _, tc := range []struct {
+		guarantee string
+		sabotage  func(ctx context.Context)
+	}{
+		{"G1", func(ctx context.Context) { // Start a second instance by hand.
+			c.witness.record(judge.MayStop, judge.None, "vm", "sabotage")
+			c.run(ctx, nextNode(holder()), "export OCF_RESKEY_service=vm; "+agentPath+" start; "+agentPath+" stop")
+		}},
+		{"G2", func(ctx context.Context) { // The switch confirms a fencing that it did not perform.
+			c.lab.Fence().Lie(true)
+			c.powerLoss(ctx, step{node: holder()})
+			c.expectServices(ctx, recoveryLimit)
+			c.lab.Fence().Lie(false)
+		}},
+		{"G3", func(ctx context.Context) { c.run(ctx, "node1", "stonith_admin --reboot node2") }},
+		{"G4", func(ctx context.Context) { // Keep a service stopped.
+			c.witness.record(judge.MayStop, judge.None, "vm", "sabotage")
+			c.admin(ctx, "crm_resource -r vm --meta -p target-role -v Stopped && crm_resource --wait")
+			c.expectServices(ctx, time.Second)
+			c.admin(ctx, "crm_resource -r vm --meta -d target-role")
+		}},
+		{"G5", func(ctx context.Context) { // Delete an acknowledged write.
+			c.write(ctx, 1)
+			c.admin(ctx, "crm_attribute -s ledger -n write-1 -D")
+		}},
+	} {
+		tc.sabotage(t.Context())
+		violations := c.finish(t.Context())
+		t.Logf("sabotage of %s: %v", tc.guarantee, violations)
+		if !slices.ContainsFunc(violations, func(v judge.Violation) bool { return v.Guarantee == tc.guarantee }) {
+			t.Errorf("the violation of %s was not noticed", tc.guarantee)
+		}
+	}
+}

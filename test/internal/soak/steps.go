@@ -1,0 +1,171 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package soak
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/test/internal/soak/judge"
+)
+
+// An action performs a step. It first tells the judge what the step justifies.
+type action func(c *cluster, ctx context.Context, s step)
+
+// faults has the steps that a cluster must survive.
+var faults = map[string]action{
+	"power-loss":    (*cluster).powerLoss,
+	"remote-loss":   (*cluster).remoteLoss,
+	"blackout":      (*cluster).blackout,
+	"isolate":       (*cluster).isolate,
+	"one-way":       (*cluster).oneWay,
+	"freeze":        (*cluster).freeze,
+	"kill-daemon":   (*cluster).killDaemon,
+	"pause-daemon":  (*cluster).pauseDaemon,
+	"crash-service": (*cluster).crashService,
+	"broken-switch": (*cluster).brokenSwitch,
+	"restart-stack": (*cluster).restartStack,
+	"fence":         (*cluster).fenceByHand,
+	"standby":       (*cluster).standby,
+	"ban":           (*cluster).ban,
+	"reconfigure":   (*cluster).reconfigure,
+	"maintenance":   (*cluster).maintenance,
+	"refresh":       command("crm_resource --refresh"),
+	"cleanup":       command("crm_resource --cleanup"),
+	"clear-history": command("stonith_admin --cleanup --history '*'"),
+}
+
+func command(line string) action {
+	return func(c *cluster, ctx context.Context, _ step) { c.admin(ctx, line) }
+}
+
+func (c *cluster) announce(kind judge.Kind, node string, s step) {
+	c.witness.record(kind, node, judge.None, s.kind)
+}
+
+// nextNode returns another cluster node.
+func nextNode(node string) string {
+	return layout.Nodes[(slices.Index(layout.Nodes, node)+1)%len(layout.Nodes)]
+}
+
+// powerLoss leaves the node off until the round heals.
+func (c *cluster) powerLoss(ctx context.Context, s step) {
+	c.announce(judge.Fault, s.node, s)
+	c.powerOff(s.node, judge.Off)
+	sleep(ctx, s.hold)
+}
+
+func (c *cluster) remoteLoss(ctx context.Context, s step) {
+	s.node = layout.Remote
+	c.powerLoss(ctx, s)
+}
+
+// blackout cuts the power of all cluster nodes and boots one of them first.
+func (c *cluster) blackout(ctx context.Context, s step) {
+	for _, n := range layout.Nodes {
+		c.announce(judge.Fault, n, s)
+		c.powerOff(n, judge.Off)
+	}
+	c.powerOn(ctx, s.node)
+	sleep(ctx, s.hold)
+}
+
+// isolate disconnects a node. Errors are ignored because the node may be off by then.
+func (c *cluster) isolate(ctx context.Context, s step) {
+	c.announce(judge.Fault, s.node, s)
+	_ = c.lab.ByName(s.node).Silence()
+	sleep(ctx, s.hold)
+	_ = c.lab.ByName(s.node).Heal()
+}
+
+// oneWay drops the packets from one node to another.
+func (c *cluster) oneWay(ctx context.Context, s step) {
+	receiver, sender := c.lab.ByName(s.node), c.lab.ByName(nextNode(s.node))
+	c.announce(judge.Fault, receiver.Name, s)
+	c.announce(judge.Fault, sender.Name, s)
+	_ = receiver.Block(ctx, sender)
+	sleep(ctx, s.hold)
+	_ = receiver.Unblock(ctx)
+}
+
+func (c *cluster) freeze(ctx context.Context, s step) {
+	c.announce(judge.Fault, s.node, s)
+	c.lab.ByName(s.node).Freeze()
+	sleep(ctx, s.hold)
+	c.lab.ByName(s.node).Thaw()
+}
+
+func (c *cluster) killDaemon(_ context.Context, s step) {
+	c.announce(judge.Disturb, s.node, s)
+	c.lab.ByName(s.node).Signal(s.daemon, syscall.SIGKILL)
+}
+
+func (c *cluster) pauseDaemon(ctx context.Context, s step) {
+	c.announce(judge.Fault, s.node, s)
+	c.lab.ByName(s.node).Signal(s.daemon, syscall.SIGSTOP)
+	sleep(ctx, s.hold)
+	c.lab.ByName(s.node).Signal(s.daemon, syscall.SIGCONT)
+}
+
+func (c *cluster) crashService(ctx context.Context, s step) {
+	for _, n := range c.witness.holders(s.resource) {
+		c.run(ctx, n, fmt.Sprintf(`rm /run/soak-%s && echo "$(date +%%T.%%3N) crash %s %[1]s -" >>/run/lab/events`,
+			s.resource, n))
+	}
+}
+
+func (c *cluster) brokenSwitch(ctx context.Context, s step) {
+	c.lab.Fence().Refuse(true)
+	c.powerLoss(ctx, s)
+	c.lab.Fence().Refuse(false)
+}
+
+func (c *cluster) restartStack(ctx context.Context, s step) {
+	c.announce(judge.Disturb, s.node, s)
+	c.witness.record(judge.MayStop, s.node, judge.None, s.kind)
+	c.run(ctx, s.node, "systemctl stop pacemaker corosync")
+	sleep(ctx, s.hold)
+	c.run(ctx, s.node, "systemctl start quorate.target")
+}
+
+func (c *cluster) fenceByHand(ctx context.Context, s step) {
+	c.announce(judge.Fault, s.node, s)
+	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
+}
+
+// temporarily makes a change and reverts it after the step's hold time. Healing
+// repeats the second command, which a cluster without quorum may lose.
+func (c *cluster) temporarily(ctx context.Context, s step, change, revert string) {
+	c.admin(ctx, change)
+	sleep(ctx, s.hold)
+	c.admin(ctx, revert)
+	c.reverts.Store(revert, true)
+}
+
+func (c *cluster) standby(ctx context.Context, s step) {
+	c.announce(judge.MayStop, s.node, s)
+	c.temporarily(ctx, s, "crm_standby -v on -N "+s.node, "crm_standby -v off -N "+s.node)
+}
+
+func (c *cluster) ban(ctx context.Context, s step) {
+	c.witness.record(judge.MayStop, judge.None, s.resource, s.kind)
+	target := s.resource
+	if target == layout.Promotable {
+		target = "dbs"
+	}
+	c.temporarily(ctx, s, "crm_resource --ban -r "+target+" -N "+s.node, "crm_resource --clear -r "+target)
+}
+
+func (c *cluster) reconfigure(ctx context.Context, s step) {
+	c.witness.record(judge.MayStop, judge.None, s.resource, s.kind)
+	c.admin(ctx, fmt.Sprintf("crm_resource -r %s -p revision -v %d", s.resource, time.Now().UnixMilli()))
+}
+
+func (c *cluster) maintenance(ctx context.Context, s step) {
+	const set = "crm_attribute -n maintenance-mode -v "
+	c.temporarily(ctx, s, set+"true", set+"false")
+}
