@@ -56,12 +56,34 @@ uninstall:
 demo: build
 	@test/demo/demo.sh
 
-# test runs everything: packages and simulations, then, with the machine to
+# test runs the quick tier: packages and simulations, then, with the machine to
 # themselves, real daemons on several nodes: never from the cache, which does not
 # know of the programs that they build.
 test:
 	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$')
 	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
+
+# test-full runs the longer suites, or those that SUITE names. A failed suite does not
+# keep the others from running. All but simulation and mutants need root.
+SUITE ?= upgrade watchdog safety simulation mutants soak
+LONG_TEST = $(GO) test -vet=off -count=1 -timeout 4h
+test-full:
+	@$(MAKE) --no-print-directory -j1 -k $(addprefix suite-,$(SUITE))
+
+.PHONY: suite-upgrade suite-watchdog suite-safety suite-simulation suite-mutants suite-soak
+suite-upgrade:
+	QUORATE_UPGRADE_FROM=all $(LONG_TEST) -v ./test/e2e -run TestUpgrade
+suite-watchdog:
+	E2E_WATCHDOG=1 $(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
+suite-safety: build
+	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
+suite-simulation:
+	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
+suite-mutants:
+	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim -run Mutants
+suite-soak:
+	$(MAKE) --no-print-directory soak PROVE=1
+	$(MAKE) --no-print-directory soak MINUTES=5
 
 # soak runs random faults on booted nodes; it needs root. SCRIPT='...' replays printed
 # rounds, and PROVE=1 shows that the checks can fail.

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// addResources makes three separate changes to the configuration.
+func (c *cluster) addResources(node int) {
+	for _, id := range []string{"a", "b", "kept"} {
+		c.configure(node, "primitive "+id+" ocf:test:service meta target-role=Stopped")
+	}
+	c.awaitIdle(node)
+}
+
+func (c *cluster) wantResources(nodes ...int) {
+	c.t.Helper()
+	c.awaitOnline(nodes...)
+	c.pause(2 * time.Second)
+	for _, n := range nodes {
+		if out := c.run(n, "cibadmin -Q -o resources"); !strings.Contains(out, `id="kept"`) {
+			c.t.Errorf("%s has lost the resources:\n%s", name(n), out)
+		}
+	}
+}
+
+func startedCluster(t *testing.T, config string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.configure(1, config)
+	c.awaitIdle(1)
+	return c
+}
+
+func TestStaleNodeThatStartsFirstKeepsNewerConfiguration(t *testing.T) {
+	c := startedCluster(t, noFencing)
+	c.stop(3)
+	c.addResources(1)
+	c.stop(2, 1)
+	c.start(3)
+	c.pause(3 * time.Second)
+	c.start(1)
+	c.awaitOnline(3, 1)
+	c.start(2)
+	c.wantResources(1, 2, 3)
+}
+
+func TestTwoReplacedNodesKeepConfiguration(t *testing.T) {
+	c := startedCluster(t, noFencing)
+	c.addResources(1)
+	c.stop(2, 3, 1)
+	for _, dir := range []string{"node2/var", "node2/run", "node3/var", "node3/run"} {
+		c.check(os.RemoveAll(c.path(dir)))
+	}
+	c.start(2, 3)
+	c.awaitOnline(2, 3)
+	c.pause(2 * time.Second)
+	c.start(1)
+	c.wantResources(1, 2, 3)
+}
+
+func TestWritesOfFormerMajoritySurviveMerge(t *testing.T) {
+	c := startedCluster(t, noFencing)
+	c.run(1, "crm_ticket --ticket site --grant --force")
+	c.awaitIdle(1)
+	c.drop("ip saddr 127.0.0.13 ip daddr != 127.0.0.13")
+	c.drop("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
+	c.awaitOnline(1, 2)
+	c.awaitOnline(3)
+	c.configure(1, "primitive kept ocf:test:service")
+	c.run(1, "crm_ticket --ticket site --revoke --force")
+	for _, value := range []string{"a", "b", "c"} { // The minority's version overtakes the majority's.
+		c.run(3, "crm_attribute -N node3 -l forever -n state -v "+value)
+	}
+	c.stop(2)
+	c.pause(3 * time.Second)
+	c.heal()
+	c.wantResources(1, 3)
+	if got := c.run(1, "crm_ticket --ticket site --get-attr granted"); got != "false\n" {
+		t.Errorf("the revoked ticket has granted=%s", got)
+	}
+}
+
+func TestPrivateAttributesEndWithTheirNode(t *testing.T) {
+	c := startedCluster(t, noFencing)
+	c.run(3, "attrd_updater -n position -U 7 --private")
+	c.awaitOutput(1, "attrd_updater -Q -N node3 -n position", `value="7"`)
+	c.stop(3)
+	c.pause(5 * time.Second)
+	c.start(3)
+	c.awaitOnline(1, 2, 3)
+	c.pause(2 * time.Second)
+	if out, _ := c.try(1, "attrd_updater -Q -N node3 -n position"); strings.Contains(out, `value="7"`) {
+		t.Errorf("the attribute has outlived its node: %s", out)
+	}
+}
+
+func TestTransientAttributesSurviveNetworkOutage(t *testing.T) {
+	c := startedCluster(t, noFencing)
+	for n := 1; n <= 3; n++ {
+		c.run(n, "crm_standby -l reboot -v on -N "+name(n))
+	}
+	c.drop("meta l4proto udp")
+	c.pause(8 * time.Second)
+	c.heal()
+	c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      3")
+	c.pause(5 * time.Second)
+	c.awaitIdle(1)
+	if out := c.run(1, "attrd_updater -Q -A -n standby"); strings.Count(out, `value="on"`) != 3 {
+		t.Errorf("not all nodes are still in standby:\n%s", out)
+	}
+}

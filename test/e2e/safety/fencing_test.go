@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+func TestRestartOfCIBDaemonFencesNobodyAndKeepsTickets(t *testing.T) {
+	c := newCluster(t, 2)
+	c.startApart(1, "cibd")
+	c.start(2)
+	c.awaitOnline(1, 2)
+	c.run(1, "crm_ticket --ticket site --grant --force")
+	c.configure(1, fenceDevice+service+"\nrsc_ticket needs-site site: svc")
+	c.awaitIdle(1)
+	c.stop(2)
+	c.awaitService(1)
+	c.awaitIdle(1)
+	c.signal(1, "cibd", syscall.SIGKILL)
+	c.startDaemons(1, "cibd")
+	lab.For(t, 10*time.Second, "the service keeps running", c.runsOn(1))
+	if n := c.fencings(); n != 0 {
+		t.Errorf("the device ran %d times", n)
+	}
+}
+
+func TestRecoveryWhenRemoteNodeAndItsConnectionHolderAreLost(t *testing.T) {
+	c := newCluster(t, 3)
+	key := string(lab.NewKey())
+	for n := 1; n <= 4; n++ {
+		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+	}
+	c.start(1, 2, 3)
+	c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14")
+	c.awaitOnline(1, 2, 3)
+	c.configure(1, fenceDevice+service+preferNode3+`
+primitive node4 ocf:pacemaker:remote params server=127.0.0.14 reconnect_interval=10s op monitor interval=30s timeout=10s
+location connection node4 100: node3
+location device switch 100: node3`)
+	c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
+	c.awaitIdle(1)
+	c.configure(1, "location second-choice svc 50: node4")
+	c.awaitIdle(1)
+	c.awaitService(3)
+	c.powerOff(3, 4)
+	c.awaitService(1, 2)
+}
+
+// fenceNode3 plays the power switch for a reboot that an administrator requests.
+func (c *cluster) fenceNode3(whileOff func()) {
+	c.t.Helper()
+	c.write("hold-fencing", 0o644, "")
+	request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
+	lab.Until(c.t, limit, "the device runs", c.contains("fencing.log", "fenced"))
+	c.powerOff(3)
+	c.check(os.Remove(c.path("hold-fencing")))
+	whileOff()
+	c.check(request.Wait())
+}
+
+// fencingCluster starts a cluster whose DC and fence device are not on node3.
+func fencingCluster(t *testing.T, totem ...string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3, totem...)
+	c.start(1)
+	c.pause(2 * time.Second)
+	c.start(2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.configure(1, fenceDevice+"location device switch inf: node1\n"+service+preferNode3)
+	c.awaitService(3)
+	c.awaitIdle(1)
+	return c
+}
+
+func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
+	c := fencingCluster(t)
+	c.fenceNode3(func() {})
+	c.awaitService(1, 2)
+	c.start(3)
+	c.awaitOnline(1, 2, 3)
+	c.awaitService(3)
+	c.awaitIdle(1)
+	c.run(1, "stonith_admin --cleanup --history *")
+	before := c.fencings()
+	c.powerOff(3)
+	c.awaitService(1, 2)
+	if c.fencings() == before {
+		t.Error("the service was recovered although the device did not run")
+	}
+}
+
+func TestRebootWithinTokenTimeoutIsNotShownAsFailed(t *testing.T) {
+	c := fencingCluster(t, "token: 40000", "consensus: 48000")
+	c.fenceNode3(func() {
+		c.pause(2 * time.Second)
+		c.start(3)
+	})
+	c.awaitOnline(1, 2, 3)
+	c.pause(3 * time.Second)
+	if out := c.run(1, "crm_mon -1"); strings.Contains(out, "Failed Fencing") {
+		t.Errorf("the reboot is shown as failed:\n%s", out)
+	}
+}
+
+// A node feeds its watchdog while it has quorum, and the others consider it fenced a
+// fixed time after it has left their ring.
+func TestNodeThatNobodyHearsLosesQuorumBeforeItsWatchdogWouldFire(t *testing.T) {
+	const watchdogTimeout = 5 * time.Second
+	c := newCluster(t, 3, "token: 3000")
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.drop("ip saddr 127.0.0.13")
+	c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      2")
+	lab.Until(t, watchdogTimeout, "node3 loses quorum", func() error {
+		// The tool's exit status is not zero without quorum.
+		if out, _ := c.try(3, "corosync-quorumtool -s"); !strings.Contains(out, "Quorate:          No") {
+			return fmt.Errorf("node3 reports:\n%s", out)
+		}
+		return nil
+	})
+}
