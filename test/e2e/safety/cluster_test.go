@@ -113,7 +113,7 @@ func (c *cluster) read(file string) string {
 }
 
 func (c *cluster) saveLogs() {
-	dir, err := os.MkdirTemp(os.Getenv("E2E_LOGS"), "quorate-"+filepath.Base(c.t.Name())+"-")
+	dir, err := os.MkdirTemp(os.Getenv("E2E_LOGS"), "quorate-"+strings.ReplaceAll(c.t.Name(), "/", "-")+"-")
 	logs, _ := filepath.Glob(c.path("*.log")) // The pattern is valid.
 	for _, log := range logs {
 		file := filepath.Base(log)

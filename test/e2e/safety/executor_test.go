@@ -108,12 +108,12 @@ func TestRecoveryDoesNotWaitForAbsentDaemonOfDC(t *testing.T) {
 			c.startFirst(daemon)
 			c.start(2, 3)
 			c.awaitOnline(2, 1, 3)
-			c.configure(2, noFencing+service+" op monitor interval=1s"+preferNode3)
-			c.awaitService(3)
+			c.configure(2, noFencing+service+" op monitor interval=1s\nlocation home svc 100: node1")
+			c.awaitService(1)
 			c.awaitIdle(2)
 			c.signal(1, daemon, syscall.SIGTERM)
-			c.check(os.Remove(c.path("active-node3")))
-			c.awaitService(2, 3)
+			c.check(os.Remove(c.path("active-node1")))
+			c.awaitService(1, 2, 3)
 		})
 	}
 }

@@ -56,14 +56,18 @@ location device switch 100: node3`)
 }
 
 // fenceNode3 plays the power switch for a reboot that an administrator requests.
-func (c *cluster) fenceNode3(whileOff func()) {
+func (c *cluster) fenceNode3(offTime time.Duration, boot func()) {
 	c.t.Helper()
 	c.write("hold-fencing", 0o644, "")
 	request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
 	lab.Until(c.t, limit, "the device runs", c.contains("fencing.log", "fenced"))
+	// A machine without power is silent, whereas a closed port would tell the others at once.
+	c.drop("ip daddr 127.0.0.13")
 	c.powerOff(3)
 	c.check(os.Remove(c.path("hold-fencing")))
-	whileOff()
+	c.pause(offTime)
+	c.heal()
+	boot()
 	c.check(request.Wait())
 }
 
@@ -83,7 +87,7 @@ func fencingCluster(t *testing.T, totem ...string) *cluster {
 
 func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
 	c := fencingCluster(t)
-	c.fenceNode3(func() {})
+	c.fenceNode3(0, func() {})
 	c.awaitService(1, 2)
 	c.start(3)
 	c.awaitOnline(1, 2, 3)
@@ -100,14 +104,21 @@ func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
 
 func TestRebootWithinTokenTimeoutIsNotShownAsFailed(t *testing.T) {
 	c := fencingCluster(t, "token: 40000", "consensus: 48000")
-	c.fenceNode3(func() {
+	c.fenceNode3(15*time.Second, func() {
+		// As under systemd, the node is back in the ring before its controller runs.
+		c.startDaemons(3, "messagingd")
+		c.awaitOutput(3, "corosync-quorumtool -s", "Total votes:      3")
 		c.pause(2 * time.Second)
-		c.start(3)
+		c.startDaemons(3, strings.TrimPrefix(allDaemons, "messagingd,"))
 	})
 	c.awaitOnline(1, 2, 3)
 	c.pause(3 * time.Second)
 	if out := c.run(1, "crm_mon -1"); strings.Contains(out, "Failed Fencing") {
 		t.Errorf("the reboot is shown as failed:\n%s", out)
+	}
+	// A second, successful fencing would hide the failure of the first from crm_mon.
+	if n := c.fencings(); n != 1 {
+		t.Errorf("the device ran %d times, want once:\n%s", n, c.run(1, "stonith_admin --history node3"))
 	}
 }
 
