@@ -1,7 +1,7 @@
 /* SPDX-FileCopyrightText: The Quorate authors
  * SPDX-License-Identifier: GPL-2.0-or-later
  *
- * The same as `cpgbench lat SIZE SECONDS 1 GROUP` for corosync: one process alone in
+ * The corosync version of `cpgbench lat SIZE SECONDS 1 GROUP`. A single process in
  * a group sends a message, waits for its delivery, and repeats.
  */
 #include <corosync/cpg.h>

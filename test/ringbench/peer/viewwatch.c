@@ -1,7 +1,7 @@
 /* SPDX-FileCopyrightText: The Quorate authors
  * SPDX-License-Identifier: GPL-2.0-or-later
  *
- * The same as ../viewwatch for corosync: one line for each notification of the
+ * The corosync version of ../viewwatch. It prints one line per notification from the
  * quorum service.
  */
 #include <corosync/quorum.h>
