@@ -65,7 +65,7 @@ func dial(t testing.TB, path string) *client.Bus {
 
 func TestBusConformsOverDirectStreams(t *testing.T) { conform(t, dial) }
 
-func TestBusConformsWhereMemoryIsReused(t *testing.T) {
+func TestBusConformsWithMemoryReuse(t *testing.T) {
 	conform(t, func(t testing.TB, path string) *client.Bus {
 		b := dial(t, path)
 		b.ReuseMemory()
@@ -135,7 +135,7 @@ func conform(t *testing.T, dial func(testing.TB, string) *client.Bus) {
 	conformance.Run(t, func(t *testing.T, node messaging.NodeID) conformance.Bus { return dial(t, paths[node]) })
 }
 
-func TestDaemonGoneEndsGroupsAndComesBack(t *testing.T) {
+func TestGroupsEndWhenDaemonStopsAndClientReconnects(t *testing.T) {
 	l := conformance.NewLab(t, 1)
 	l.StartAll()
 	t.Cleanup(l.StopAll)

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-func TestClassicLogWritesCorosyncsForm(t *testing.T) {
+func TestClassicLogUsesCorosyncFormat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log", "corosync.log")
 	wall := func() time.Time { return time.Date(2026, 11, 20, 9, 8, 7, 0, time.UTC) }
 	c := NewClassicLog(slog.New(slog.DiscardHandler), wall, "node1.example.org")
@@ -39,7 +39,7 @@ func TestClassicLogWritesCorosyncsForm(t *testing.T) {
 	}
 }
 
-func TestClassicLogHeedsSubsystems(t *testing.T) {
+func TestClassicLogAppliesSubsystemSettings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "corosync.log")
 	c := NewClassicLog(slog.New(slog.DiscardHandler), time.Now, "node1")
 	l := conf.Logging{ToLogfile: true, Logfile: path, Timestamp: "off", LogfilePriority: "warning", Subsys: []conf.Subsys{
@@ -110,15 +110,15 @@ func announce(c *ClassicLog) {
 	c.Write(engine.Announcement{Level: "notice", Subsys: "CFG", Text: "said"})
 }
 
-func TestClassicLogTellsFileAndFunction(t *testing.T) {
+func TestClassicLogIncludesFileAndFunction(t *testing.T) {
 	for _, tc := range []struct {
 		l    conf.Logging
 		want string
 	}{
 		{conf.Logging{}, `\[CFG   \] said`},
 		{conf.Logging{FileLine: true}, `\[CFG   \] classiclog_test\.go:\d+ said`},
-		{conf.Logging{FunctionName: true}, `\[CFG   \] TestClassicLogTellsFileAndFunction said`},
-		{conf.Logging{FileLine: true, FunctionName: true}, `\[CFG   \] classiclog_test\.go:TestClassicLogTellsFileAndFunction:\d+ said`},
+		{conf.Logging{FunctionName: true}, `\[CFG   \] TestClassicLogIncludesFileAndFunction said`},
+		{conf.Logging{FileLine: true, FunctionName: true}, `\[CFG   \] classiclog_test\.go:TestClassicLogIncludesFileAndFunction:\d+ said`},
 	} {
 		var b bytes.Buffer
 		c := NewClassicLog(slog.New(slog.NewTextHandler(&b, nil)), time.Now, "node1")

@@ -95,7 +95,7 @@ func TestTokenWarningIsAShareOfTheTokenTimeout(t *testing.T) {
 	}
 }
 
-func TestCompressionIsWhatTheFileAsksFor(t *testing.T) {
+func TestCompressionFollowsConfiguration(t *testing.T) {
 	for _, tc := range []struct{ lines, model, log string }{
 		{"", "none", ""},
 		{" knet_compression_model: lz4hc\n knet_compression_level: 9\n knet_compression_threshold: 500\n", "lz4hc", ""},

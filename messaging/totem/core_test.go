@@ -129,7 +129,7 @@ func TestSendersStopForAMemberThatLags(t *testing.T) {
 	}
 }
 
-func TestRoomAdmitsAnySizeToAQueueThatIsHalfEmpty(t *testing.T) {
+func TestHalfEmptyQueueAdmitsAnySize(t *testing.T) {
 	s := formedScript(t, 2, func(c *Config) { c.SendQueue = 4000 })
 	c := s.cores[0]
 	if !c.Room(MaxBody) || c.Room(MaxBody+1) {
@@ -284,7 +284,7 @@ func TestBodiesAndPacketsStayValid(t *testing.T) {
 }
 
 // Compare a message set with a map as its model.
-func TestMessageSetHoldsWhatWasPut(t *testing.T) {
+func TestMessageSetStoresMessages(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newMsgSet(messaging.RingID{Rep: 1, Seq: 4})
 		start := rapid.SampledFrom([]uint64{0, 0xfffffe00, 1<<63 - 5000}).Draw(t, "start")

@@ -251,7 +251,7 @@ func TestEachCallThatChangesACoreIsRecorded(t *testing.T) {
 	}
 }
 
-func TestAReplayThatDiffersSaysWhere(t *testing.T) {
+func TestDivergentReplayReportsPosition(t *testing.T) {
 	l := record(t, 0, 10)
 	r := parse(t, dump(l))
 	r.Segments[0].Records[5].Sum++
@@ -272,7 +272,7 @@ func TestAReplayThatDiffersSaysWhere(t *testing.T) {
 }
 
 // A replay must detect a difference in any core.
-func TestAReplayNoticesEachCore(t *testing.T) {
+func TestReplayChecksEveryCore(t *testing.T) {
 	for name, change := range map[string]func(*lone){
 		"groups": func(l *lone) { l.groups.Core.Transitional(nil); l.groups.Deliver(1, nil) },
 		"votes":  func(l *lone) { l.votes.Core.SetExpected(7) },

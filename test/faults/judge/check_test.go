@@ -58,7 +58,7 @@ func TestValidRecordingsPass(t *testing.T) {
 }
 
 // Each injected violation must be reported with the right code.
-func TestPlantedFaultsAreFound(t *testing.T) {
+func TestInjectedViolationsAreFound(t *testing.T) {
 	for _, tc := range []struct {
 		name, want string
 		plant      func(r []Recording)
