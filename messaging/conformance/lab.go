@@ -71,7 +71,7 @@ type Node struct {
 	Bus    *engine.Bus
 }
 
-// TwoLinks returns each node a second address on the network.
+// TwoLinks gives each node a second address on the network.
 func (l *Lab) TwoLinks(addr func(messaging.NodeID) netip.Addr) { l.second = addr }
 
 // NewLab creates a lab of count nodes without starting them.

@@ -33,7 +33,7 @@ var (
 // A Digest is a hash of the cluster-wide settings in a configuration file.
 type Digest [32]byte
 
-// String returns the first bytes, for logs.
+// String returns the first bytes of the digest, for logs.
 func (d Digest) String() string { return hex.EncodeToString(d[:4]) }
 
 // A Stamp identifies the configuration that a node is running, by the number of

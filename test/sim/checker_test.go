@@ -318,7 +318,7 @@ func (k *checker) comeAlong(ring messaging.RingID, id lifeID, byRing map[messagi
 	}
 }
 
-// before returns the configuration that a life was in before the given one.
+// before returns the configuration that an incarnation was in before the given one.
 func (k *checker) before(id lifeID, ring messaging.RingID) (r messaging.RingID) {
 	for _, s := range k.lives[id].stays {
 		if s.ring == ring {
@@ -403,7 +403,7 @@ func (k *checker) everythingArrived() {
 	}
 }
 
-// arrived returns the number of messages that anybody delivered.
+// arrived returns the number of messages that any node delivered.
 func (k *checker) arrived() (n int) {
 	for m := range k.sent {
 		if k.sent[m].ring != 0 {

@@ -200,7 +200,7 @@ func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	})
 }
 
-// of returns the ways of a link: all, those of a node, or those of a pair.
+// of returns the directions of a link: all of them, those of a node, or those of a pair.
 func (w *wiring) of(l int, node, peer *node) (out []way) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {

@@ -28,7 +28,7 @@ type mutant struct {
 type plan struct {
 	kind string // quorum options for all seeds, or "" for random ones
 	pkg  string // package whose tests must fail, or "" for this one
-	// links returns all seeds several links if it is "1".
+	// If links is "1", every seed uses several links.
 	links string
 }
 

@@ -370,8 +370,7 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
-		// Only a node that lost its disk reads the wall clock, and it needs a correct
-		// one.
+		// Only a node that lost its disk reads the wall clock, and it needs a correct one.
 		if !s.on["lose_disk"] {
 			n.wall += c.w.Between(-time.Hour, time.Hour)
 		}
@@ -433,8 +432,7 @@ func (s *scenario) reconfigure(c *cluster) {
 	}
 }
 
-// flap repeatedly disconnects and reconnects a node, with a period close to the token
-// timeout.
+// flap repeatedly disconnects and reconnects a node, with a period close to the token timeout.
 func (s *scenario) flap(c *cluster, n *node, times int) {
 	if times == 0 || c.w.Now() > s.chaos {
 		return
@@ -447,8 +445,7 @@ func (s *scenario) flap(c *cluster, n *node, times int) {
 	c.w.After(c.w.Between(s.cfg.Token/2, s.cfg.Token*3/2), func() { s.flap(c, n, times-1) })
 }
 
-// watchLinks simulates the link layer. It reports nodes that have been unreachable for
-// a while.
+// watchLinks simulates the link layer. It reports nodes that have been unreachable for a while.
 func (s *scenario) watchLinks(c *cluster) {
 	silent := map[[2]int]time.Duration{}
 	var tick func()
@@ -562,9 +559,8 @@ func (s *scenario) recover(c *cluster) {
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
-// settleTimeout returns how long the nodes may take to form one ring. It allows for the
-// longest backoff on a slow clock, plus several attempts, since some packets are still
-// lost.
+// settleTimeout returns how long the nodes may take to form one ring. It allows for the longest
+// backoff on a slow clock, plus several attempts, since some packets are still lost.
 func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge
