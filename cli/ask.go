@@ -10,12 +10,12 @@ import (
 
 const maxAnswer = 4096
 
-// Ask returns the answer to a question, and whether one came. It reads one line and no
-// more, because somebody else may ask next.
+// Ask prints a question and returns the answer, and reports whether an answer was given. It reads
+// exactly one line, without buffering, so that later prompts still get their input.
 func (i *IO) Ask(ctx context.Context, question string) (string, bool) {
 	i.Printf("%s", question)
 	answer := make(chan string, 1)
-	go func() { // a read cannot be interrupted; the process ends instead
+	go func() { // a read cannot be interrupted, so this goroutine may live until the process exits
 		defer close(answer)
 		var line []byte
 		for c := make([]byte, 1); len(line) < maxAnswer; line = append(line, c[0]) {

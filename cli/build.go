@@ -9,11 +9,12 @@ import (
 	"strings"
 )
 
-// Commit is what the program was built from, and Tag the last release up to it, as in
-// v0.2.0. make fills them in; go install records the module's version instead.
+// Commit is the commit that the program was built from, and Tag is the most recent release tag at
+// that commit, such as v0.2.0. The Makefile sets both. If they are empty, as after go install,
+// [Build] uses the module version instead.
 var Commit, Tag string
 
-// Build names this program so that two can be told apart.
+// Build returns the product name, version and commit, which together identify this build.
 func Build() string {
 	tag, commit := Tag, Commit
 	if info, ok := debug.ReadBuildInfo(); ok && commit == "" {
@@ -26,9 +27,9 @@ func Build() string {
 	return name
 }
 
-// origin returns what the go command has recorded of tag and commit.
+// origin returns the tag and commit that the go command recorded in the build information.
 func origin(info *debug.BuildInfo) (tag, commit string) {
-	const inVersion, shown = 12, 7 // digits of a commit
+	const inVersion, shown = 12, 7 // length of a commit hash in a pseudo-version, and in our output
 	version, dirty := strings.CutSuffix(info.Main.Version, "+dirty")
 	if parts := strings.Split(version, "-"); len(parts) > 2 && len(parts[len(parts)-1]) == inVersion {
 		commit = parts[len(parts)-1]

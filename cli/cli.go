@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// What the tools say of themselves. Clients parse the version to learn which
-// flags and output they may expect: those of this release of Pacemaker.
+// These are the versions that the tools report. Clients parse the Pacemaker version to learn which
+// flags and output to expect, so it names the release that the tools are compatible with.
 const (
 	PacemakerVersion = "2.1.5"
 	CorosyncVersion  = "3.1.7"
@@ -28,37 +28,38 @@ const (
 	Release = "0.1.0"
 )
 
-// A Tool is one name that the program answers to.
+// A Tool is one of the commands that the quorate program provides, such as crm or cibadmin.
 type Tool struct {
 	Name  string
 	Short string // one line, for the list of tools
-	// Dir is where make install puts the tool's link: "" is the folder of the
-	// operator tools, NoLink none, else a folder under /usr.
+	// Dir is where make install puts the tool's symbolic link. An empty Dir selects the default
+	// directory for operator tools, [NoLink] installs no link, and any other value is a directory
+	// under /usr.
 	Dir string
-	// Computes tells that the tool looks at nothing but its computation, so that
-	// a signal is to end it at once.
+	// Computes is true if the tool does not watch its context while it computes, so a signal must
+	// terminate the process immediately.
 	Computes bool
-	// Brief tells that on a cluster the tool mostly ends within milliseconds, and that
-	// a signal leaves nothing half done there.
+	// Brief is true if the tool usually finishes within milliseconds on a live cluster and can be
+	// terminated by a signal without leaving a change half applied.
 	Brief bool
-	// Run carries the tool out; args are without the name. It returns the exit
-	// code.
+	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int
 }
 
-// NoLink is the Dir of a tool that is called through quorate only.
+// NoLink is the Dir of a tool that is available only as a subcommand of quorate.
 const NoLink = "-"
 
-// An IO is all that a tool may touch of its process.
+// An IO holds the streams, environment and paths of a tool. Tools use it instead of package os, so
+// that tests and other tools can run them in-process.
 type IO struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Env            func(string) string
 	Paths          paths.Tree
-	// Tool is the name that the tool was called by.
+	// Tool is the name under which the tool was invoked.
 	Tool string
-	// Objects names what the cluster has of a kind, node or resource, for shells that
-	// complete words; nil where nobody asks.
+	// Objects returns the names of the cluster's objects of one kind, "node" or "resource", for
+	// shell completion. It is nil unless the tool was invoked for completion.
 	Objects func(kind string) []string
 }
 
@@ -70,7 +71,7 @@ func OS(tool string) *IO {
 	}
 }
 
-// Socket is the socket of a daemon of the node that the tool works on.
+// Socket returns the path of the named daemon's socket on the local node.
 func (i *IO) Socket(name string) string { return i.Paths.Socket(name) }
 
 // Printf writes to standard output.
@@ -79,14 +80,13 @@ func (i *IO) Printf(format string, args ...any) { fmt.Fprintf(i.Stdout, format, 
 // Errorf writes to standard error.
 func (i *IO) Errorf(format string, args ...any) { fmt.Fprintf(i.Stderr, format, args...) }
 
-// Execute parses args with the command and runs it. The command gets --help
-// (-?) and --version (-$) where it has none; its RunE decides the exit code by
-// the error that it returns ([exit.ErrorCode]), whose text goes to standard
-// error.
+// Execute parses args, runs the command and returns its exit code. It adds --help (-?) and
+// --version (-$) unless the command defines them. If the command's RunE returns an error, Execute
+// prints it to standard error and derives the exit code with [exit.Of].
 func Execute(ctx context.Context, io *IO, cmd *cobra.Command, args []string) int {
 	prepare(io, cmd)
 	if args == nil {
-		args = []string{} // cobra would take the process's own
+		args = []string{} // given nil, cobra would parse os.Args
 	}
 	if len(args) == 1 && args[0] == manFlag {
 		printMan(io.Stdout, cmd)
@@ -101,7 +101,7 @@ func Execute(ctx context.Context, io *IO, cmd *cobra.Command, args []string) int
 	return Report(io, err)
 }
 
-// Report prints the text of an error and returns its code.
+// Report prints an error to standard error and returns the corresponding exit code.
 func Report(io *IO, err error) int {
 	if err == nil {
 		return int(exit.OK)
@@ -112,8 +112,8 @@ func Report(io *IO, err error) int {
 	return int(exit.Of(err))
 }
 
-// optionalValues lets a short option whose value is optional take the rest of
-// its cluster as the value, as getopt does: -1m3 becomes -1m=3.
+// optionalValues rewrites grouped short options so that an option with an optional value takes the
+// rest of the group as that value, as getopt does. For example, -1m3 becomes -1m=3.
 func optionalValues(fs *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, arg := range args {
@@ -121,14 +121,14 @@ func optionalValues(fs *pflag.FlagSet, args []string) []string {
 			return append(out, args[i:]...)
 		}
 		if len(arg) > 2 && arg[0] == '-' && arg[1] != '-' {
-			arg = optionalInCluster(fs, arg)
+			arg = optionalInGroup(fs, arg)
 		}
 		out = append(out, arg)
 	}
 	return out
 }
 
-func optionalInCluster(fs *pflag.FlagSet, arg string) string {
+func optionalInGroup(fs *pflag.FlagSet, arg string) string {
 	for i := 1; i < len(arg)-1; i++ {
 		f := fs.ShorthandLookup(arg[i : i+1])
 		if f == nil || f.NoOptDefVal == "" {
@@ -154,15 +154,15 @@ func prepare(io *IO, cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.SortFlags = false
 	if fs.Lookup("help") == nil {
-		fs.BoolP("help", free(fs, "?", "h"), false, "Show help options")
+		fs.BoolP("help", unusedShorthand(fs, "?", "h"), false, "Show help options")
 	}
 	fs.Bool("help-all", false, "Show all help options")
 	_ = fs.MarkHidden("help-all")
 	if fs.Lookup("version") == nil {
-		fs.BoolP("version", free(fs, "$"), false, "Display software version and exit")
+		fs.BoolP("version", unusedShorthand(fs, "$"), false, "Display software version and exit")
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return exit.Errorf(exit.Usage, "%s: %s%s", cmd.Name(), complaint(err), meant(fs, err))
+		return exit.Errorf(exit.Usage, "%s: %s%s", cmd.Name(), flagErrorText(err), suggestFlag(fs, err))
 	})
 	cmd.SetHelpFunc(func(*cobra.Command, []string) { printHelp(io, cmd) })
 	if run := cmd.RunE; run != nil {
@@ -180,8 +180,8 @@ func prepare(io *IO, cmd *cobra.Command) {
 	}
 }
 
-// free returns the first of the letters that no flag uses, or none.
-func free(fs *pflag.FlagSet, letters ...string) string {
+// unusedShorthand returns the first of the letters that no flag uses, or "" if all are taken.
+func unusedShorthand(fs *pflag.FlagSet, letters ...string) string {
 	for _, l := range letters {
 		if fs.ShorthandLookup(l) == nil {
 			return l
@@ -195,8 +195,8 @@ func PrintVersion(io *IO) {
 	io.Printf("Pacemaker %s\nWritten by the Quorate authors (%s)\n", PacemakerVersion, Build())
 }
 
-// complaint words an error of the flag parser as the classic tools do.
-func complaint(err error) string {
+// flagErrorText formats a flag parsing error in the words of Pacemaker's tools.
+func flagErrorText(err error) string {
 	var unknown *pflag.NotExistError
 	var missing *pflag.ValueRequiredError
 	var invalid *pflag.InvalidValueError
@@ -216,8 +216,9 @@ func complaint(err error) string {
 	return err.Error()
 }
 
-// meant returns a line with the option that an unknown one is most like, or nothing.
-func meant(fs *pflag.FlagSet, err error) string {
+// suggestFlag returns a line that suggests the option most similar to an unknown one, or "" if no
+// option is similar.
+func suggestFlag(fs *pflag.FlagSet, err error) string {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok || unknown.GetSpecifiedShortnames() != "" {
 		return ""

@@ -10,14 +10,15 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// completeFlag asks a tool what the word at the cursor of a shell may become:
+// completeFlag asks a tool to complete the word at the cursor of a shell:
 //
 //	TOOL --complete-word PREVIOUS WORD
 //
-// It prints a line for each, and nothing where file names may stand.
+// The tool prints one candidate per line. It prints nothing if the shell should complete file
+// names.
 const completeFlag = "--complete-word"
 
-// complete prints the candidates for a word behind another one.
+// complete prints the completions of word, given the word that precedes it.
 func complete(io *IO, fs *pflag.FlagSet, previous, word string) {
 	var list []string
 	switch f := flagOf(fs, previous); {
@@ -37,18 +38,18 @@ func complete(io *IO, fs *pflag.FlagSet, previous, word string) {
 	}
 }
 
-// flagOf returns the option that a word is, nil where it is none.
+// flagOf returns the flag that a word names, or nil if the word is not a flag.
 func flagOf(fs *pflag.FlagSet, word string) *pflag.Flag {
 	if name, ok := strings.CutPrefix(word, "--"); ok {
 		return fs.Lookup(name)
 	}
 	if len(word) > 1 && word[0] == '-' {
-		return fs.ShorthandLookup(word[len(word)-1:]) // the last one of a cluster takes the value
+		return fs.ShorthandLookup(word[len(word)-1:]) // in a group of short options, the last one takes the value
 	}
 	return nil
 }
 
-// values are what an option may be set to, as far as that is known.
+// values returns the possible values of a flag, or nil if they are not known.
 func values(io *IO, f *pflag.Flag) []string {
 	value, _ := pflag.UnquoteUsage(f)
 	for kind, names := range map[string][]string{

@@ -12,11 +12,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// manFlag asks a tool for its manual page; it is for the build.
+// manFlag makes a tool print its manual page. Only the build uses it.
 const manFlag = "--help-man"
 
-// printMan writes the tool's manual page as man(7) source, but for the
-// sections that are written by hand.
+// printMan writes the tool's manual page in man(7) format, without the hand-written sections.
 func printMan(w io.Writer, cmd *cobra.Command) {
 	name := cmd.Name()
 	fmt.Fprintf(w, ".TH %s 8 \"\" \"Quorate %s\" \"Quorate\"\n", strings.ToUpper(Roff(name)), Release)
@@ -47,7 +46,7 @@ func printMan(w io.Writer, cmd *cobra.Command) {
 	})
 }
 
-// Roff escapes what man(7) would take for its own.
+// Roff escapes the characters that have a special meaning in man(7) source.
 func Roff(s string) string {
 	s = strings.ReplaceAll(s, "\\", "\\e")
 	s = strings.ReplaceAll(s, "-", "\\-")

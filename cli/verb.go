@@ -5,16 +5,16 @@ package cli
 
 import "github.com/spf13/pflag"
 
-// verbFlag is an option that chooses what the tool does.
+// A verbFlag is an option that selects the tool's command, such as --query or --delete.
 type verbFlag struct {
 	verb, arg *string
 	name      string
 	takes     bool
 }
 
-// AddVerb adds an option that chooses what the tool does: it sets verb to its
-// name and, where it takes an argument, arg to that. Of several the last one
-// counts.
+// AddVerb adds an option that selects the tool's command. When the option is given, its name is
+// stored in verb and, if takes is true, its argument is stored in arg. If several such options are
+// given, the last one wins.
 func AddVerb(fs *pflag.FlagSet, verb, arg *string, name, short string, takes bool, usage string) *pflag.Flag {
 	f := fs.VarPF(&verbFlag{verb, arg, name, takes}, name, short, usage)
 	if !takes {

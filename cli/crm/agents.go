@@ -19,33 +19,33 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// agentTime is how long an agent may take to describe itself.
-const agentTime = 20 * time.Second
+// metadataTimeout is how long an agent may take to print its metadata.
+const metadataTimeout = 20 * time.Second
 
-// An agentBook knows what the agents on this machine say of themselves. Agents are asked
-// when something depends on it, each once.
-type agentBook struct {
+// An agentCache holds the metadata of the agents on this machine. Each agent is queried at most
+// once, when its metadata is first needed.
+type agentCache struct {
 	paths paths.Tree
 	table *classes.Table
 	known map[lrmd.Agent]*metadata.Agent
 }
 
-func (sh *shell) book() *agentBook {
+func (sh *shell) cachedAgents() *agentCache {
 	if sh.agents == nil {
-		sh.agents = &agentBook{paths: sh.io.Paths}
+		sh.agents = &agentCache{paths: sh.io.Paths}
 	}
 	return sh.agents
 }
 
-func (b *agentBook) classes() *classes.Table {
+func (b *agentCache) classes() *classes.Table {
 	if b.table == nil {
 		b.table = classes.Local(b.paths)
 	}
 	return b.table
 }
 
-// provider finds the provider of an OCF agent that is named by its type alone.
-func (b *agentBook) provider(ctx context.Context, typ string) string {
+// provider returns the provider of an OCF agent for which the user gave only the type.
+func (b *agentCache) provider(ctx context.Context, typ string) string {
 	found, _ := b.classes().Providers(ctx, typ) //nolint:errcheck // without agents all are heartbeat's
 	for _, p := range []string{"heartbeat", "pacemaker"} {
 		if slices.Contains(found, p) {
@@ -58,12 +58,12 @@ func (b *agentBook) provider(ctx context.Context, typ string) string {
 	return "heartbeat"
 }
 
-// about returns what an agent says of itself, nil where it cannot be asked here.
-func (b *agentBook) about(ctx context.Context, a lrmd.Agent) *metadata.Agent {
+// metadataOf returns an agent's metadata, or nil if it is not available on this machine.
+func (b *agentCache) metadataOf(ctx context.Context, a lrmd.Agent) *metadata.Agent {
 	if m, ok := b.known[a]; ok {
 		return m
 	}
-	ctx, cancel := context.WithTimeout(ctx, agentTime)
+	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	if b.known == nil {
 		b.known = map[lrmd.Agent]*metadata.Agent{}
@@ -99,9 +99,9 @@ func agentName(a lrmd.Agent) string {
 	return a.Class + ":" + a.Provider + ":" + a.Type
 }
 
-// likely is a hint at the agent that was meant.
-func (sh *shell) likely(ctx context.Context, a lrmd.Agent) string {
-	known, err := sh.book().classes().Agents(ctx, a.Class, a.Provider)
+// suggestAgent returns a "Did you mean" hint for a misspelled agent, or "" if no agent is similar.
+func (sh *shell) suggestAgent(ctx context.Context, a lrmd.Agent) string {
+	known, err := sh.cachedAgents().classes().Agents(ctx, a.Class, a.Provider)
 	if err != nil {
 		return ""
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// checked has the shell compare the arguments of commands with their usage lines before it
-// runs them, so that they may count on the words that those demand.
+// checked marks commands so that the shell validates their arguments against their usage lines
+// before it runs them. Their handlers can then assume that the required arguments are present.
 func checked(commands []command) []command {
 	for i := range commands {
 		commands[i].checked = true
@@ -23,8 +23,8 @@ func checked(commands []command) []command {
 	return commands
 }
 
-// checkArguments returns the arguments with --option=value taken apart, or what is wrong
-// with them.
+// checkArguments validates arguments against the command's usage line. It returns them with each
+// --option=value split into two words.
 func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
 	var args []string
 	for _, a := range typed {
@@ -38,7 +38,7 @@ func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
 	if ok {
 		return args, nil
 	}
-	text := "expected " + cmp.Or(eitherOf(expected), "nothing more")
+	text := "expected " + cmp.Or(eitherOf(expected), "no more arguments")
 	if at < len(args) {
 		text += ", not " + args[at] + didYouMean(args[at], expected)
 	}
@@ -54,7 +54,7 @@ func eitherOf(list []string) string {
 	return argument(list, 0)
 }
 
-// qualified puts the names of the levels before a word.
+// qualified prefixes a word with the names of the current levels, as in "configure.show".
 func (sh *shell) qualified(word string) string {
 	return strings.Join(append(sh.levelNames(), word), ".")
 }
@@ -67,7 +67,7 @@ func (sh *shell) levelNames() []string {
 	return out
 }
 
-// argument returns an argument that may be left out, "" where it is.
+// argument returns the optional argument at index i, or "" if it is absent.
 func argument(args []string, i int) string {
 	if i < len(args) {
 		return args[i]
@@ -75,13 +75,13 @@ func argument(args []string, i int) string {
 	return ""
 }
 
-// takeWord returns the arguments without a word in any of its spellings, and whether it was there.
+// takeWord removes every given spelling of a word from args and reports whether it found one.
 func takeWord(args []string, spellings ...string) (rest []string, found bool) {
 	rest = slices.DeleteFunc(slices.Clone(args), func(a string) bool { return slices.Contains(spellings, a) })
 	return rest, len(rest) < len(args)
 }
 
-// A wordError is a complaint about one word of a command.
+// A wordError is an error about one particular word of a command.
 type wordError struct{ word, text string }
 
 func atWord(word, format string, args ...any) error {
@@ -91,7 +91,8 @@ func atWord(word, format string, args ...any) error {
 func (e *wordError) Error() string { return e.text }
 func (e *wordError) Word() string  { return e.word }
 
-// marked adds the command to a complaint about one of its words, with that word marked.
+// marked appends the command line to an error about one of its words, with that word underlined. It
+// returns other errors unchanged.
 func marked(err error, list []string) error {
 	var about interface{ Word() string }
 	if !errors.As(err, &about) || len(list) < 2 {

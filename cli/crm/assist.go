@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// assistAlone is the level of assist at the top, which opens the configuration itself.
+// assistAlone returns the assist level as entered from the top level. Outside configure, the level
+// has to open and commit a configuration session itself.
 func assistAlone() *level {
 	l := assistLevel()
 	l.enter, l.leave = (*shell).beginConfigure, (*shell).endConfigure
@@ -20,14 +21,14 @@ func assistAlone() *level {
 }
 
 func assistLevel() *level {
-	return &level{name: "assist", short: "make common arrangements in the configuration", commands: checked([]command{
-		{name: "weak-bond", usage: "RESOURCE RESOURCE…", short: "keep resources together without one depending on another", run: weakBond},
-		{name: "template", usage: "PRIMITIVE…", short: "make a template of what primitives have in common", run: commonTemplate},
+	return &level{name: "assist", short: "shortcuts for common configuration tasks", commands: checked([]command{
+		{name: "weak-bond", usage: "RESOURCE RESOURCE…", short: "keep resources on the same node without making one depend on another", run: weakBond},
+		{name: "template", usage: "PRIMITIVE…", short: "create a template from the settings that primitives share", run: commonTemplate},
 	})}
 }
 
-// free returns the first of PREFIX-1, PREFIX-2, … that is no object.
-func free(conf *config.Config, prefix string) string {
+// unusedID returns the first of PREFIX-1, PREFIX-2 and so on that is not in use.
+func unusedID(conf *config.Config, prefix string) string {
 	for i := 1; ; i++ {
 		if id := fmt.Sprintf("%s-%d", prefix, i); !conf.Taken(id) {
 			return id
@@ -42,7 +43,7 @@ func weakBond(_ context.Context, sh *shell, args []string) error {
 			return conf.Missing(id)
 		}
 	}
-	place, dummy := free(conf, "place-constraint"), free(conf, "place-dummy")
+	place, dummy := unusedID(conf, "place-constraint"), unusedID(conf, "place-dummy")
 	sh.io.Printf("Create weak bond / independent colocation\nThe following elements will be created:\n"+
 		"   * Colocation constraint, ID: %s\n   * Dummy resource, ID: %s\n", place, dummy)
 	if sh.interactive && !sh.confirm("Create resources") {

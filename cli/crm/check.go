@@ -23,10 +23,10 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// findings are what is wrong with a configuration, and what may need a look.
+// findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// without takes away what another one has too.
+// without returns the findings that do not appear in other.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{
@@ -35,7 +35,8 @@ func (f findings) without(other findings) findings {
 	}
 }
 
-// inspect checks a document: the schema, the options, and the scheduler's opinion.
+// inspect checks a document against the schema, validates its options, and collects the scheduler's
+// errors and warnings.
 func inspect(root *etree.Element) findings {
 	var f findings
 	for _, fault := range schema.Validate(root, nil) {
@@ -54,7 +55,7 @@ func inspect(root *etree.Element) findings {
 	wrong, hints := simulate.Verify(forecast.Answered(root, time.Now()))
 	for _, w := range wrong {
 		switch {
-		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"): // the resource runs without that operation
+		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"): // only a warning, because the resource still runs without that operation
 			f.warnings = append(f.warnings, w)
 		case !slices.Contains(f.errors, w):
 			f.errors = append(f.errors, w)
@@ -66,8 +67,7 @@ func inspect(root *etree.Element) findings {
 
 var unknownID = lazy.Regexp(`references an unknown ID "([^"]*)"`)
 
-// faultText words what is wrong by the schema: in which object, in which part of it, and
-// what.
+// faultText describes a schema violation, naming the object and the part of it that is invalid.
 func faultText(root *etree.Element, f schema.Fault) string {
 	steps := strings.Split(strings.TrimPrefix(f.Path, "/cib/configuration/"), "/")
 	id, at := "", 0
@@ -109,7 +109,8 @@ func resourceIDs(resources *etree.Element) []string {
 	return out
 }
 
-// check finds what changes make wrong. What was wrong before does not hold them up.
+// check returns the errors and warnings that the pending changes introduce. Problems that existed
+// before are left out, so that they do not block the commit.
 func (sh *shell) check(ctx context.Context, conf *config.Config) findings {
 	ids := conf.ChangedIDs()
 	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, ids))
@@ -126,7 +127,8 @@ func (f findings) with(other findings) findings {
 func verify(ctx context.Context, sh *shell, _ []string) error {
 	conf := sh.session.conf
 	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
-	// What was committed with force is named, and does not fail the scripts that verify.
+	// Errors that were committed earlier with force are only warnings here, so that scripts that
+	// call verify do not fail because of them.
 	old := sh.checkAgents(ctx, conf, sh.ids(ctx, aPrimitive)).without(f)
 	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
 		sh.warn("%s", w)
@@ -134,7 +136,8 @@ func verify(ctx context.Context, sh *shell, _ []string) error {
 	return joined(f.errors)
 }
 
-// checkTyped warns of what a commit will refuse in an object that was just typed.
+// checkTyped checks an object that the user has just typed, and warns about errors that would make
+// a commit fail.
 func (sh *shell) checkTyped(ctx context.Context, list []string) {
 	conf := sh.session.conf
 	o, ok := conf.Find(argument(list, 1))

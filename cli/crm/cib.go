@@ -23,36 +23,38 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// scratchPrefix begins the name of a copy that was given none and ends with the session.
+// scratchPrefix starts the name of an unnamed shadow copy, which is deleted when the shell exits.
 const scratchPrefix = "tmp-"
 
 func cibLevel() *level {
 	return &level{name: "cib", short: "shadow copies of the configuration", commands: checked([]command{
-		{name: "list", short: "list the copies", run: func(_ context.Context, sh *shell, _ []string) error {
+		{name: "list", short: "list the shadow copies", run: func(_ context.Context, sh *shell, _ []string) error {
 			for _, name := range sh.shadows() {
 				sh.io.Printf("%s\n", name)
 			}
 			return nil
 		}},
-		{name: "new", usage: "[NAME] [withstatus|force|--force|empty]…", short: "make a copy and work on it", run: newShadow},
-		{name: "use", usage: "[SHADOW|live] [withstatus]", short: "work on a copy, or on the cluster", run: func(ctx context.Context, sh *shell, args []string) error {
-			args, _ = takeWord(args, "withstatus") // a copy always has the status of when it was made
+		{name: "new", usage: "[NAME] [withstatus|force|--force|empty]…", short: "create a shadow copy and switch to it", run: newShadow},
+		{name: "use", usage: "[SHADOW|live] [withstatus]", short: "switch to a shadow copy, or back to the live cluster", run: func(ctx context.Context, sh *shell, args []string) error {
+			args, _ = takeWord(args, "withstatus") // a shadow copy always includes the status from when it was created
 			return sh.useShadow(ctx, argument(args, 0))
 		}},
-		{name: "commit", usage: "[SHADOW]", short: "replace the configuration of the cluster by a copy", run: commitShadow},
-		{name: "reset", usage: "[SHADOW]", short: "make a copy again from the cluster", run: resetShadow},
-		{name: "delete", usage: "SHADOW", short: "delete a copy", run: deleteShadow},
-		{name: "diff", short: "show how the copy differs from the cluster", run: diffShadow},
-		{name: "import", usage: "{FILE|NUMBER} [NAME]", short: "make a copy of a file or a saved input of the policy engine, and work on it", run: importShadow},
-		{name: "cibstatus", short: "try out failures on paper", level: cibstatusLevel},
+		{name: "commit", usage: "[SHADOW]", short: "replace the cluster's configuration with a shadow copy", run: commitShadow},
+		{name: "reset", usage: "[SHADOW]", short: "overwrite a shadow copy with the cluster's current configuration", run: resetShadow},
+		{name: "delete", usage: "SHADOW", short: "delete a shadow copy", run: deleteShadow},
+		{name: "diff", short: "show how the shadow copy differs from the cluster", run: diffShadow},
+		{name: "import", usage: "{FILE|NUMBER} [NAME]", short: "create a shadow copy from a file or a saved " +
+			"scheduler input, and switch to it", run: importShadow},
+		{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
 	})}
 }
 
-// live reports whether commands work on the cluster, not on a file or a copy.
+// live reports whether commands act on the live cluster rather than on a file or a shadow copy.
 func (sh *shell) live() bool { return cibsource.File(sh.io) == "" }
 
 func (sh *shell) shadows() []string {
-	entries, _ := os.ReadDir(filepath.Dir(cibsource.Shadow(sh.io, "any"))) // no folder, no copies
+	// if the directory does not exist, there are no copies
+	entries, _ := os.ReadDir(filepath.Dir(cibsource.Shadow(sh.io, "any")))
 	var out []string
 	for _, e := range entries {
 		if name, ok := strings.CutPrefix(e.Name(), "shadow."); ok && !e.IsDir() {
@@ -62,11 +64,12 @@ func (sh *shell) shadows() []string {
 	return out
 }
 
-// shadowNamed returns the name of a copy that exists; "" is the one in use.
+// shadowNamed checks that a shadow copy exists and returns its name. An empty name stands for the
+// copy in use.
 func (sh *shell) shadowNamed(name string) (string, error) {
 	name = cmp.Or(name, sh.io.Env("CIB_shadow"))
 	if name == "" {
-		return "", errors.New("cib: expected the name of a copy; cib list has them")
+		return "", errors.New("cib: expected the name of a shadow copy; use 'cib list' to list them")
 	}
 	if !slices.Contains(sh.shadows(), name) {
 		return "", atWord(name, "%s: no such shadow CIB%s", name, didYouMean(name, sh.shadows()))
@@ -74,20 +77,22 @@ func (sh *shell) shadowNamed(name string) (string, error) {
 	return name, nil
 }
 
-// useShadow has all commands work on a shadow copy, or on the cluster.
+// useShadow directs all later commands to a shadow copy or, if name is "live" or empty, to the
+// cluster.
 func (sh *shell) useShadow(ctx context.Context, name string) error {
 	if name == "live" || name == "" {
 		name = ""
 	} else if _, err := sh.shadowNamed(name); err != nil {
 		return err
 	}
-	if sh.pending() && !sh.confirm("The changes that are not committed will be dropped. Do you want to proceed") {
-		return errors.New("cib.use: there are changes that are not committed; commit or refresh first")
+	if sh.pending() && !sh.confirm("Uncommitted changes will be dropped. Do you want to proceed") {
+		return errors.New("cib.use: there are uncommitted changes; commit or refresh first")
 	}
 	return sh.switchTo(ctx, name, sh.beginConfigure)
 }
 
-// switchTo changes the CIB in use; follow brings a session of configure there.
+// switchTo changes the CIB in use. If a configure session is open, it calls follow to move the
+// session to the new CIB.
 func (sh *shell) switchTo(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
 	sh.environment("CIB_shadow", shadow)
@@ -101,10 +106,10 @@ func (sh *shell) switchTo(ctx context.Context, shadow string, follow func(contex
 	return nil
 }
 
-// shadowTool runs crm_shadow without its advice for other shells.
+// shadowTool runs crm_shadow in batch mode and discards its instructions for setting up a shell.
 func (sh *shell) shadowTool(ctx context.Context, args ...string) error {
-	if said, err := sh.silently(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
-		return errors.New(said)
+	if output, err := sh.silently(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
+		return errors.New(output)
 	}
 	return nil
 }
@@ -112,14 +117,15 @@ func (sh *shell) shadowTool(ctx context.Context, args ...string) error {
 func (sh *shell) createShadow(ctx context.Context, verb, name string, force bool) error {
 	switch {
 	case name == "live":
-		return atWord(name, "live stands for the cluster; choose another name")
+		return atWord(name, "the name live is reserved for the cluster; choose another name")
 	case force || sh.force:
 		return sh.shadowTool(ctx, "--force", verb, name)
 	}
 	return sh.shadowTool(ctx, verb, name)
 }
 
-// newShadow makes a copy. Pending changes come along, so that they can be committed there.
+// newShadow creates a shadow copy and switches to it. Pending changes are kept, so that they can be
+// committed to the copy.
 func newShadow(ctx context.Context, sh *shell, args []string) error {
 	args, _ = takeWord(args, "withstatus")
 	args, force := takeWord(args, "force", "--force")
@@ -162,7 +168,7 @@ func importShadow(ctx context.Context, sh *shell, args []string) error {
 	return sh.useShadow(ctx, name)
 }
 
-// readDocument reads a whole CIB from a file, which may be packed.
+// readDocument reads a complete CIB from a file, which may be compressed.
 func readDocument(file string) (*etree.Element, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -174,12 +180,13 @@ func readDocument(file string) (*etree.Element, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if root.Tag != "cib" || document.Child(root, "configuration") == nil {
-		return nil, fmt.Errorf("%s: expected a cib with a configuration", file)
+		return nil, fmt.Errorf("%s: expected a cib element with a configuration section", file)
 	}
 	return root, nil
 }
 
-// commitShadow shows and asks as any commit does. The copy was checked when it was changed.
+// commitShadow commits a shadow copy to the cluster, with the same preview and confirmation as any
+// commit. Errors do not block it, because each change was checked when it was made to the copy.
 func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	name, err := sh.shadowNamed(argument(args, 0))
 	if err != nil {
@@ -190,11 +197,11 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	if sh.pending() {
-		sh.warn("changes that are not committed to %s stay behind", name)
+		sh.warn("changes that have not been committed to %s are not sent to the cluster", name)
 	}
 	onCluster := *sh
 	onCluster.io, onCluster.session, onCluster.undos = cibsource.Real(sh.io), nil, nil
-	now, err := onCluster.present(ctx)
+	now, err := onCluster.loadCIB(ctx)
 	if err != nil {
 		return err
 	}
@@ -222,14 +229,14 @@ func resetShadow(ctx context.Context, sh *shell, args []string) error {
 
 func deleteShadow(ctx context.Context, sh *shell, args []string) error {
 	if args[0] == sh.io.Env("CIB_shadow") {
-		return fmt.Errorf("cib.delete: %s is in use; cib use live first", args[0])
+		return fmt.Errorf("cib.delete: %s is in use; run 'cib use live' first", args[0])
 	}
 	return sh.shadowTool(ctx, "--force", "--delete", args[0])
 }
 
 func diffShadow(ctx context.Context, sh *shell, _ []string) error {
 	err := sh.tool(ctx, "crm_shadow", "--diff")
-	if exit.Of(err) == exit.Error { // there are differences
+	if exit.Of(err) == exit.Error { // this exit code only means that there are differences
 		return nil
 	}
 	return err

@@ -24,38 +24,39 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// simulateUsage is what stands behind the commands that ask the policy engine.
+// simulateUsage describes the arguments of the commands that run the scheduler.
 const simulateUsage = "[scores|utilization|actions|nograph|v|vv|vvv|vvvv|vvvvv]…"
 
-// A whatIf is a state of the cluster that exists on paper only.
+// A whatIf is a simulated cluster status.
 type whatIf struct {
 	origin string // live, shadow:NAME or a file
 	root   *etree.Element
-	events []string // what was made up since it was read
+	events []string // the events injected since the status was loaded
 }
 
 func cibstatusLevel() *level {
-	return &level{name: "cibstatus", short: "try out failures on paper; nothing reaches the cluster", commands: checked([]command{
-		{name: "load", usage: "{FILE|shadow:SHADOW|live}", short: "begin again with the status of a CIB", run: func(ctx context.Context, sh *shell, args []string) error {
+	return &level{name: "cibstatus", short: "simulate failures without affecting the cluster", commands: checked([]command{
+		{name: "load", usage: "{FILE|shadow:SHADOW|live}", short: "start over with the status of a CIB", run: func(ctx context.Context, sh *shell, args []string) error {
 			return sh.loadStatus(ctx, args[0])
 		}},
-		{name: "save", usage: "[FILE|shadow:SHADOW]", short: "write the status into a file or a copy", run: onPaper(saveStatus)},
-		{name: "origin", short: "show where the status is from", run: onPaper(func(_ context.Context, sh *shell, _ []string) error {
+		{name: "save", usage: "[FILE|shadow:SHADOW]", short: "save the status to a file or a shadow copy", run: withWhatIf(saveStatus)},
+		{name: "origin", short: "show where the status was loaded from", run: withWhatIf(func(_ context.Context, sh *shell, _ []string) error {
 			sh.io.Printf("%s\n", sh.whatIf.origin)
 			return nil
 		})},
-		{name: "show", usage: "[changed]", short: "show the status, or what was made up", run: onPaper(showWhatIf)},
-		{name: "quorum", usage: "{true|false|BOOLEAN}", short: "give or take quorum", run: makeUp("quorum", makeUpQuorum)},
-		{name: "node", usage: "NODE {online|offline|unclean}", short: "have a node come, leave or fail", run: makeUp("node", makeUpNode)},
-		{name: "ticket", usage: "TICKET {grant|revoke|activate|standby}", short: "change a ticket", run: makeUp("ticket", makeUpTicket)},
-		{name: "op", usage: "OPERATION PRIMITIVE EXIT [done|pending|cancelled|timeout|notsupported|error] [NODE]", short: "give an operation a result", run: makeUp("op", makeUpResult)},
-		{name: "run", usage: simulateUsage, short: "show what the cluster would do", run: onPaper(simulation(false))},
-		{name: "simulate", usage: simulateUsage, short: "show that, and the state afterwards", run: onPaper(simulation(true))},
+		{name: "show", usage: "[changed]", short: "show the status, or the simulated events", run: withWhatIf(showWhatIf)},
+		{name: "quorum", usage: "{true|false|BOOLEAN}", short: "simulate gaining or losing quorum", run: injectCommand("quorum", injectQuorum)},
+		{name: "node", usage: "NODE {online|offline|unclean}", short: "simulate a node joining, leaving or failing", run: injectCommand("node", injectNode)},
+		{name: "ticket", usage: "TICKET {grant|revoke|activate|standby}", short: "simulate a change to a ticket", run: injectCommand("ticket", injectTicket)},
+		{name: "op", usage: "OPERATION PRIMITIVE EXIT [done|pending|cancelled|timeout|notsupported|error] [NODE]", short: "simulate the result of an operation", run: injectCommand("op", injectResult)},
+		{name: "run", usage: simulateUsage, short: "show what the cluster would do", run: withWhatIf(simulation(false))},
+		{name: "simulate", usage: simulateUsage, short: "show what the cluster would do and the resulting status", run: withWhatIf(simulation(true))},
 	})}
 }
 
-// onPaper reads the status of the CIB in use for a command, unless one was read before.
-func onPaper(run handler) handler {
+// withWhatIf wraps a handler so that the status of the CIB in use is loaded first, unless a status
+// is already loaded.
+func withWhatIf(run handler) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		if sh.whatIf == nil {
 			origin := "live"
@@ -91,7 +92,7 @@ func (sh *shell) loadStatus(ctx context.Context, origin string) (err error) {
 	return nil
 }
 
-// into returns a copy of a document with this status.
+// into returns a copy of root whose status section is replaced by the simulated one.
 func (w *whatIf) into(root *etree.Element) *etree.Element {
 	root = document.Clone(root)
 	if old := document.Child(root, "status"); old != nil {
@@ -108,9 +109,9 @@ func (w *whatIf) section() *etree.Element {
 	return cmp.Or(document.Child(w.root, "status"), document.New("status"))
 }
 
-// imagined returns a copy of the pending configuration with the status on paper. Either is
-// that of the other's document where there is none.
-func (sh *shell) imagined() *etree.Element {
+// whatIfDocument returns a document that combines the pending configuration with the simulated
+// status. If only one of the two exists, its document supplies both sections.
+func (sh *shell) whatIfDocument() *etree.Element {
 	switch {
 	case sh.whatIf == nil:
 		return document.Clone(sh.session.conf.Root())
@@ -123,10 +124,11 @@ func (sh *shell) imagined() *etree.Element {
 func saveStatus(_ context.Context, sh *shell, args []string) error {
 	to := cmp.Or(argument(args, 0), sh.whatIf.origin)
 	if to == "live" {
-		return errors.New("cibstatus.save: the cluster takes no status that is made up; name a file or shadow:NAME")
+		return errors.New("cibstatus.save: cannot save a simulated status to the live cluster; name a file or " +
+			"shadow:NAME")
 	}
-	file, root := sh.originFile(to), sh.imagined()
-	if _, err := os.Stat(file); err == nil { // it keeps its configuration
+	file, root := sh.originFile(to), sh.whatIfDocument()
+	if _, err := os.Stat(file); err == nil { // an existing file keeps its configuration
 		if root, err = readDocument(file); err != nil {
 			return fmt.Errorf("cibstatus.save: %w", err)
 		}
@@ -145,10 +147,10 @@ func showWhatIf(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// makeUp makes a command of an event that changes a document.
-func makeUp(name string, event func(root *etree.Element, c *status.Cluster, args []string) error) handler {
-	return onPaper(func(_ context.Context, sh *shell, args []string) error {
-		root := sh.imagined()
+// injectCommand returns a handler that applies an event to the simulated status.
+func injectCommand(name string, event func(root *etree.Element, c *status.Cluster, args []string) error) handler {
+	return withWhatIf(func(_ context.Context, sh *shell, args []string) error {
+		root := sh.whatIfDocument()
 		c, err := status.Unpack(root, status.Settings{Now: time.Now()})
 		if err == nil {
 			err = event(root, c, args)
@@ -173,7 +175,7 @@ func inject(root *etree.Element, events sim.Injections) error {
 	return nil
 }
 
-func makeUpQuorum(root *etree.Element, _ *status.Cluster, args []string) error {
+func injectQuorum(root *etree.Element, _ *status.Cluster, args []string) error {
 	on, ok := value.Bool(args[0])
 	if !ok {
 		return atWord(args[0], "expected true or false")
@@ -182,7 +184,7 @@ func makeUpQuorum(root *etree.Element, _ *status.Cluster, args []string) error {
 	return nil
 }
 
-func makeUpNode(root *etree.Element, c *status.Cluster, args []string) error {
+func injectNode(root *etree.Element, c *status.Cluster, args []string) error {
 	n, err := nodeNamed(c, args[0])
 	if err != nil {
 		return err
@@ -191,7 +193,7 @@ func makeUpNode(root *etree.Element, c *status.Cluster, args []string) error {
 	return inject(root, map[string]sim.Injections{"online": {Up: one}, "offline": {Down: one}, "unclean": {Fail: one}}[args[1]])
 }
 
-func makeUpTicket(root *etree.Element, _ *status.Cluster, args []string) error {
+func injectTicket(root *etree.Element, _ *status.Cluster, args []string) error {
 	one := args[:1]
 	return inject(root, map[string]sim.Injections{
 		"grant": {Grant: one}, "revoke": {Revoke: one}, "activate": {TicketOn: one}, "standby": {TicketStandby: one},
@@ -199,13 +201,13 @@ func makeUpTicket(root *etree.Element, _ *status.Cluster, args []string) error {
 }
 
 var (
-	// exitNames are the exit codes of agents from 0 on.
+	// exitNames holds the names of the agent exit codes, indexed by code.
 	exitNames = []string{"success", "generic", "args", "unimplemented", "perm", "installed", "configured", "not_running", "master", "failed_master"}
-	// opStates are the values of op-status from -1 on.
+	// opStates holds the names of the op-status values, starting at -1.
 	opStates = []string{"pending", "done", "cancelled", "timeout", "notsupported", "error"}
 )
 
-func makeUpResult(root *etree.Element, c *status.Cluster, args []string) error {
+func injectResult(root *etree.Element, c *status.Cluster, args []string) error {
 	r, err := primitiveNamed(c, args[1])
 	if err != nil {
 		return err
@@ -222,7 +224,7 @@ func makeUpResult(root *etree.Element, c *status.Cluster, args []string) error {
 		where = activeOn(c, args[1])
 	}
 	if len(where) != 1 {
-		return fmt.Errorf("%s runs on %d nodes; name the node", args[1], len(where))
+		return fmt.Errorf("%s is running on %d nodes; specify the node", args[1], len(where))
 	}
 	n, err := nodeNamed(c, where[0])
 	if err != nil {
@@ -243,8 +245,8 @@ func makeUpResult(root *etree.Element, c *status.Cluster, args []string) error {
 	return err
 }
 
-// operationKey turns NAME[:INTERVAL] into NAME_MILLISECONDS. Without an interval it is
-// the first such operation that the resource has.
+// operationKey converts NAME[:INTERVAL] to NAME_MILLISECONDS. The interval defaults to that of the
+// resource's first operation with that name.
 func operationKey(r *status.Resource, text string) (string, error) {
 	name, interval, _ := strings.Cut(text, ":")
 	if !slices.Contains(operationNames, name) {
@@ -263,13 +265,13 @@ func operationKey(r *status.Resource, text string) (string, error) {
 	return fmt.Sprintf("%s_%d", name, d.Milliseconds()), nil
 }
 
-// simulation makes a command that shows what the policy engine decides, and where it is
-// carried out also the state afterwards.
-func simulation(carryOut bool) handler {
+// simulation returns a handler that shows the scheduler's decisions. If apply is true, the handler
+// also simulates the actions and shows the resulting status.
+func simulation(apply bool) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		root := sh.imagined()
+		root := sh.whatIfDocument()
 		if sh.whatIf == nil {
-			now, err := sh.present(ctx)
+			now, err := sh.loadCIB(ctx)
 			if err != nil {
 				return err
 			}
@@ -277,14 +279,14 @@ func simulation(carryOut bool) handler {
 			root = merged.Root()
 		}
 		if sh.whatIf != nil && sh.here().name != "cibstatus" {
-			sh.info("the status is that of cibstatus; refresh returns to the real one")
+			sh.info("using the simulated status from cibstatus; run refresh to return to the real status")
 		}
 		root, err := sim.Prepare(root, func(w string) { sh.warn("%s", w) })
 		if err != nil {
 			return err
 		}
 		r, err := sim.Simulate(root, sim.Options{
-			Now: time.Now(), Process: true, Simulate: carryOut,
+			Now: time.Now(), Process: true, Simulate: apply,
 			Scores: slices.Contains(args, "scores"), Utilization: slices.Contains(args, "utilization"),
 		})
 		if err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// fileAndNodes reads the words FILE [NODE…].
-func (e *errand) fileAndNodes(ctx context.Context, args []string) (path string, nodes []string, err error) {
+// fileAndNodes parses the arguments FILE [NODE…].
+func (e *hostCommand) fileAndNodes(ctx context.Context, args []string) (path string, nodes []string, err error) {
 	if args, err = e.parse(args); err != nil {
 		return "", nil, err
 	}
@@ -34,7 +34,7 @@ func (e *errand) fileAndNodes(ctx context.Context, args []string) (path string, 
 	return path, nodes, err
 }
 
-func (e *errand) copyFile(ctx context.Context, args []string) error {
+func (e *hostCommand) copyFile(ctx context.Context, args []string) error {
 	path, nodes, err := e.fileAndNodes(ctx, args)
 	if err != nil {
 		return err
@@ -44,25 +44,25 @@ func (e *errand) copyFile(ctx context.Context, args []string) error {
 		return err
 	}
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is no plain file; copy takes one file at a time", path)
+		return fmt.Errorf("%s is not a regular file; copy handles one file at a time", path)
 	}
 	text, err := e.Fleet.ReadFile(ctx, e.Fleet.Self, path)
 	if nodes = e.others(nodes); err != nil || len(nodes) == 0 {
 		return err
 	}
-	if err := e.mayTouch("Replace "+path, nodes); err != nil {
+	if err := e.confirmRemote("Replace "+path, nodes); err != nil {
 		return err
 	}
 	if err := remote.Each(nodes, func(_ int, node string) error { return e.Fleet.WriteFile(ctx, node, path, text, info.Mode()) }); err != nil {
 		return err
 	}
-	e.sh.info("%s is copied to %s", path, strings.Join(nodes, ", "))
+	e.sh.info("copied %s to %s", path, strings.Join(nodes, ", "))
 	return nil
 }
 
-// compareFile compares the first node's file with the others'; a single node is compared
-// with this one. Like diff(1) it fails if they differ.
-func (e *errand) compareFile(ctx context.Context, args []string) error {
+// compareFile compares the first node's copy of a file with the other nodes' copies. If only one
+// node is named, it is compared with the local node. Like diff(1), it fails if the files differ.
+func (e *hostCommand) compareFile(ctx context.Context, args []string) error {
 	sums := e.flags.Bool("checksum", false, "")
 	path, nodes, err := e.fileAndNodes(ctx, args)
 	if err != nil {
@@ -91,7 +91,7 @@ func (e *errand) compareFile(ctx context.Context, args []string) error {
 		}
 	}
 	if len(differ) > 0 {
-		return fmt.Errorf("%s on %s differs from that on %s", path, strings.Join(differ, ", "), nodes[0])
+		return fmt.Errorf("%s on %s differs from the copy on %s", path, strings.Join(differ, ", "), nodes[0])
 	}
 	return nil
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 )
 
-// sbdOptions are those of cluster init for fencing by shared disks and watchdogs.
+// sbdOptions holds the options of cluster init that set up fencing with shared disks and watchdogs.
 type sbdOptions struct {
 	devices  []string
 	enable   bool
 	watchdog string
 }
 
-func (e *errand) sbdFlags() *sbdOptions {
+func (e *hostCommand) sbdFlags() *sbdOptions {
 	o := &sbdOptions{}
 	e.flags.StringArrayVarP(&o.devices, "sbd-device", "s", nil, "")
 	e.flags.BoolVarP(&o.enable, "enable-sbd", "S", false, "")
@@ -26,11 +26,11 @@ func (e *errand) sbdFlags() *sbdOptions {
 	return o
 }
 
-// check also splits lists of devices, and lets them imply -S.
+// check validates the options and splits lists of devices. Giving a device implies -S.
 func (o *sbdOptions) check() error {
 	switch list := strings.Join(o.devices, ";"); {
 	case strings.ContainsAny(list+o.watchdog, "\"'\\\n"):
-		return errors.New("the paths of -s and -w may have no quotes, backslashes or line breaks")
+		return errors.New("the paths given to -s and -w must not contain quotes, backslashes or line breaks")
 	case len(o.devices) > 0:
 		o.devices, o.enable = sbd.SplitDevices(list), true
 		return sbd.CheckDevices(o.devices)
@@ -40,16 +40,16 @@ func (o *sbdOptions) check() error {
 	return nil
 }
 
-func (e *errand) enableSBD(ctx context.Context, o *sbdOptions) error {
+func (e *hostCommand) enableSBD(ctx context.Context, o *sbdOptions) error {
 	if !o.enable {
 		return nil
 	}
 	plan, err := e.SetSBD(ctx, o.devices, o.watchdog)
-	if err := e.carryOut(ctx, plan, err); err != nil {
+	if err := e.runPlan(ctx, plan, err); err != nil {
 		return err
 	}
 	if len(o.devices) > 0 {
-		// With the delay, two nodes that are cut from each other seldom reset each other.
+		// The random delay makes it unlikely that two partitioned nodes reset each other.
 		const device = "primitive stonith-sbd stonith:fence_quorate_sbd params pcmk_delay_max=15s op monitor interval=1h"
 		if err := e.sh.addService(ctx, device, e.sh.force); err != nil {
 			return err

@@ -17,13 +17,14 @@ import (
 const initUsage = `[-y] [-n NAME] [-N HOST]… [-i INTERFACE]… [-I] [-U] [-A ADDRESS] [-s DISK]… [-S] [-w WATCHDOG]
        [--qnetd-hostname HOST [--qdevice-{port|algo|tie-breaker|tls} VALUE]…] [admin|qdevice|sbd]`
 
-// carryOut shows a plan, asks, and runs it. Its parameters take what a planner returns.
-func (e *errand) carryOut(ctx context.Context, plan setup.Plan, err error) error {
+// runPlan shows a plan, asks for confirmation and runs it. The plan and err parameters are the
+// results of the function that made the plan.
+func (e *hostCommand) runPlan(ctx context.Context, plan setup.Plan, err error) error {
 	if err != nil {
 		return err
 	}
 	if len(plan) == 0 {
-		e.sh.info("the machines are set up as asked for already")
+		e.sh.info("the machines are already set up as requested")
 		return nil
 	}
 	if !e.yes {
@@ -31,7 +32,7 @@ func (e *errand) carryOut(ctx context.Context, plan setup.Plan, err error) error
 			e.sh.io.Printf("%2d. %s\n", i+1, s)
 		}
 	}
-	if err := e.agree("Carry out these steps", false); err != nil {
+	if err := e.agree("Run these steps", false); err != nil {
 		return err
 	}
 	return plan.Run(ctx, func(s setup.Step) {
@@ -42,14 +43,14 @@ func (e *errand) carryOut(ctx context.Context, plan setup.Plan, err error) error
 }
 
 // setupFlags declares the options that init and join share.
-func (e *errand) setupFlags() *setup.Options {
+func (e *hostCommand) setupFlags() *setup.Options {
 	o := &setup.Options{}
 	e.flags.StringArrayVarP(&o.Interfaces, "interface", "i", nil, "")
 	e.flags.BoolP("quiet", "q", false, "")
 	return o
 }
 
-func (e *errand) arbiterFlags() *ringconf.Arbiter {
+func (e *hostCommand) arbiterFlags() *ringconf.Arbiter {
 	a := &ringconf.Arbiter{}
 	e.flags.StringVar(&a.Host, "qnetd-hostname", "", "")
 	e.flags.StringVar(&a.Port, "qdevice-port", "", "")
@@ -59,8 +60,8 @@ func (e *errand) arbiterFlags() *ringconf.Arbiter {
 	return a
 }
 
-// found is cluster init.
-func (e *errand) found(ctx context.Context, args []string) error {
+// initCluster implements cluster init.
+func (e *hostCommand) initCluster(ctx context.Context, args []string) error {
 	o, arbiter, fencing := e.setupFlags(), e.arbiterFlags(), e.sbdFlags()
 	e.flags.StringVarP(&o.Name, "name", "n", "", "")
 	e.flags.StringSliceVarP(&o.Hosts, "node", "N", nil, "")
@@ -85,7 +86,7 @@ func (e *errand) found(ctx context.Context, args []string) error {
 	switch stage := strings.Join(args, " "); {
 	case stage == "":
 		plan, err := e.Init(ctx, *o)
-		if err := e.carryOut(ctx, plan, err); err != nil {
+		if err := e.runPlan(ctx, plan, err); err != nil {
 			return err
 		}
 	case stage == "admin" && admin != "", stage == "qdevice" && arbiter.Host != "", stage == "sbd" && fencing.enable:
@@ -94,7 +95,7 @@ func (e *errand) found(ctx context.Context, args []string) error {
 	}
 	if arbiter.Host != "" {
 		plan, err := e.SetArbiter(ctx, *arbiter)
-		if err := e.carryOut(ctx, plan, err); err != nil {
+		if err := e.runPlan(ctx, plan, err); err != nil {
 			return err
 		}
 	}
@@ -104,26 +105,26 @@ func (e *errand) found(ctx context.Context, args []string) error {
 	return e.sh.addService(ctx, admin, e.sh.force)
 }
 
-func (e *errand) join(ctx context.Context, args []string) error {
+func (e *hostCommand) join(ctx context.Context, args []string) error {
 	o := e.setupFlags()
 	host := e.flags.StringP("cluster-node", "c", "", "")
 	if args, err := e.parse(args); err != nil || len(args) > 0 || *host == "" {
 		return errors.Join(err, errors.New("cluster.join: expected a node of the cluster: join -c HOST"))
 	}
 	plan, err := e.Join(ctx, *host, *o)
-	return e.carryOut(ctx, plan, err)
+	return e.runPlan(ctx, plan, err)
 }
 
-func (e *errand) add(ctx context.Context, args []string) error {
+func (e *hostCommand) add(ctx context.Context, args []string) error {
 	hosts, err := e.parse(args)
 	if err != nil || len(hosts) == 0 {
-		return errors.Join(err, errors.New("cluster.add: expected machines: add HOST…"))
+		return errors.Join(err, errors.New("cluster.add: expected at least one host: add HOST…"))
 	}
 	plan, err := e.Add(ctx, hosts)
-	return e.carryOut(ctx, plan, err)
+	return e.runPlan(ctx, plan, err)
 }
 
-func (e *errand) remove(ctx context.Context, args []string) error {
+func (e *hostCommand) remove(ctx context.Context, args []string) error {
 	named := e.flags.StringArrayP("cluster-node", "c", nil, "")
 	force := e.flags.BoolP("force", "F", e.sh.force, "")
 	device := e.flags.Bool("qdevice", false, "")
@@ -134,25 +135,25 @@ func (e *errand) remove(ctx context.Context, args []string) error {
 	}
 	if *device {
 		plan, err := e.SetArbiter(ctx, ringconf.Arbiter{})
-		return e.carryOut(ctx, plan, err)
+		return e.runPlan(ctx, plan, err)
 	}
 	if others := e.others(nodes); len(others) < len(nodes) {
-		nodes = append(others, e.Fleet.Self) // last, since its file tells of the others
+		nodes = append(others, e.Fleet.Self) // remove this node last, because its corosync.conf lists the others
 	}
 	for _, n := range nodes {
 		plan, err := e.Remove(ctx, n, *force)
-		if err := e.carryOut(ctx, plan, err); err != nil {
+		if err := e.runPlan(ctx, plan, err); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *errand) rename(ctx context.Context, args []string) error {
+func (e *hostCommand) rename(ctx context.Context, args []string) error {
 	args, err := e.parse(args)
 	if err != nil || len(args) != 1 {
 		return errors.Join(err, errors.New("cluster.rename: expected the new name: rename NAME"))
 	}
 	plan, err := e.Rename(ctx, args[0])
-	return e.carryOut(ctx, plan, err)
+	return e.runPlan(ctx, plan, err)
 }

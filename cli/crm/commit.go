@@ -24,25 +24,26 @@ import (
 
 const commitUsage = "[force|--force|replace|--replace|--dry-run|--confirm TIME]…"
 
-// commitTries bounds how often a commit begins again because others keep writing.
+// commitTries limits how often a commit is retried because of concurrent changes.
 const commitTries = 20
 
 var (
-	errNotCommitted = errors.New("nothing is committed")
-	errOvertaken    = errors.New("others keep changing the configuration; nothing is committed, try again")
+	errNotCommitted     = errors.New("nothing was committed")
+	errConcurrentChange = errors.New("the configuration keeps changing concurrently; nothing was committed, try again")
 )
 
-// A commitMode is how a commit was asked for.
+// A commitMode holds the options of a commit.
 type commitMode struct {
-	force   bool          // despite errors and conflicts
-	replace bool          // instead of what others changed meanwhile, not beside it
-	dry     bool          // only show it
-	confirm time.Duration // the cluster takes it back unless it is confirmed within this time
-	undoes  bool          // it takes another commit back, and is none to undo itself
+	force   bool          // commit despite errors and conflicts
+	replace bool          // replace concurrent changes instead of merging with them
+	dry     bool          // show the changes without sending them
+	confirm time.Duration // the cluster rolls the commit back unless it is confirmed within this time
+	undoes  bool          // this commit reverts another one and is not added to the undo stack
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// Held before anything can fail: a mistyped --dry-run must not end in a commit.
+	// Set held before anything can fail. Otherwise a script with a mistyped --dry-run would commit
+	// its changes when it ends.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.held = len(careful) > 0 && sh.pending()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -64,7 +65,8 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 				return atWord(args[i], "configure.commit: expected a time from 1s to 24h, such as 5m")
 			}
 			if !sh.live() {
-				return errors.New("configure.commit: --confirm needs the live cluster; nobody takes back a change of a file or a shadow copy")
+				return errors.New("configure.commit: --confirm requires the live cluster; changes to a file or a " +
+					"shadow copy cannot be rolled back automatically")
 			}
 		}
 	}
@@ -77,23 +79,23 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 	return sh.commitAs(ctx, mode)
 }
 
-// commitAs sends the changes of the session to the cluster, and reads the configuration again.
+// commitAs sends the session's changes to the cluster and then reloads the configuration.
 func (sh *shell) commitAs(ctx context.Context, mode commitMode) error {
 	changed, err := sh.submit(ctx, sh.session.conf, mode)
 	if err != nil || mode.dry {
 		return err
 	}
 	if err := sh.beginConfigure(ctx); err != nil {
-		return fmt.Errorf("the changes are committed, but: %w", err)
+		return fmt.Errorf("the changes were committed, but: %w", err)
 	}
 	return sh.followUp(ctx, changed)
 }
 
-// submit merges changes with what others did meanwhile, checks the result, shows what it
-// leads to, and sends it. It returns the ids of the objects that it changed.
+// submit merges the changes with any concurrent ones, checks the result, shows its effect on the
+// cluster, and sends it. It returns the IDs of the objects that changed.
 func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMode) ([]string, error) {
 	for range commitTries {
-		now, err := sh.present(ctx)
+		now, err := sh.loadCIB(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -108,7 +110,7 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 		if err == nil {
 			err = sh.deliver(ctx, now, next)
 		}
-		if errors.Is(err, errOvertaken) {
+		if errors.Is(err, errConcurrentChange) {
 			continue
 		}
 		if err != nil {
@@ -117,13 +119,14 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 		if !mode.undoes {
 			sh.remember(merged)
 		}
-		sh.tellTrial(next)
+		sh.warnUnconfirmed(next)
 		return merged.ChangedIDs(), nil
 	}
-	return nil, errOvertaken
+	return nil, errConcurrentChange
 }
 
-// merged returns the changes as made on the present document.
+// merged rebases the changes onto the current document, now. Conflicts are errors unless the commit
+// is forced.
 func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force
 	if mode.replace && !sameConfiguration(conf.Base(), now) {
@@ -141,18 +144,19 @@ func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode
 				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.obscured), "(deleted)"),
 				"  yours:  "+cmp.Or(conf.Line(c.Object, sh.obscured), "(deleted)"))
 		case c.Gone:
-			sh.warn("%s: one of you changed what the other deleted; it stays deleted", c)
+			sh.warn("%s: one side changed what the other deleted; it stays deleted", c)
 		default:
-			sh.warn("%s: overruling what somebody else changed", c)
+			sh.warn("%s: overriding somebody else's change", c)
 		}
 	}
 	if len(lines) == 0 {
 		return merged, nil
 	}
 	if mode.undoes {
-		return nil, joined(append(lines, "nothing is undone; crm -F overrules the later change"))
+		return nil, joined(append(lines, "nothing was undone; use 'crm -F' to override the later change"))
 	}
-	return nil, joined(append(lines, "nothing is committed: commit force overrules theirs, refresh drops yours"))
+	return nil, joined(append(lines, "nothing was committed; use 'commit force' to override their changes, or "+
+		"'refresh' to drop yours"))
 }
 
 func sameConfiguration(a, b *etree.Element) bool {
@@ -160,8 +164,8 @@ func sameConfiguration(a, b *etree.Element) bool {
 	return a == b || a != nil && b != nil && document.Equal(a, b)
 }
 
-// admit checks changes and shows what they lead to. At the prompt it asks where something
-// that runs is touched.
+// admit checks the changes and shows their effect on the cluster. In an interactive session it asks
+// for confirmation if they affect a running resource.
 func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode) error {
 	if sh.interactive || mode.dry || mode.undoes {
 		for _, line := range conf.Diff(sh.obscured) {
@@ -182,7 +186,7 @@ func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode
 	if len(f.errors) > 0 && !mode.force && (mode.dry || !sh.confirm("Do you still want to commit")) {
 		return errNotCommitted
 	}
-	disturbs := sh.foretell(conf)
+	disturbs := sh.printForecast(conf)
 	sh.warnOfRegressions(ctx, conf)
 	if mode.dry {
 		sh.whyStopped(conf, conf.ChangedIDs())
@@ -194,26 +198,28 @@ func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode
 	return nil
 }
 
-// deliver turns the document now into next. It returns errOvertaken where the configuration
-// is not that of now any more, as after a question that took long to answer.
+// deliver sends the patch that turns the document now into next. It returns errConcurrentChange if
+// the configuration has changed since now was read, for example while the user was answering a
+// question.
 func (sh *shell) deliver(ctx context.Context, now, next *etree.Element) error {
 	diff := patch.Make(now, next)
 	if diff == nil {
 		return nil
 	}
 	version := document.Child(diff, "version")
-	version.RemoveChild(document.Child(version, "target")) // the cluster counts
+	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version
 	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
 		return err
 	}
-	newer, err := sh.present(ctx)
+	newer, err := sh.loadCIB(ctx)
 	if err != nil {
 		return err
 	}
 	if !sameConfiguration(now, newer) {
-		return errOvertaken
+		return errConcurrentChange
 	}
-	// Only the status has moved. In a busy cluster it always has, so name no version.
+	// Only the status has changed. On a busy cluster it changes all the time, so send the patch
+	// again without a version.
 	patch.WithoutVersions(diff)
 	return sh.sendPatch(ctx, diff)
 }
@@ -222,10 +228,10 @@ func (sh *shell) sendPatch(ctx context.Context, diff *etree.Element) error {
 	return sh.send(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
 }
 
-// amend changes the configuration in one write, for the commands outside of configure.
+// amend changes the configuration in a single write. Commands outside the configure level use it.
 func (sh *shell) amend(ctx context.Context, change func(*config.Config) error) error {
 	for range commitTries {
-		now, err := sh.present(ctx)
+		now, err := sh.loadCIB(ctx)
 		if err != nil {
 			return err
 		}
@@ -235,11 +241,11 @@ func (sh *shell) amend(ctx context.Context, change func(*config.Config) error) e
 		}
 		err = sh.deliver(ctx, now, conf.Root())
 		if err == nil && sh.interactive {
-			sh.foretell(conf)
+			sh.printForecast(conf)
 		}
-		if !errors.Is(err, errOvertaken) {
+		if !errors.Is(err, errConcurrentChange) {
 			return err
 		}
 	}
-	return errOvertaken
+	return errConcurrentChange
 }

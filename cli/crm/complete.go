@@ -24,10 +24,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// tabTime bounds what one Tab may ask of the cluster and of agents.
-const tabTime = 3 * time.Second
+// completionTimeout limits how long one completion may wait for the cluster and for agents.
+const completionTimeout = 3 * time.Second
 
-// typedSoFar cuts a line into its finished words and the one that is begun.
+// typedSoFar splits a line into its complete words and the partial word at its end.
 func typedSoFar(line string) (list []string, begun string) {
 	at := strings.LastIndexAny(line, " \t") + 1
 	list, err := words.Split(line[:at])
@@ -37,10 +37,10 @@ func typedSoFar(line string) (list []string, begun string) {
 	return list, line[at:]
 }
 
-// complete returns the words that the last one of a line may become. What a word means is
-// told behind it, as in "ip= (string) The address": who presses Tab once more reads that.
+// complete returns the completions of the last word of a line. Some are also returned with a
+// description, as in "ip= (string) The address", which the user sees after pressing Tab again.
 func (sh *shell) complete(ctx context.Context, line string) []string {
-	ctx, cancel := context.WithTimeout(ctx, tabTime)
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	list, begun := typedSoFar(line)
 	there, c, args, err := sh.lookAhead(list)
@@ -59,18 +59,18 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 	case c != nil && there.here().name == "configure" && isKind(c.name):
 		return there.objectWords(ctx, c.name, args, begun)
 	case c != nil:
-		return fitting(there.arguments(ctx, c, args, begun), begun, args)
+		return matching(there.arguments(ctx, c, args, begun), begun, args)
 	}
 	for _, c := range slices.Concat(there.here().commands, everywhere()) {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}
-		// Other names are offered once the usual one no longer fits.
+		// Offer the aliases only if the main name does not match.
 		if !strings.HasPrefix(c.name, begun) {
 			names = append(names, c.aliases...)
 		}
 	}
-	return fitting(names, begun, nil)
+	return matching(names, begun, nil)
 }
 
 func isKind(name string) bool {
@@ -78,8 +78,9 @@ func isKind(name string) bool {
 	return ok
 }
 
-// fitting picks what begins with a word; what stands in the line already is not offered again.
-func fitting(list []string, begun string, used []string) []string {
+// matching returns the sorted words that start with the prefix begun, except those already used on
+// the line.
+func matching(list []string, begun string, used []string) []string {
 	var out []string
 	for _, w := range list {
 		name, _, assigns := strings.Cut(w, "=")
@@ -92,19 +93,20 @@ func fitting(list []string, begun string, used []string) []string {
 	return slices.Compact(out)
 }
 
-// configuration returns what the commands would work on, for its names alone.
+// configuration returns a read-only view of the configuration that commands would act on. It is
+// empty if the CIB cannot be read.
 func (sh *shell) configuration(ctx context.Context) *config.Config {
 	if sh.session != nil {
 		return sh.session.conf
 	}
-	root, err := sh.present(ctx)
+	root, err := sh.loadCIB(ctx)
 	if err != nil {
 		root = document.Empty("")
 	}
 	return config.View(trial.Without(root))
 }
 
-// A picker chooses objects to offer.
+// A picker selects the objects to offer as completions.
 type picker func(o grammar.Object) bool
 
 func everyObject(grammar.Object) bool   { return true }
@@ -135,7 +137,7 @@ func (sh *shell) ids(ctx context.Context, fits picker) []string {
 
 func ofKind(name string) picker { return func(o grammar.Object) bool { return o.Kind.Name == name } }
 
-// arguments lists what may stand behind a command, by its usage line.
+// arguments lists the candidates for a command's next argument, based on its usage line.
 func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun string) []string {
 	var out []string
 	for _, term := range synopsis.Next(c.usage, args) {
@@ -150,15 +152,15 @@ func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun
 				continue
 			}
 		}
-		for _, w := range sh.standsFor(ctx, c.name, term, args, begun) {
+		for _, w := range sh.placeholderValues(ctx, c.name, term, args, begun) {
 			out = append(out, prefix+w)
 		}
 	}
 	return out
 }
 
-// standsFor lists what a placeholder in the usage line of a command may be.
-func (sh *shell) standsFor(ctx context.Context, command, term string, args []string, begun string) []string {
+// placeholderValues lists the possible values of a placeholder in a command's usage line.
+func (sh *shell) placeholderValues(ctx context.Context, command, term string, args []string, begun string) []string {
 	switch term {
 	case "RESOURCE":
 		return sh.resourceWords(ctx, command)
@@ -184,12 +186,12 @@ func (sh *shell) standsFor(ctx context.Context, command, term string, args []str
 		return exitNames
 	case "PROPERTY":
 		return parameterNames(asParameters(options.Of(options.OfCluster)))
-	case "FILE", "FOLDER", "DIR":
+	case "FILE", "DIR":
 		return fileWords(begun)
 	case "CLASS":
-		return sh.book().classes().Names(ctx)
+		return sh.cachedAgents().classes().Names(ctx)
 	case "PROVIDER":
-		found, _ := sh.book().classes().Providers(ctx, "")
+		found, _ := sh.cachedAgents().classes().Providers(ctx, "")
 		return found
 	case "TYPE", "[CLASS:[PROVIDER:]]TYPE":
 		return sh.agentWords(ctx, begun)
@@ -199,13 +201,14 @@ func (sh *shell) standsFor(ctx context.Context, command, term string, args []str
 	return nil
 }
 
-// nameWords lists the names that a resource or an agent takes in a command.
+// nameWords lists the parameter or meta attribute names that a command accepts for a resource or an
+// agent.
 func (sh *shell) nameWords(ctx context.Context, command, owner, begun string) []string {
 	switch command {
 	case "validate":
-		return assignments(sh.described(ctx, owner).Parameters, begun)
+		return assignments(sh.metadataByName(ctx, owner).Parameters, begun)
 	case "param", "secret":
-		return parameterNames(sh.described(ctx, "@"+owner).Parameters)
+		return parameterNames(sh.metadataByName(ctx, "@"+owner).Parameters)
 	case "meta":
 		return parameterNames(asParameters(options.Of(options.OfPrimitive)))
 	}
@@ -220,8 +223,8 @@ func parameterNames(list []metadata.Parameter) []string {
 	return out
 }
 
-// resourceWords lists resources: for start not those that run, for stop not those that are
-// stopped for good.
+// resourceWords lists the resource IDs for a command. For start it omits running resources, and for
+// stop it omits disabled ones.
 func (sh *shell) resourceWords(ctx context.Context, command string) []string {
 	ids := sh.ids(ctx, anyResource)
 	if command != "start" && command != "stop" {
@@ -260,12 +263,13 @@ func fileWords(begun string) []string {
 		}
 		out = append(out, name)
 	}
-	return fitting(out, begun, nil)
+	return matching(out, begun, nil)
 }
 
-// agentWords lists agents: the types of heartbeat by themselves, others step by step.
+// agentWords lists agent names. Agents of ocf:heartbeat are offered by type alone. Others are
+// completed one component at a time: class, provider, then type.
 func (sh *shell) agentWords(ctx context.Context, begun string) []string {
-	table := sh.book().classes()
+	table := sh.cachedAgents().classes()
 	parts := strings.Split(begun, ":")
 	var out []string
 	add := func(prefix, suffix string, list []string, err error) {

@@ -24,8 +24,8 @@ var (
 	ruleWords   = []string{"#uname", "#kind", "defined", "not_defined", "date", "eq", "ne", "lt", "gt", "lte", "gte", "and", "or"}
 )
 
-// objectWords completes a word in the definition of an object. What the present clause has
-// already is not offered again.
+// objectWords completes a word in the definition of an object. It omits words that the current
+// clause already contains.
 func (sh *shell) objectWords(ctx context.Context, kind string, args []string, begun string) []string {
 	clause, used := "", args
 	for i, w := range args {
@@ -46,16 +46,16 @@ func (sh *shell) objectWords(ctx context.Context, kind string, args []string, be
 	case kind == "location":
 		found = slices.Concat(ruleWords, scoreWords, sh.ids(ctx, aNode))
 	}
-	return fitting(found, begun, used)
+	return matching(found, begun, used)
 }
 
-// headWords lists what may be the nth word of an object before its first clause.
+// headWords lists the candidates for the nth word of an object, before its first clause.
 func (sh *shell) headWords(ctx context.Context, kind string, n int, begun string) []string {
-	// The last list is for all places that follow.
+	// pick returns the nth list. The last list also applies to all later positions.
 	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
-	resources := func(behindColon []string, more ...string) []string {
+	resources := func(afterColon []string, more ...string) []string {
 		if id, _, ok := strings.Cut(begun, ":"); ok {
-			return framed(id+":", behindColon, "")
+			return framed(id+":", afterColon, "")
 		}
 		return append(sh.ids(ctx, topResource), more...)
 	}
@@ -99,7 +99,8 @@ func framed(before string, list []string, behind string) []string {
 	return out
 }
 
-// primitiveWords lists what may follow in a clause of a primitive that has some words so far.
+// primitiveWords lists the candidates for the next word in a clause of a primitive. The words
+// already in that clause are in sofar.
 func (sh *shell) primitiveWords(ctx context.Context, args []string, clause string, sofar []string, begun string) []string {
 	switch {
 	case len(args) == 0:
@@ -111,7 +112,7 @@ func (sh *shell) primitiveWords(ctx context.Context, args []string, clause strin
 	case clause == "utilization":
 		return clauseWords
 	}
-	m := sh.described(ctx, args[1])
+	m := sh.metadataByName(ctx, args[1])
 	if clause != "op" {
 		out := append(assignments(m.Parameters, begun), clauseWords...)
 		if strings.HasPrefix(args[1], "stonith:") {
@@ -130,12 +131,12 @@ func (sh *shell) primitiveWords(ctx context.Context, args []string, clause strin
 	if len(sofar) == 0 {
 		return out
 	}
-	return slices.Concat(out, clauseWords, fitting(optionWords(options.OfOperation, begun), begun, out))
+	return slices.Concat(out, clauseWords, matching(optionWords(options.OfOperation, begun), begun, out))
 }
 
-// described returns what an agent says of itself, or with @ that of an object; it is empty
-// where that is not known.
-func (sh *shell) described(ctx context.Context, name string) *metadata.Agent {
+// metadataByName returns the metadata of the named agent or, for @ID, of that object's agent. The
+// metadata is empty if the agent is unknown.
+func (sh *shell) metadataByName(ctx context.Context, name string) *metadata.Agent {
 	var a lrmd.Agent
 	if id, ok := strings.CutPrefix(name, "@"); ok {
 		conf := sh.configuration(ctx)
@@ -145,15 +146,16 @@ func (sh *shell) described(ctx context.Context, name string) *metadata.Agent {
 	} else {
 		a = sh.agentNamed(ctx, name)
 	}
-	return cmp.Or(sh.book().about(ctx, a), &metadata.Agent{})
+	return cmp.Or(sh.cachedAgents().metadataOf(ctx, a), &metadata.Agent{})
 }
 
 func optionWords(kind options.Kind, begun string) []string {
 	return assignments(asParameters(options.Of(kind)), begun)
 }
 
-// assignments lists parameters as NAME=, each also with what it does. Once a value is begun
-// it lists the values, where there are few.
+// assignments lists each parameter twice: as "NAME=", and as "NAME=" followed by its description.
+// If the user has started to type the value of a boolean or an enumeration, it also lists the
+// possible values.
 func assignments(list []metadata.Parameter, begun string) []string {
 	var out []string
 	name, val, _ := strings.Cut(begun, "=")

@@ -20,19 +20,21 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A session is what the configure level changes: a copy of the configuration.
+// A session holds the copy of the configuration that the configure level edits.
 type session struct {
 	conf *config.Config
-	// held: a commit that was to be tried or only shown has left changes pending. The end of a
-	// script must not commit them for good.
+	// held is true if a commit with --dry-run or --confirm has left changes pending. A script must
+	// not commit such changes unconditionally when it ends.
 	held bool
-	// onTrial: the copy has a commit that the cluster may take back at any moment.
+	// onTrial is true if the copy includes an unconfirmed commit, which the cluster may roll back
+	// at any time.
 	onTrial bool
 }
 
-// configureLevel has a command for each kind of object, and those that work on all.
+// configureLevel returns the configure level. It has one command for each kind of object, plus the
+// commands that apply to all objects.
 func configureLevel() *level {
-	l := &level{name: "configure", short: "the configuration of the cluster", enter: (*shell).beginConfigure, leave: (*shell).endConfigure}
+	l := &level{name: "configure", short: "show and edit the cluster configuration", enter: (*shell).beginConfigure, leave: (*shell).endConfigure}
 	for _, k := range grammar.Kinds() {
 		l.commands = append(l.commands, command{name: k.Name, aliases: k.Aliases, usage: k.Usage, short: k.Short, run: define(k.Name)})
 	}
@@ -40,35 +42,35 @@ func configureLevel() *level {
 		command{name: "monitor", usage: grammar.MonitorUsage, short: "add a monitor to a primitive", run: changing(func(c *config.Config, args []string) error {
 			return c.AddMonitor(append([]string{"monitor"}, args...))
 		})},
-		command{name: "xml", usage: grammar.XMLUsage, short: "any object, as XML", run: define("xml")},
+		command{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", run: define("xml")},
 		command{name: "show", usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…", short: "show objects", run: show},
 		command{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", run: edit},
-		command{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "change objects by a program that reads and writes them", run: filter},
-		command{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "take objects from a file", run: load},
+		command{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "edit objects by piping them through a program", run: filter},
+		command{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", run: load},
 		command{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
 		command{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", run: remove},
-		command{name: "rename", usage: "OBJECT NEW-ID", short: "give an object another id", run: rename},
+		command{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", run: rename},
 		command{name: "modgroup", usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}", short: "change the members of a group", run: modgroup},
 		command{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", run: set},
-		command{name: "erase", usage: "[nodes]", short: "delete everything but the nodes, or only those", run: erase},
-		command{name: "default-timeouts", usage: "PRIMITIVE…", short: "give operations the timeouts that the agent advises", run: defaultTimeouts},
-		command{name: "get-property", usage: "[-t] PROPERTY…", short: "show what an option of the cluster is", run: getProperty},
+		command{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", run: erase},
+		command{name: "default-timeouts", usage: "PRIMITIVE…", short: "set operation timeouts to the values that the agent advises", run: defaultTimeouts},
+		command{name: "get-property", usage: "[-t] PROPERTY…", short: "show the value of a cluster property", run: getProperty},
 		command{name: "schema", usage: "[NAME]", short: "show or choose the schema", run: schemaCommand},
-		command{name: "upgrade", usage: "[force]", short: "bring the configuration to the newest schema", run: upgrade},
-		command{name: "verify", short: "check the configuration as it is now", run: verify},
-		command{name: "refresh", short: "drop all changes and read the configuration again", run: refresh},
+		command{name: "upgrade", usage: "[force]", short: "upgrade the configuration to the newest schema", run: upgrade},
+		command{name: "verify", short: "check the configuration, including uncommitted changes", run: verify},
+		command{name: "refresh", short: "drop all uncommitted changes and reload the configuration", run: refresh},
 		command{name: "ptest", aliases: []string{"simulate"}, usage: simulateUsage, short: "show what the cluster would do after a commit", checked: true, run: simulation(true)},
-		command{name: "validate-all", usage: "RESOURCE…", short: "have the agents check the parameters of resources", checked: true, run: validateAll},
-		command{name: "rsctest", usage: "RESOURCE… [NODE…]", short: "start, monitor and stop resources on each node, past the cluster", checked: true, run: rsctest},
+		command{name: "validate-all", usage: "RESOURCE…", short: "ask the agents to validate the parameters of resources", checked: true, run: validateAll},
+		command{name: "rsctest", usage: "RESOURCE… [NODE…]", short: "start, monitor and stop resources on each node, bypassing the cluster", checked: true, run: rsctest},
 		command{name: "graph", usage: "[dot [FILE [FORMAT]]]", short: "draw the configuration with Graphviz", checked: true, run: drawGraph},
-		command{name: "diff", short: "show the changes that are not committed", checked: true, run: showDiff},
+		command{name: "diff", short: "show the uncommitted changes", checked: true, run: showDiff},
 		command{name: "commit", usage: commitUsage, short: "send the changes to the cluster", run: commit},
-		command{name: "confirm", short: "keep a commit that was made with --confirm", checked: true, run: confirmCommit},
-		command{name: "undo", usage: "[VERSION]", short: "take back the last commit, or the change that led to a version", checked: true, run: undo},
-		command{name: "log", usage: "[VERSION]", short: "show the changes of the configuration, newest first", run: passOn("cib", "log")},
-		command{name: "assist", short: "make common arrangements", level: assistLevel},
+		command{name: "confirm", short: "confirm a commit that was made with --confirm", checked: true, run: confirmCommit},
+		command{name: "undo", usage: "[VERSION]", short: "undo the last commit, or the change that produced VERSION", checked: true, run: undo},
+		command{name: "log", usage: "[VERSION]", short: "show the history of configuration changes, newest first", run: passOn("cib", "log")},
+		command{name: "assist", short: "shortcuts for common configuration tasks", level: assistLevel},
 		command{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
-		command{name: "cibstatus", short: "try out failures on paper", level: cibstatusLevel},
+		command{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
 		command{name: "ra", short: "resource agents", level: raLevel},
 	)
 	for _, c := range operatingLevels() {
@@ -79,28 +81,28 @@ func configureLevel() *level {
 	return l
 }
 
-// beginConfigure reads the configuration. The record of a trial is no object: it is not
-// shown, saved or deleted.
+// beginConfigure reads the configuration and starts a session. The rollback record of an
+// unconfirmed commit is hidden from the session, so that it cannot be shown, saved or deleted.
 func (sh *shell) beginConfigure(ctx context.Context) error {
-	root, err := sh.present(ctx)
+	root, err := sh.loadCIB(ctx)
 	if err != nil {
 		return fmt.Errorf("configure: %w", err)
 	}
-	ctx = context.WithoutCancel(ctx) // the session outlasts the command that begins it
-	sh.session = &session{conf: config.New(trial.Without(root), func(typ string) string { return sh.book().provider(ctx, typ) })}
+	ctx = context.WithoutCancel(ctx) // the session outlives the command that starts it
+	sh.session = &session{conf: config.New(trial.Without(root), func(typ string) string { return sh.cachedAgents().provider(ctx, typ) })}
 	_, sh.session.onTrial = trial.Pending(root)
 	return nil
 }
 
-// pending reports whether there are changes that are not committed.
+// pending reports whether there are uncommitted changes.
 func (sh *shell) pending() bool { return sh.session != nil && sh.session.conf.Changed() }
 
-// catchUp brings a session up to the present CIB and keeps its changes.
+// catchUp rebases the session onto the current CIB, keeping its pending changes.
 func (sh *shell) catchUp(ctx context.Context) error {
 	if sh.session == nil {
 		return nil
 	}
-	now, err := sh.present(ctx)
+	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return err
 	}
@@ -109,8 +111,8 @@ func (sh *shell) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// rebased returns changes as made on a newer document. With conflicts they stay on the old
-// one, so that their commit shows those.
+// rebased returns the changes rebased onto a newer document. If there are conflicts, it returns the
+// changes on their old base, so that a later commit reports the conflicts.
 func rebased(conf *config.Config, now *etree.Element) *config.Config {
 	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
 		return next
@@ -118,14 +120,14 @@ func rebased(conf *config.Config, now *etree.Element) *config.Config {
 	return conf
 }
 
-// endConfigure commits what is pending; who sits at a terminal is asked. Without an answer
-// nothing is lost but what the question is about.
+// endConfigure commits the pending changes when the configure level is left. An interactive user is
+// asked first, and stays in the level unless the answer is to commit or discard.
 func (sh *shell) endConfigure(ctx context.Context) error {
 	if !sh.session.conf.Changed() {
 		return nil
 	}
 	if sh.session.held && !sh.interactive || sh.interactive && sh.deny {
-		sh.info("the pending changes are dropped")
+		sh.info("the pending changes were dropped")
 		return nil
 	}
 	if sh.interactive && !sh.force && !sh.single {
@@ -140,7 +142,7 @@ func (sh *shell) endConfigure(ctx context.Context) error {
 	return sh.commitAs(ctx, commitMode{})
 }
 
-// define returns the command that defines an object of a kind.
+// define returns the handler that defines an object of the given kind.
 func define(kind string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		list := append([]string{kind}, args...)
@@ -155,7 +157,7 @@ func define(kind string) handler {
 	}
 }
 
-// changing makes a command of a change of the configuration.
+// changing returns a handler that applies a change to the session's configuration.
 func changing(change func(*config.Config, []string) error) handler {
 	return func(_ context.Context, sh *shell, args []string) error {
 		err := change(sh.session.conf, args)
@@ -164,7 +166,8 @@ func changing(change func(*config.Config, []string) error) handler {
 	}
 }
 
-// notes tells what changed beside what was asked for.
+// notes prints the side effects of the last change, such as constraints that were deleted with a
+// resource.
 func (sh *shell) notes() {
 	for _, n := range sh.session.conf.Notes() {
 		sh.info("%s", n)
@@ -196,7 +199,8 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	if !ok && sh.force {
 		return nil
 	}
-	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle") // what others hold goes on without them
+	// the members of a deleted group or clone keep running
+	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle")
 	if stops && active {
 		if !force {
 			return fmt.Errorf("resource %s is running, can't delete it; stop it first, or use delete --force", id)
@@ -209,17 +213,17 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	return sh.session.conf.Delete(id)
 }
 
-// runningNow returns those of the session's resources that are active, by the newest status
-// there is.
+// runningNow returns the IDs among ids that are active according to the most recent status
+// available.
 func (sh *shell) runningNow(ctx context.Context, ids []string) []string {
 	conf := sh.session.conf
 	ran := running(conf.Base(), conf, ids)
-	now, err := sh.present(ctx)
+	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return ran
 	}
 	runs := running(now, conf, ids)
-	if len(runs) < len(ran) { // the stop that made way for this command is no conflict
+	if len(runs) < len(ran) { // the resource was stopped so that this command could run; that must not cause a conflict
 		sh.session.conf = rebased(conf, now)
 	}
 	return runs
@@ -278,7 +282,7 @@ func refresh(ctx context.Context, sh *shell, _ []string) error {
 	return sh.beginConfigure(ctx)
 }
 
-// send carries out a request on the CIB.
+// send executes a request on the CIB.
 func (sh *shell) send(ctx context.Context, req cib.Request) error {
 	store, err := cibsource.Open(as(sh.io, "crm"))
 	if err != nil {

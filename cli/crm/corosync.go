@@ -17,14 +17,15 @@ import (
 )
 
 func corosyncLevel() *level {
-	return &level{name: "corosync", short: "the ring: configuration and state", commands: []command{
-		{name: "status", usage: "[ring|quorum|qdevice|qnetd]", short: "show the links, the votes or the arbitrator", run: onMachines((*errand).ringStatus)},
+	return &level{name: "corosync", short: "configuration and status of the messaging layer", commands: []command{
+		{name: "status", usage: "[ring|quorum|qdevice|qnetd]", short: "show the status of the links, the quorum or the quorum device", run: onMachines((*hostCommand).ringStatus)},
 		{name: "show", short: "show corosync.conf", run: func(_ context.Context, sh *shell, _ []string) error {
 			text, err := sh.ringText()
 			sh.io.Printf("%s", text)
 			return err
 		}},
-		{name: "get", usage: "PATH", short: "show a value of the file, such as totem.token, else the one in effect", run: ringValue},
+		{name: "get", usage: "PATH", short: "show a value from the file, such as totem.token; if it is not set, " +
+			"show the value in effect", run: ringValue},
 		{name: "set", usage: "PATH VALUE", short: "change a value in this node's file", run: ringEdit("set PATH VALUE", 2, 2, func(f *ringconf.File, args []string) {
 			f.Set(args[0], args[1])
 		})},
@@ -34,15 +35,15 @@ func corosyncLevel() *level {
 		{name: "del-node", usage: "NAME|ADDRESS", short: "remove a node from this node's file", run: ringEdit("del-node NAME", 1, 1, func(f *ringconf.File, args []string) {
 			f.RemoveNode(args[0])
 		})},
-		{name: "edit", short: "change this node's file in an editor", run: onMachines((*errand).editRing)},
-		{name: "diff", usage: "[--checksum] [NODE…]", short: "compare the file between nodes", run: onMachines(func(e *errand, ctx context.Context, args []string) error {
+		{name: "edit", short: "edit this node's file", run: onMachines((*hostCommand).editRing)},
+		{name: "diff", usage: "[--checksum] [NODE…]", short: "compare the file between nodes", run: onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
 			return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
 		})},
-		{name: "push", usage: "[-y] [NODE…]", short: "copy the file to the other nodes", run: onMachines((*errand).pushRing)},
-		{name: "pull", usage: "NODE", short: "replace this node's file with that of another", run: onMachines((*errand).pullRing)},
-		{name: "reload", short: "read corosync.conf again on all nodes", run: passOn("corosync-cfgtool", "-R")},
-		{name: "log", short: "show the ring's log on this node", run: onMachines(func(e *errand, ctx context.Context, _ []string) error {
-			return e.inTurn(ctx, []string{e.Fleet.Self}, "journalctl", "--no-pager", "--unit=quorate-messagingd")
+		{name: "push", usage: "[-y] [NODE…]", short: "copy the file to the other nodes", run: onMachines((*hostCommand).pushRing)},
+		{name: "pull", usage: "NODE", short: "replace this node's file with another node's", run: onMachines((*hostCommand).pullRing)},
+		{name: "reload", short: "reload corosync.conf on all nodes", run: passOn("corosync-cfgtool", "-R")},
+		{name: "log", short: "show the log of the messaging layer on this node", run: onMachines(func(e *hostCommand, ctx context.Context, _ []string) error {
+			return e.runOnEach(ctx, []string{e.Fleet.Self}, "journalctl", "--no-pager", "--unit=quorate-messagingd")
 		})},
 	}}
 }
@@ -60,20 +61,20 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 		return errors.New("corosync.get: expected a key, such as totem.token")
 	}
 	key := args[0]
-	text, _ := sh.ringText() // then the daemon is asked
+	text, _ := sh.ringText() // if the file cannot be read, ask the daemon below
 	if values := ringconf.Edit(text).Get(key); len(values) > 0 {
 		sh.io.Printf("%s\n", strings.Join(values, "\n"))
 		return nil
 	}
-	if strings.HasPrefix(key, "totem.") { // where what is in effect stands, set or not
+	if strings.HasPrefix(key, "totem.") { // the effective totem values, including defaults, are under runtime.config
 		key = "runtime.config." + key
 	}
 	return sh.tool(ctx, "corosync-cmapctl", "-g", key)
 }
 
-// ringEdit makes a command of an edit that takes least to most words.
+// ringEdit returns a handler that edits corosync.conf and takes between least and most arguments.
 func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
-	return onMachines(func(e *errand, ctx context.Context, args []string) error {
+	return onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
 		if len(args) < least || len(args) > most {
 			return errors.New("corosync: expected " + usage)
 		}
@@ -85,20 +86,21 @@ func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)
 		edit(f, args)
 		after, err := f.Text()
 		if err != nil {
-			return fmt.Errorf("%w\ncorosync.conf is not changed", err)
+			return fmt.Errorf("%w\ncorosync.conf was not changed", err)
 		}
 		return e.saveRing(ctx, before, after)
 	})
 }
 
-// saveRing replaces this node's file with a valid text, and shows the warnings that are new.
-func (e *errand) saveRing(ctx context.Context, before, after string) error {
+// saveRing validates the text after and writes it to this node's corosync.conf. It shows only the
+// warnings that the text before did not cause.
+func (e *hostCommand) saveRing(ctx context.Context, before, after string) error {
 	if after == before {
 		return nil
 	}
 	now, err := conf.Read(ringconf.Path, []byte(after))
 	if err != nil {
-		return fmt.Errorf("%w\ncorosync.conf is not changed", err)
+		return fmt.Errorf("%w\ncorosync.conf was not changed", err)
 	}
 	was, err := conf.Read(ringconf.Path, []byte(before))
 	for _, w := range now.Warnings {
@@ -109,11 +111,11 @@ func (e *errand) saveRing(ctx context.Context, before, after string) error {
 	if err := e.WriteConf(ctx, e.Fleet.Self, after); err != nil {
 		return err
 	}
-	e.sh.info("changed on this node only; crm corosync push, then crm corosync reload, put it into effect")
+	e.sh.info("changed on this node only; to apply the change, run 'crm corosync push' and then 'crm corosync reload'")
 	return nil
 }
 
-func (e *errand) editRing(ctx context.Context, _ []string) error {
+func (e *hostCommand) editRing(ctx context.Context, _ []string) error {
 	before, err := e.sh.ringText()
 	if err != nil {
 		return err
@@ -138,20 +140,20 @@ func (e *errand) editRing(ctx context.Context, _ []string) error {
 		if err == nil {
 			return nil
 		}
-		if e.sh.complain(err); e.sh.force || e.agree("Edit again (no discards the changes)", false) != nil {
+		if e.sh.printError(err); e.sh.force || e.agree("Edit again (no discards the changes)", false) != nil {
 			return nil
 		}
 	}
 }
 
-func (e *errand) pushRing(ctx context.Context, args []string) error {
+func (e *hostCommand) pushRing(ctx context.Context, args []string) error {
 	if _, err := conf.Load(e.sh.io.Paths.CorosyncConf()); err != nil {
 		return fmt.Errorf("%w\nnothing was copied", err)
 	}
 	return e.copyFile(ctx, append([]string{ringconf.Path}, args...))
 }
 
-func (e *errand) pullRing(ctx context.Context, args []string) error {
+func (e *hostCommand) pullRing(ctx context.Context, args []string) error {
 	if len(args) != 1 {
 		return errors.New("corosync.pull: expected a node: pull NODE")
 	}
@@ -159,11 +161,11 @@ func (e *errand) pullRing(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	own, _ := e.sh.ringText() // a node may have none yet
+	own, _ := e.sh.ringText() // this node may not have the file yet
 	return e.saveRing(ctx, own, theirs)
 }
 
-func (e *errand) ringStatus(ctx context.Context, args []string) error {
+func (e *hostCommand) ringStatus(ctx context.Context, args []string) error {
 	switch strings.Join(args, " ") {
 	case "", "ring":
 		return e.sh.tool(ctx, "corosync-cfgtool", "-s")
@@ -176,9 +178,10 @@ func (e *errand) ringStatus(ctx context.Context, args []string) error {
 		f := ringconf.Edit(text)
 		host := f.Value("quorum.device.net.host")
 		if host == "" {
-			return errors.Join(err, errors.New("corosync.conf names no arbitration server"))
+			return errors.Join(err, errors.New("corosync.conf does not name an arbitration server "+
+				"(quorum.device.net.host)"))
 		}
-		return e.inTurn(ctx, []string{host}, "corosync-qnetd-tool", "-lv", "-c", f.Value("totem.cluster_name"))
+		return e.runOnEach(ctx, []string{host}, "corosync-qnetd-tool", "-lv", "-c", f.Value("totem.cluster_name"))
 	}
 	return errors.New("corosync.status: expected ring, quorum, qdevice or qnetd")
 }

@@ -20,17 +20,17 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// Options are what the shell takes from the program that it is part of.
+// Options holds the shell's dependencies on the program that contains it.
 type Options struct {
-	// Find returns one of the program's tools. Most commands are carried out by them, so
-	// that both answer alike.
+	// Find returns one of the program's tools by name. The shell implements most commands by
+	// running another tool, so that both give the same results.
 	Find func(name string) (cli.Tool, bool)
 }
 
 // Tools lists the tools of this package.
 func Tools(o Options) []cli.Tool {
 	return []cli.Tool{{
-		Name: "crm", Short: "the cluster's shell: status, configuration, resources and nodes",
+		Name: "crm", Short: "the cluster shell: status, configuration, resources and nodes",
 		Run: func(ctx context.Context, io *cli.IO, args []string) int { return run(ctx, io, o, args) },
 	}}
 }
@@ -41,30 +41,30 @@ Without a command, crm reads commands from the terminal or from standard input.
 crm help lists the commands; crm help COMMAND explains one.
 
 Options:
-  -f, --file FILE     read commands from FILE, - is standard input
-  -F, --force         answer all questions with yes, and go on despite errors of the configuration
+  -f, --file FILE     read commands from FILE; - means standard input
+  -F, --force         answer all questions with yes, and continue despite configuration errors
   -n, --no            answer all questions with no
-  -w, --wait          after each change, wait until the cluster has done it
+  -w, --wait          after each change, wait until the cluster has applied it
   -c, --cib NAME      work on a shadow copy of the configuration
-      --timeout TIME  wait no longer than this, then fail
+      --timeout TIME  fail if waiting takes longer than TIME
   -H, --history REPORT
-                      have the history level look at a report
+                      use REPORT as the source of the history level
   -D, --display STYLE plain, color, color-always or uppercase
   -o, --opt NAME=VALUE
                       set an option for this run; crm help options lists them
-  -d, --debug         name the tools that commands call
+  -d, --debug         print the tools that each command runs
       --version       print the version
-  -h, --help          print this
+  -h, --help          print this help
 `
 
-// call is what the command line asks for.
+// A call holds the parsed command line.
 type call struct {
 	file, shadow, report   string
 	help, version, compgen bool
 	rest                   []string
 }
 
-// options reads the options before the first word.
+// options parses the options that precede the first command word.
 func (sh *shell) options(args []string) (call, error) {
 	var c call
 	flags := pflag.NewFlagSet("crm", pflag.ContinueOnError)
@@ -81,7 +81,7 @@ func (sh *shell) options(args []string) (call, error) {
 		sh.io.Errorf("WARNING: --scriptdir has no effect: the scripts are built in\n")
 		return nil
 	})
-	flags.StringP("profile", "X", "", "") // of crmsh's Python
+	flags.StringP("profile", "X", "", "") // crmsh's Python profiler; accepted and ignored
 	sets := func(name string) func(string) error {
 		return func(text string) error {
 			_, err := sh.prefer(name, text)
@@ -96,7 +96,7 @@ func (sh *shell) options(args []string) (call, error) {
 	flags.Func("timeout", "", sets("wait-timeout"))
 	flags.FuncP("opt", "o", "", func(text string) error {
 		name, v, _ := strings.Cut(text, "=")
-		if _, err := optionNamed(name); err != nil { // it may be one of crmsh's many
+		if _, err := optionNamed(name); err != nil { // only warn, because it may be a crmsh option that we do not have
 			sh.io.Errorf("WARNING: %s\n", err)
 			return nil
 		}
@@ -107,7 +107,7 @@ func (sh *shell) options(args []string) (call, error) {
 	return c, err
 }
 
-// run is crm.
+// run is the entry point of crm.
 func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
 	sh := &shell{io: io, find: o.Find, levels: []*level{top()}}
 	sh.readOptions()
@@ -128,7 +128,8 @@ func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
 	return 0
 }
 
-// serve carries out the command of the command line, or those that are read.
+// serve runs the command given on the command line or, if there is none, the commands read from the
+// input.
 func (sh *shell) serve(ctx context.Context, c call) int {
 	defer func() {
 		if sh.scratch != "" {
@@ -157,7 +158,7 @@ func (sh *shell) serve(ctx context.Context, c call) int {
 	return sh.read(ctx, c.file)
 }
 
-// read takes commands from a file, standard input or the terminal until it ends.
+// read runs commands from a file, standard input or the terminal until the input ends.
 func (sh *shell) read(ctx context.Context, file string) int {
 	in := sh.io.Stdin
 	switch {
@@ -170,12 +171,12 @@ func (sh *shell) read(ctx context.Context, file string) int {
 		defer f.Close()
 		in = f
 	case file == "" && isTerminal(in):
-		return sh.talk(ctx)
+		return sh.interact(ctx)
 	}
 	for cmd, err := range words.Commands(in) {
 		if err != nil {
-			sh.complain(err)
-			return sh.code() // half a script is not committed
+			sh.printError(err)
+			return sh.code() // do not commit the changes of a script that was only partly read
 		}
 		if sh.line(ctx, cmd.Text); sh.quit || ctx.Err() != nil {
 			break
@@ -185,8 +186,8 @@ func (sh *shell) read(ctx context.Context, file string) int {
 	return sh.code()
 }
 
-// compgen prints the words that the one before a place in a line may become, for the
-// completion of other shells. The place counts characters.
+// compgen prints completions for an external shell such as bash. The first argument is the cursor
+// position in characters, and the rest is the command line.
 func (sh *shell) compgen(ctx context.Context, args []string) {
 	if len(args) < 2 {
 		return
@@ -196,15 +197,15 @@ func (sh *shell) compgen(ctx context.Context, args []string) {
 		line = line[:at]
 	}
 	list, begun := typedSoFar(string(line))
-	c, err := sh.options(list[min(1, len(list)):]) // without crm
+	c, err := sh.options(list[min(1, len(list)):]) // skip the word "crm"
 	var found []string
 	switch {
 	case err != nil && slices.Contains([]string{"-c", "--cib"}, list[len(list)-1]):
-		found = fitting(sh.shadows(), begun, nil)
+		found = matching(sh.shadows(), begun, nil)
 	case err != nil:
 		found = fileWords(begun)
 	case len(c.rest) == 0 && strings.HasPrefix(begun, "-"):
-		found = fitting(regexp.MustCompile(`--[a-z]+`).FindAllString(usage, -1), begun, nil)
+		found = matching(regexp.MustCompile(`--[a-z]+`).FindAllString(usage, -1), begun, nil)
 	default:
 		sh.environment("CIB_shadow", cmp.Or(c.shadow, sh.io.Env("CIB_shadow")))
 		found = sh.complete(ctx, words.Join(c.rest)+" "+begun)

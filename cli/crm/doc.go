@@ -1,13 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crm is the crm shell: levels with commands, typed one at a time, in a file or at a
-// terminal.
+// Package crm implements the crm shell. Its commands are grouped into levels, and are read from the
+// command line, a file or a terminal.
 //
-// A level is a table of commands. Most of them are carried out by the tool that they stand
-// for, so that both answer alike. The configure level holds a copy of the configuration
-// (package config), whose objects are written in the language of package grammar; a commit
-// merges it with the present one, checks that, shows what the cluster will do (package
-// forecast), and sends the difference. The usage line of a command (package synopsis) is its
-// help, its completion and the check of its arguments.
+// A level is a table of commands. Most commands run the equivalent tool, such as crm_resource, so
+// that both give the same results. A command's usage line (package synopsis) drives its help, its
+// completion and the validation of its arguments.
+//
+// The configure level edits a copy of the configuration (package config), whose objects are written
+// in the crm language (package grammar). A commit merges the copy with the current configuration,
+// checks the result, shows what the cluster will do (package forecast), and sends the difference as
+// a patch.
 package crm

@@ -18,28 +18,30 @@ import (
 	"github.com/quorate/quorate/cli/crm/recipe"
 )
 
-// forms is the template level: the parameters of services, kept in files of the user.
+// forms implements the template level. A form is a file in the user's configuration directory that
+// holds the parameters of a service.
 type forms struct {
-	current string // the form that commands without a name mean
+	current string // the form used by commands that do not name one
 }
 
 func (f *forms) level() *level {
-	return &level{name: "template", short: "configure a usual service by filling in a form", commands: []command{
-		{name: "list", usage: "[templates|configs]", short: "list the services, and the forms that are kept", run: f.list},
-		{name: "new", usage: "[NAME] SERVICE [params NAME=VALUE…]", short: "begin a form", run: f.create},
-		{name: "load", usage: "NAME", short: "choose the form that other commands mean", run: f.with(func(_ context.Context, _ *shell, path string) error {
+	return &level{name: "template", short: "configure a common service by filling in a form", commands: []command{
+		{name: "list", usage: "[templates|configs]", short: "list the available services and the saved forms", run: f.list},
+		{name: "new", usage: "[NAME] SERVICE [params NAME=VALUE…]", short: "create a form", run: f.create},
+		{name: "load", usage: "NAME", short: "select the form that other commands use by default", run: f.with(func(_ context.Context, _ *shell, path string) error {
 			f.current = filepath.Base(path)
 			return nil
 		})},
 		{name: "edit", usage: "[NAME]", short: "fill in a form in an editor", run: f.with(func(ctx context.Context, sh *shell, path string) error {
 			return sh.editor(ctx, path)
 		})},
-		{name: "show", usage: "[NAME]", short: "show the configuration that a form makes", run: f.with(func(_ context.Context, sh *shell, path string) error {
+		{name: "show", usage: "[NAME]", short: "show the configuration that a form generates", run: f.with(func(_ context.Context, sh *shell, path string) error {
 			text, err := renderForm(path)
 			sh.io.Printf("%s", text)
 			return err
 		})},
-		{name: "apply", usage: "[update] [NAME]", short: "add it to the configuration; update replaces objects of the same ids", run: f.apply},
+		{name: "apply", usage: "[update] [NAME]", short: "add the generated objects to the configuration; update " +
+			"replaces objects with the same IDs", run: f.apply},
 		{name: "delete", usage: "NAME", short: "delete a form", run: f.with(func(_ context.Context, _ *shell, path string) error { return os.Remove(path) })},
 	}}
 }
@@ -48,13 +50,15 @@ func (sh *shell) formsDir() string {
 	return filepath.Join(cmp.Or(sh.io.Env("XDG_CONFIG_HOME"), filepath.Join(sh.io.Env("HOME"), ".config")), "crm", "forms")
 }
 
-// with makes a command that works on the file of the named form, or of the current one.
+// with returns a handler that calls run with the path of the named form, or of the current form if
+// none is named.
 func (f *forms) with(run func(ctx context.Context, sh *shell, path string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		name := cmp.Or(strings.Join(args, " "), f.current)
 		path := filepath.Join(sh.formsDir(), name)
 		if _, err := os.Stat(path); err != nil || !agents.ValidName(name) {
-			return fmt.Errorf("template: there is no form %q; template list names them, template new makes one", name)
+			return fmt.Errorf("template: there is no form %q; use 'template list' to list forms, or 'template new' "+
+				"to create one", name)
 		}
 		return run(ctx, sh, path)
 	}

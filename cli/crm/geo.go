@@ -16,21 +16,22 @@ const (
 	geoJoinUsage = `[-y] -c HOST -s "NAME=ADDRESS…"`
 )
 
-// boothGroup runs booth at a site's address, under the ids that crmsh gives it.
+// boothGroup is the configuration that runs booth on a site's address. It uses the same IDs as
+// crmsh.
 const boothGroup = `primitive booth-ip ocf:heartbeat:IPaddr2 params ip=%s op monitor interval=10s
 primitive booth-site ocf:pacemaker:booth-site op monitor interval=10s meta resource-stickiness=INFINITY
 group g-booth booth-ip booth-site
 `
 
-// geoOptions reads the options of a geo command, of which some are required.
-func (e *errand) geoOptions(command string, args []string, required ...string) error {
+// geoOptions parses the options of a geo command and checks that the required ones are set.
+func (e *hostCommand) geoOptions(command string, args []string, required ...string) error {
 	e.flags.BoolP("quiet", "q", false, "")
 	rest, err := e.parse(args)
 	if err != nil {
 		return err
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("cluster.%s: %s belongs to no option; put a list in quotes", command, rest[0])
+		return fmt.Errorf("cluster.%s: unexpected argument %s; put lists in quotes", command, rest[0])
 	}
 	for _, name := range required {
 		if e.flags.Lookup(name).Value.String() == "" {
@@ -40,7 +41,7 @@ func (e *errand) geoOptions(command string, args []string, required ...string) e
 	return nil
 }
 
-func (e *errand) geoInit(ctx context.Context, args []string) (err error) {
+func (e *hostCommand) geoInit(ctx context.Context, args []string) (err error) {
 	var cfg boothconf.Config
 	clusters, tickets := e.flags.StringP("clusters", "s", "", ""), e.flags.StringP("tickets", "t", "", "")
 	e.flags.StringVarP(&cfg.Arbitrator, "arbitrator", "a", "", "")
@@ -60,7 +61,7 @@ func (e *errand) geoInit(ctx context.Context, args []string) (err error) {
 	return e.becomeSite(ctx, booth, cfg.Sites)
 }
 
-func (e *errand) geoJoin(ctx context.Context, args []string) error {
+func (e *hostCommand) geoJoin(ctx context.Context, args []string) error {
 	host, clusters := e.flags.StringP("cluster-node", "c", "", ""), e.flags.StringP("clusters", "s", "", "")
 	if err := e.geoOptions("geo_join", args, "cluster-node", "clusters"); err != nil {
 		return err
@@ -76,15 +77,15 @@ func (e *errand) geoJoin(ctx context.Context, args []string) error {
 	return e.becomeSite(ctx, booth, sites)
 }
 
-func (e *errand) becomeSite(ctx context.Context, booth setup.Booth, sites []boothconf.Site) error {
+func (e *hostCommand) becomeSite(ctx context.Context, booth setup.Booth, sites []boothconf.Site) error {
 	plan, addr, err := e.Site(ctx, booth, sites)
-	if err := e.carryOut(ctx, plan, err); err != nil {
+	if err := e.runPlan(ctx, plan, err); err != nil {
 		return err
 	}
 	return e.sh.addService(ctx, fmt.Sprintf(boothGroup, addr), e.sh.force)
 }
 
-func (e *errand) geoArbitrator(ctx context.Context, args []string) error {
+func (e *hostCommand) geoArbitrator(ctx context.Context, args []string) error {
 	host := e.flags.StringP("cluster-node", "c", "", "")
 	if err := e.geoOptions("geo_init_arbitrator", args, "cluster-node"); err != nil {
 		return err
@@ -94,5 +95,5 @@ func (e *errand) geoArbitrator(ctx context.Context, args []string) error {
 		return err
 	}
 	plan, err := e.Arbitrator(ctx, booth)
-	return e.carryOut(ctx, plan, err)
+	return e.runPlan(ctx, plan, err)
 }

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// everywhere are the commands that each level has.
+// everywhere returns the commands that are available at every level.
 func everywhere() []command {
 	return []command{
 		{name: "help", aliases: []string{"?", "-h", "--help"}, usage: "[topics|TOPIC|LEVEL… COMMAND]", short: "explain commands", run: help},
@@ -75,7 +75,7 @@ func listCommands(_ context.Context, sh *shell, _ []string) error {
 	return nil
 }
 
-// isTerminal reports whether somebody types what is read.
+// isTerminal reports whether r is a terminal.
 func isTerminal(r io.Reader) bool {
 	f, ok := r.(*os.File)
 	if !ok {

@@ -15,8 +15,8 @@ import (
 
 import _ "embed"
 
-// helpText has the topics and the longer help of commands. A line "== Name: summary" begins
-// a topic, "== level.command" the help of a command.
+// helpText holds the help topics and the detailed help of commands. A line "== Name: summary"
+// starts a topic, and a line "== level.command" starts the help of a command.
 //
 //go:embed help.txt
 var helpText string
@@ -53,10 +53,11 @@ func topicNames() []string {
 	return out
 }
 
-// lookAhead follows words through the levels without entering them. It returns a shell at
-// the last one, and the command there with its arguments; that is nil where all were levels.
+// lookAhead resolves a list of words through the levels without entering them. It returns a shell
+// positioned at the last level, and the command found there with its arguments. The command is nil
+// if all the words are levels.
 func (sh *shell) lookAhead(list []string) (there *shell, c *command, args []string, err error) {
-	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.book()}
+	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {
 		if c, err = there.resolve(w); err != nil || c.level == nil {
 			return there, c, list[i+1:], err
@@ -66,7 +67,7 @@ func (sh *shell) lookAhead(list []string) (there *shell, c *command, args []stri
 	return there, nil, nil, nil
 }
 
-// asksForHelp reports whether a command asks for help, and returns the words for that.
+// asksForHelp reports whether a command line is a request for help, and returns the topic.
 func (sh *shell) asksForHelp(list []string) ([]string, bool) {
 	_, c, args, _ := sh.lookAhead(list)
 	if c == nil {
@@ -98,7 +99,7 @@ func (sh *shell) helpFor(args []string) (string, error) {
 		if text := helpElsewhere(args); text != "" {
 			return text, nil
 		}
-		return "", fmt.Errorf("%w\nhelp lists the commands, help topics the rest", err)
+		return "", fmt.Errorf("%w\nuse 'help' to list the commands, or 'help topics' to list other topics", err)
 	case c == nil:
 		return listLevel(there.here()), nil
 	case c.name == "property" && len(rest) > 0 && helpOnOption(last) != "":
@@ -107,8 +108,7 @@ func (sh *shell) helpFor(args []string) (string, error) {
 	return helpOn(there.here(), c), nil
 }
 
-// helpElsewhere explains what is not at the present level: a command of others, or an option
-// of the cluster.
+// helpElsewhere returns the help for a command of another level, or for a cluster option.
 func helpElsewhere(args []string) string {
 	var found []string
 	for _, above := range top().commands {
@@ -161,7 +161,8 @@ func listLevel(l *level) string {
 		}
 		b.WriteString("\n")
 	}
-	return b.String() + "help COMMAND explains a command, help NAME a property or meta attribute; help topics lists the rest\n"
+	return b.String() + "Use 'help COMMAND' for a command, 'help NAME' for a property or meta attribute, and 'help " +
+		"topics' for other topics.\n"
 }
 
 func helpOn(l *level, c *command) string {
@@ -170,7 +171,7 @@ func helpOn(l *level, c *command) string {
 		text += "\n" + more
 	}
 	if len(c.aliases) > 0 {
-		text += "\nAlso called: " + strings.Join(c.aliases, ", ") + "\n"
+		text += "\nAliases: " + strings.Join(c.aliases, ", ") + "\n"
 	}
 	return text
 }

@@ -19,17 +19,17 @@ import (
 	"github.com/quorate/quorate/cli/report"
 )
 
-// An explorer is the history level. Its settings last as long as the shell.
+// An explorer holds the state of the history level. Its settings persist until the shell exits.
 type explorer struct {
-	source   string // a report; "" is the live cluster
+	source   string // the path of a report, or "" for the live cluster
 	nodes    []string
-	from, to time.Time // zero for the default
+	from, to time.Time // the time range; zero values select the default
 	excluded []*regexp.Regexp
 	loaded   *timeline.Timeline // nil until it is needed
 }
 
-// A retrospect is one command's view of the past.
-type retrospect struct {
+// A historyView is the timeline as seen by one command, limited to the selected time range.
+type historyView struct {
 	*timeline.Timeline
 	x  *explorer
 	sh *shell
@@ -37,43 +37,43 @@ type retrospect struct {
 
 func (x *explorer) level() *level {
 	if x.source == "" {
-		x.loaded = nil // the cluster has gone on since the last visit
+		x.loaded = nil // reload, because the live cluster may have changed since the level was last used
 	}
-	return &level{name: "history", short: "what happened, and why", commands: []command{
-		{name: "source", usage: "{live|REPORT}", short: "look at the cluster, or at a report's archive or folder", run: x.setSource},
-		{name: "limit", aliases: []string{"timeframe"}, usage: "[FROM [TO]]", short: "choose the period, such as 14:30 or 2H", run: x.setLimit},
-		{name: "setnodes", usage: "[NODE…]", short: "choose the nodes that are asked", run: func(_ context.Context, _ *shell, args []string) error {
+	return &level{name: "history", short: "examine past events and decisions", commands: []command{
+		{name: "source", usage: "{live|REPORT}", short: "read from the live cluster, or from a report's archive or directory", run: x.setSource},
+		{name: "limit", aliases: []string{"timeframe"}, usage: "[FROM [TO]]", short: "set the time range, using times such as 14:30 or 2H", run: x.setLimit},
+		{name: "setnodes", usage: "[NODE…]", short: "select the nodes to collect data from", run: func(_ context.Context, _ *shell, args []string) error {
 			x.nodes, x.loaded = args, nil
 			return nil
 		}},
-		{name: "exclude", usage: "[REGEX|clear]", short: "leave out lines of the log", run: x.exclude},
-		{name: "refresh", short: "read the source again", run: func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) }},
-		{name: "info", short: "show what the source holds", run: x.looking(retrospect.info)},
-		{name: "events", short: "show changes, decisions and results of all nodes", run: x.looking(func(r retrospect, _ context.Context, _ []string) error {
+		{name: "exclude", usage: "[REGEX|clear]", short: "hide log lines that match a pattern", run: x.exclude},
+		{name: "refresh", short: "reload the source", run: func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) }},
+		{name: "info", short: "summarize the contents of the source", run: x.withTimeline(historyView.info)},
+		{name: "events", short: "show changes, decisions and results of all nodes", run: x.withTimeline(func(r historyView, _ context.Context, _ []string) error {
 			r.print("", r.Story())
 			return nil
 		})},
-		{name: "resource", usage: "RESOURCE…", short: "show the events of resources", run: x.looking(retrospect.about)},
-		{name: "node", usage: "NODE…", short: "show the events of nodes", run: x.looking(retrospect.about)},
-		{name: "log", usage: "[NODE…]", short: "show the logs as one", run: x.looking(retrospect.log)},
-		{name: "transitions", short: "list the transitions that had something to do", run: x.looking(retrospect.transitions)},
-		{name: "peinputs", short: "list all saved inputs of the policy engine", run: x.looking(retrospect.inputs)},
-		{name: "transition", aliases: []string{"latest"}, usage: transitionUsage, short: "show a transition's causes, decisions and results", run: x.looking(retrospect.transition)},
-		{name: "why", usage: "RESOURCE[@NODE] [TRANSITION]", short: "explain the last decision about a resource", run: x.looking(retrospect.why)},
-		{name: "show", usage: "TRANSITION [status]", short: "show the configuration or the state at a transition", run: x.looking(retrospect.show)},
-		{name: "diff", usage: "TRANSITION {TRANSITION|live} [status]", short: "compare two of them", run: x.looking(retrospect.compare)},
+		{name: "resource", usage: "RESOURCE…", short: "show the events of resources", run: x.withTimeline(historyView.about)},
+		{name: "node", usage: "NODE…", short: "show the events of nodes", run: x.withTimeline(historyView.about)},
+		{name: "log", usage: "[NODE…]", short: "show the merged logs of the nodes", run: x.withTimeline(historyView.log)},
+		{name: "transitions", short: "list the transitions that contained actions", run: x.withTimeline(historyView.transitions)},
+		{name: "peinputs", short: "list all saved scheduler inputs", run: x.withTimeline(historyView.inputs)},
+		{name: "transition", aliases: []string{"latest"}, usage: transitionUsage, short: "show a transition's causes, decisions and results", run: x.withTimeline(historyView.transition)},
+		{name: "why", usage: "RESOURCE[@NODE] [TRANSITION]", short: "explain the last decision about a resource", run: x.withTimeline(historyView.why)},
+		{name: "show", usage: "TRANSITION [status]", short: "show the configuration or the status at a transition", run: x.withTimeline(historyView.show)},
+		{name: "diff", usage: "TRANSITION {TRANSITION|live} [status]", short: "compare the configuration or the status at two transitions", run: x.withTimeline(historyView.compare)},
 	}}
 }
 
-// looking makes a command that needs the timeline.
-func (x *explorer) looking(run func(retrospect, context.Context, []string) error) func(context.Context, *shell, []string) error {
+// withTimeline returns a handler that loads the timeline, if necessary, and then calls run.
+func (x *explorer) withTimeline(run func(historyView, context.Context, []string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		if x.loaded == nil {
 			if err := x.load(ctx, sh); err != nil {
 				return err
 			}
 		}
-		return run(retrospect{x.loaded.Within(x.from, x.to), x, sh}, ctx, args)
+		return run(historyView{x.loaded.Within(x.from, x.to), x, sh}, ctx, args)
 	}
 }
 
@@ -86,7 +86,7 @@ func (x *explorer) load(ctx context.Context, sh *shell) error {
 	dir := filepath.Join(tmp, "report")
 	switch info, missing := os.Stat(x.source); {
 	case x.source == "":
-		from := recently
+		from := defaultLookback
 		if !x.from.IsZero() {
 			from = fmt.Sprintf("@%d", x.from.Unix())
 		}
@@ -104,16 +104,16 @@ func (x *explorer) load(ctx context.Context, sh *shell) error {
 		return fmt.Errorf("history: read %s: %w", dir, err)
 	}
 	if len(t.Nodes) == 0 && x.source != "" {
-		return fmt.Errorf("history: %s has neither logs nor policy inputs; crm report makes a report", x.source)
+		return fmt.Errorf("history: %s contains neither logs nor scheduler inputs; use 'crm report' to create a report", x.source)
 	}
 	for _, err := range t.Unreadable {
-		sh.warn("left out: %v", err)
+		sh.warn("skipped: %v", err)
 	}
 	x.loaded = t
 	return nil
 }
 
-// printedBy returns the standard output of a tool.
+// printedBy runs a tool and returns its standard output.
 func (sh *shell) printedBy(ctx context.Context, tool string, args ...string) (string, error) {
 	var out strings.Builder
 	quiet := &shell{io: as(sh.io, tool), find: sh.find}
@@ -124,7 +124,7 @@ func (sh *shell) printedBy(ctx context.Context, tool string, args ...string) (st
 
 func (x *explorer) setSource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) != 1 {
-		return errors.New("history.source: expected live, or the archive or folder of a report")
+		return errors.New("history.source: expected live, or the archive or directory of a report")
 	}
 	if x.source, x.loaded = args[0], nil; x.source == "live" {
 		x.source = ""
@@ -136,7 +136,7 @@ func (x *explorer) setSource(ctx context.Context, sh *shell, args []string) erro
 func (x *explorer) setLimit(_ context.Context, _ *shell, args []string) error {
 	var span [2]time.Time
 	if len(args) > len(span) {
-		return errors.New(`history.limit: expected limit [FROM [TO]]; quote a time with a blank in it`)
+		return errors.New(`history.limit: expected limit [FROM [TO]]; quote times that contain spaces`)
 	}
 	for i, a := range args {
 		var err error
@@ -169,7 +169,7 @@ func (x *explorer) exclude(_ context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-func (r retrospect) print(indent string, entries []timeline.Entry) {
+func (r historyView) print(indent string, entries []timeline.Entry) {
 	for _, e := range entries {
 		e.At = e.At.Local()
 		if line := e.String(); !slices.ContainsFunc(r.x.excluded, func(re *regexp.Regexp) bool { return re.MatchString(line) }) {
@@ -178,7 +178,7 @@ func (r retrospect) print(indent string, entries []timeline.Entry) {
 	}
 }
 
-func (r retrospect) info(context.Context, []string) error {
+func (r historyView) info(context.Context, []string) error {
 	r.sh.io.Printf("Source: %s\nNodes: %s\n", cmp.Or(r.x.source, "live"), strings.Join(r.Nodes, " "))
 	if n := len(r.Log); n > 0 {
 		r.sh.io.Printf("Period: %s - %s\n", wallTime(r.Log[0].At), wallTime(r.Log[n-1].At))
@@ -187,19 +187,19 @@ func (r retrospect) info(context.Context, []string) error {
 	return nil
 }
 
-func (r retrospect) about(_ context.Context, names []string) error {
+func (r historyView) about(_ context.Context, names []string) error {
 	if len(names) == 0 {
-		return errors.New("history: expected names; history events shows everything")
+		return errors.New("history: expected at least one name; use 'history events' to show everything")
 	}
 	found := timeline.About(r.Story(), r.Members(names))
 	if len(found) == 0 {
-		r.sh.info("no events of %s in this period", strings.Join(names, ", "))
+		r.sh.info("no events for %s in this period", strings.Join(names, ", "))
 	}
 	r.print("", found)
 	return nil
 }
 
-func (r retrospect) log(_ context.Context, nodes []string) error {
+func (r historyView) log(_ context.Context, nodes []string) error {
 	r.print("", slices.DeleteFunc(r.Log, func(e timeline.Entry) bool { return len(nodes) > 0 && !slices.Contains(nodes, e.Node) }))
 	return nil
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
-// savedReport writes a report in which web, of the group site, is stopped at first and
-// started a minute later. The nodes' logs are in different time zones.
+// savedReport writes a report in which web, a member of the group site, is stopped at first and
+// starts a minute later. The nodes' logs use different time zones.
 func savedReport(t *testing.T) string {
 	t.Helper()
 	input := func(at int, role string) string {
@@ -54,15 +54,15 @@ func savedReport(t *testing.T) string {
 	return dir
 }
 
-func TestHistoryOfAReport(t *testing.T) {
-	sh, out, _ := at(t)
+func TestHistoryCommandsReadAReport(t *testing.T) {
+	sh, out, _ := newTestShell(t)
 	sh.find = func(name string) (cli.Tool, bool) {
 		tools := simulate.Tools()
 		return tools[slices.IndexFunc(tools, func(t cli.Tool) bool { return t.Name == name })], true
 	}
 	for _, c := range [][2]string{
-		{"source " + t.TempDir(), `neither logs nor policy inputs`},
-		{"source " + savedReport(t), `left out: alpha/pengine/pe-input-11`},
+		{"source " + t.TempDir(), `neither logs nor scheduler inputs`},
+		{"source " + savedReport(t), `skipped: alpha/pengine/pe-input-11`},
 		{"resource site", `^.*site started\n.*pe-input-10: .*Start web \( beta \)\n.*Result of start.*\n$`},
 		{"transitions", `^.*alpha/pe-input-10\n.*Start web.*\n$`},
 		{"latest", `Before it:\n.*site started\nDecided:\n.*Start web.*\nThen:\n.*Result of start.*\n$`},
@@ -84,13 +84,13 @@ func TestHistoryOfAReport(t *testing.T) {
 	}
 }
 
-func TestReportHasTheDefaultsOfCrmsh(t *testing.T) {
+func TestReportUsesCrmshDefaults(t *testing.T) {
 	for line, want := range map[string]string{
 		"report -S out":           `-S out --from 12H$`,
 		"report -f -2H -E /a.log": `-f -2H --logfile /a.log --dest crm_report-\d`,
 		"report -X -p22 out":      `--rsh ssh .* -p22 out --from 12H$`,
 	} {
-		sh, out, calls := at(t)
+		sh, out, calls := newTestShell(t)
 		if sh.line(t.Context(), line); len(*calls) != 1 || !regexp.MustCompile(want).MatchString((*calls)[0]) {
 			t.Errorf("%s: %q\n%s", line, *calls, out)
 		}

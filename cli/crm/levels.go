@@ -8,41 +8,42 @@ import (
 	"slices"
 )
 
-// top is the level at which the shell begins.
+// top returns the level at which the shell starts.
 func top() *level {
 	return &level{name: "", commands: append([]command{
 		{name: "status", usage: statusUsage(), short: "show the state of the cluster", run: showStatus},
-		{name: "configure", short: "the configuration of the cluster", level: configureLevel},
+		{name: "configure", short: "show and edit the cluster configuration", level: configureLevel},
 		{name: "resource", short: "resources: start, stop, move, clean up", level: resourceLevel},
 		{name: "node", short: "nodes: standby, maintenance, attributes, fencing", level: nodeLevel},
 		{name: "ra", short: "resource agents and their parameters", level: raLevel},
 		{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
-		{name: "cibstatus", short: "try out failures on paper", level: cibstatusLevel},
-		{name: "site", short: "tickets of a cluster that is one site of several", level: siteLevel},
-		{name: "maintenance", short: "have the cluster leave resources alone", level: maintenanceLevel},
-		{name: "assist", short: "make common arrangements in the configuration", level: assistAlone},
-		{name: "options", short: "how the shell behaves", level: optionsLevel},
+		{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
+		{name: "site", short: "manage the tickets of this site in a multi-site cluster", level: siteLevel},
+		{name: "maintenance", short: "stop the cluster from managing resources", level: maintenanceLevel},
+		{name: "assist", short: "shortcuts for common configuration tasks", level: assistAlone},
+		{name: "options", short: "settings of the shell", level: optionsLevel},
 		{name: "verify", short: "check the cluster's configuration", usage: "[scores]", checked: true, run: verifyCluster},
 	}, operatingLevels()...)}
 }
 
-// passOn makes a command that another tool carries out with the same words.
+// passOn returns a handler that runs another tool, with the arguments first followed by the
+// command's own.
 func passOn(tool string, first ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		return sh.tool(ctx, tool, append(slices.Clone(first), args...)...)
 	}
 }
 
-// screen is the width that lists are made for.
-const screen = 80
+// screenWidth is the terminal width that lists are formatted for.
+const screenWidth = 80
 
-// columns prints words side by side, in the order of reading.
+// columns prints words in columns, filling each row from left to right.
 func (sh *shell) columns(list []string) {
 	width := 1
 	for _, w := range list {
 		width = max(width, len(w)+2)
 	}
-	per := max(1, screen/width)
+	per := max(1, screenWidth/width)
 	for i, w := range list {
 		if i%per == per-1 || i == len(list)-1 {
 			sh.io.Printf("%s\n", w)
@@ -52,7 +53,7 @@ func (sh *shell) columns(list []string) {
 	}
 }
 
-// environment has the tools work with another value of a variable.
+// environment overrides an environment variable for the tools that the shell runs.
 func (sh *shell) environment(name, value string) {
 	io := *sh.io
 	before := io.Env

@@ -24,11 +24,11 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// writeFile writes a file that may hold secrets.
+// writeFile writes a file that only the user can read, because it may contain secrets.
 func writeFile(path, text string) error {
 	write := atomicfile.WriteFile
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
-		write = os.WriteFile // a link, a pipe or a device is written to, not replaced
+		write = os.WriteFile // write through a link, pipe or device instead of replacing it
 	}
 	if err := write(path, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("%s: %s", path, exit.Reason(err))
@@ -69,7 +69,7 @@ func load(ctx context.Context, sh *shell, args []string) error {
 		err = how(list)
 	}
 	if err != nil {
-		return fmt.Errorf("%w\nnothing of %s is loaded", err, args[1])
+		return fmt.Errorf("%w\nnothing was loaded from %s", err, args[1])
 	}
 	if changed := config.Between(before, conf.Root()).ChangedIDs(); len(changed) > 0 {
 		sh.info("changed: %s", strings.Join(changed, " "))
@@ -79,8 +79,8 @@ func load(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// fetchTime bounds the download of a configuration.
-const fetchTime = time.Minute
+// fetchTimeout limits the time to download a configuration.
+const fetchTimeout = time.Minute
 
 // openInput opens a file, a URL, or standard input.
 func (sh *shell) openInput(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -94,7 +94,7 @@ func (sh *shell) openInput(ctx context.Context, name string) (io.ReadCloser, err
 	if err != nil {
 		return nil, err
 	}
-	res, err := (&http.Client{Timeout: fetchTime}).Do(req)
+	res, err := (&http.Client{Timeout: fetchTimeout}).Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -104,8 +104,8 @@ func (sh *shell) openInput(ctx context.Context, name string) (io.ReadCloser, err
 	return http.MaxBytesReader(nil, res.Body, cib.MaxRequest), nil
 }
 
-// temporary writes a text into a new file that only the user can read.
-func temporary(pattern, text string) (string, error) {
+// writeTemp writes text to a new temporary file that only the user can read, and returns its path.
+func writeTemp(pattern, text string) (string, error) {
 	f, err := os.CreateTemp("", pattern)
 	if err != nil {
 		return "", err
@@ -117,18 +117,18 @@ func temporary(pattern, text string) (string, error) {
 	return f.Name(), nil
 }
 
-// edit opens the objects in an editor until what it leaves can be read.
+// edit opens the selected objects in an editor. If the result is invalid, it offers to edit again.
 func edit(ctx context.Context, sh *shell, args []string) error {
 	if sh.ask == nil {
 		return errors.New("edit needs a terminal; use load, set or filter in scripts")
 	}
-	sh.interactive = true // also as one command: whoever edits is there to be asked
+	sh.interactive = true // a user who runs an editor can answer questions, even if edit was given on the command line
 	c, err := sh.choose(args)
 	if err != nil {
 		return err
 	}
 	before := sh.write(c, grammar.Style{IDs: true})
-	file, err := temporary("crm-*.cli", before)
+	file, err := writeTemp("crm-*.cli", before)
 	if err != nil {
 		return err
 	}
@@ -146,13 +146,14 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 			return nil
 		}
 		tagLines(sh.io.Stderr, "ERROR", err.Error())
-		if sh.force || !sh.confirm("Edit again (no discards the changes)") { // a yes to all would never end
-			return errors.New("the edit is discarded")
+		// with force, answering yes every time would loop forever
+		if sh.force || !sh.confirm("Edit again (no discards the changes)") {
+			return errors.New("the edit was discarded")
 		}
 	}
 }
 
-// editor runs the user's editor, a command that a shell understands.
+// editor runs the user's editor on a file. The editor setting is interpreted by sh.
 func (sh *shell) editor(ctx context.Context, file string) error {
 	command := cmp.Or(sh.prefs.Get("editor"), sh.io.Env("EDITOR"), sh.io.Env("VISUAL"))
 	if strings.TrimSpace(command) == "" {
@@ -166,8 +167,8 @@ func (sh *shell) editor(ctx context.Context, file string) error {
 	return nil
 }
 
-// exchange puts what a text says into the place of the objects that were chosen.
-func (sh *shell) exchange(c choice, r io.Reader) error {
+// exchange replaces the selected objects with the objects read from r.
+func (sh *shell) exchange(c selection, r io.Reader) error {
 	list, err := sh.parse(r, c.xml)
 	if err != nil {
 		return err

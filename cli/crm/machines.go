@@ -20,21 +20,21 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// An errand is one command that works on the cluster's machines. It knows them from
-// corosync.conf, and so needs no daemon.
-type errand struct {
+// A hostCommand holds the state of one command that acts on the cluster's machines. It reads the
+// node list from corosync.conf, so it works while no daemon is running.
+type hostCommand struct {
 	setup.Cluster
 	sh    *shell
-	known []string // the node list
+	known []string // the node names in corosync.conf
 	flags *pflag.FlagSet
 	yes   bool
 }
 
-// onMachines makes a command of an errand.
-func onMachines(run func(e *errand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
+// onMachines returns a handler that creates a hostCommand and passes it to run.
+func onMachines(run func(e *hostCommand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf()) // a machine that is no node yet has none
-		e := &errand{sh: sh, known: ringconf.Edit(string(text)).Names(), flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
+		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf()) // a machine that is not a node yet has no such file
+		e := &hostCommand{sh: sh, known: ringconf.Edit(string(text)).Names(), flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
 		e.Now = time.Now()
 		e.Fleet = remote.Fleet{Self: setup.MachineName(sh.io.Paths, text), Root: sh.io.Paths.Root}
 		e.flags.SetOutput(io.Discard)
@@ -43,8 +43,8 @@ func onMachines(run func(e *errand, ctx context.Context, args []string) error) f
 	}
 }
 
-// parse reads the options and returns the other words.
-func (e *errand) parse(args []string) ([]string, error) {
+// parse parses the options and returns the remaining arguments.
+func (e *hostCommand) parse(args []string) ([]string, error) {
 	if err := e.flags.Parse(args); err != nil {
 		return nil, fmt.Errorf("%w; --help shows the options", err)
 	}
@@ -52,7 +52,7 @@ func (e *errand) parse(args []string) ([]string, error) {
 }
 
 // chosen returns the named nodes, or all if none is named.
-func (e *errand) chosen(ctx context.Context, names []string) ([]string, error) {
+func (e *hostCommand) chosen(ctx context.Context, names []string) ([]string, error) {
 	if len(names) > 0 {
 		return names, nil
 	}
@@ -61,20 +61,21 @@ func (e *errand) chosen(ctx context.Context, names []string) ([]string, error) {
 	}
 	c, err := e.sh.cluster(ctx, false)
 	if err != nil {
-		return nil, fmt.Errorf("name the nodes: %s lists none, and: %w", ringconf.Path, err)
+		return nil, fmt.Errorf("specify the nodes: %s lists none, and the CIB is not available: %w", ringconf.Path, err)
 	}
 	return e.sh.nodes(ctx, c, []string{"--all"})
 }
 
-// others returns nodes without this one.
-func (e *errand) others(nodes []string) []string {
+// others returns nodes without the local node.
+func (e *hostCommand) others(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == e.Fleet.Self })
 }
 
-var errDeclined = errors.New("nothing was done; -y goes ahead without asking")
+var errDeclined = errors.New("nothing was done; use -y to proceed without confirmation")
 
-// agree asks whoever sits at a terminal. Without one the answer is unattended.
-func (e *errand) agree(question string, unattended bool) error {
+// agree asks for confirmation and returns errDeclined if it is refused. Without a terminal, the
+// parameter unattended is used as the answer.
+func (e *hostCommand) agree(question string, unattended bool) error {
 	ok := unattended
 	switch sh := e.sh; {
 	case sh.deny || e.yes:
@@ -84,7 +85,7 @@ func (e *errand) agree(question string, unattended bool) error {
 	case isTerminal(sh.io.Stdin):
 		sh.io.Errorf("%s (y/n)? ", question)
 		var answer string
-		_, _ = fmt.Fscanln(sh.io.Stdin, &answer) // no answer is no
+		_, _ = fmt.Fscanln(sh.io.Stdin, &answer) // an empty answer means no
 		ok = strings.HasPrefix(strings.ToLower(answer), "y")
 	}
 	if !ok {
@@ -93,17 +94,17 @@ func (e *errand) agree(question string, unattended bool) error {
 	return nil
 }
 
-// mayTouch asks before something is done to other machines than this one.
-func (e *errand) mayTouch(what string, nodes []string) error {
+// confirmRemote asks for confirmation if nodes includes a machine other than this one.
+func (e *hostCommand) confirmRemote(what string, nodes []string) error {
 	if len(e.others(nodes)) == 0 {
 		return nil
 	}
 	return e.agree(what+" on "+strings.Join(nodes, ", "), true)
 }
 
-// inTurn runs a command on one node after the other and shows its output. A node that
-// fails does not keep the command from the rest.
-func (e *errand) inTurn(ctx context.Context, nodes []string, argv ...string) error {
+// runOnEach runs a command on each node in turn and shows its output. A failure on one node does
+// not prevent the command from running on the others.
+func (e *hostCommand) runOnEach(ctx context.Context, nodes []string, argv ...string) error {
 	fleet := e.Fleet
 	fleet.Shell.Stderr = e.sh.io.Stderr
 	var wrong []error

@@ -22,38 +22,40 @@ func maintenanceLevel() *level {
 			return sh.toolAndWait(ctx, "crm_attribute", "-t", "crm_config", "-n", "maintenance-mode", "-v", on)
 		}
 	}
-	return &level{name: "maintenance", short: "have the cluster leave resources alone", commands: checked([]command{
-		{name: "on", usage: "[RESOURCE]", short: "leave a resource alone, or all of them", run: toggle("true")},
-		{name: "off", usage: "[RESOURCE]", short: "manage it again", run: toggle("false")},
-		{name: "action", usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]", short: "run an action past the cluster: here, or with ssh wherever the resource runs", run: forceAction},
+	return &level{name: "maintenance", short: "stop the cluster from managing resources", commands: checked([]command{
+		{name: "on", usage: "[RESOURCE]", short: "put a resource, or the whole cluster, into maintenance mode", run: toggle("true")},
+		{name: "off", usage: "[RESOURCE]", short: "take a resource, or the whole cluster, out of maintenance mode", run: toggle("false")},
+		{name: "action", usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]", short: "run an action directly, " +
+			"bypassing the cluster: on this node or, with ssh, wherever the resource runs", run: forceAction},
 	})}
 }
 
 func forceAction(ctx context.Context, sh *shell, args []string) error {
 	id, action := args[0], args[1]
-	root, err := (&shell{io: cibsource.Real(sh.io)}).present(ctx) // maintenance in a copy protects nothing
+	// check the live CIB; maintenance mode in a shadow copy has no effect
+	root, err := (&shell{io: cibsource.Real(sh.io)}).loadCIB(ctx)
 	if err != nil {
 		return err
 	}
 	if _, err := config.View(root).Resources(args[:1]); err != nil {
 		return err
 	}
-	b, err := sh.newBench(ctx, root)
+	b, err := sh.newAgentRunner(ctx, root)
 	if err != nil {
 		return err
 	}
 	if r := b.cluster.FindResource(id, status.MatchHistory|status.MatchBasename); r == nil || !r.Is(status.InMaintenance) {
-		return fmt.Errorf("%s is managed by the cluster; maintenance on %[1]s first", id)
+		return fmt.Errorf("%s is managed by the cluster; run 'maintenance on %[1]s' first", id)
 	}
 	nodes := []string{b.here}
 	if len(args) > 2 {
 		if nodes = activeOn(b.cluster, id); len(nodes) == 0 {
-			return fmt.Errorf("%s runs nowhere; without ssh the action runs here", id)
+			return fmt.Errorf("%s is not running on any node; omit ssh to run the action on this node", id)
 		}
 	}
 	for _, node := range nodes {
-		code, said := b.run(ctx, node, id, action)
-		if sh.io.Printf("%s", said); code != 0 {
+		code, output := b.run(ctx, node, id, action)
+		if sh.io.Printf("%s", output); code != 0 {
 			err = errors.Join(err, fmt.Errorf("%s of %s on %s: exit code %d", action, id, node, code))
 		}
 	}

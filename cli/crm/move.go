@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// moveResource makes move and ban, whose constraint stays until it is cleared.
+// moveResource returns the handler for move or ban. The constraint that it creates remains until it
+// is cleared.
 func moveResource(verb string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		id := args[0]
@@ -58,7 +59,8 @@ func moveResource(verb string) handler {
 	}
 }
 
-// nodeAndLifetime tells the two apart, and returns the lifetime as an ISO 8601 duration.
+// nodeAndLifetime parses an optional node and an optional lifetime, in either order. It returns the
+// lifetime as an ISO 8601 duration.
 func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lifetime string, err error) {
 	for _, a := range args {
 		n, noNode := nodeNamed(c, a)
@@ -75,17 +77,18 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 		case node == "" && noTime != nil:
 			return "", "", noNode
 		default:
-			return "", "", atWord(a, "expected a lifetime such as PT5M, or a time that is still to come, not %s", a)
+			return "", "", atWord(a, "expected a lifetime such as PT5M or a time in the future, not %s", a)
 		}
 	}
 	return node, lifetime, nil
 }
 
-// endMove waits for a move and removes its constraints, unless that would take it back.
-// Bans that were there before stay.
+// endMove waits for a move to finish and removes its constraints, unless that would make resources
+// move again. Bans that existed before the move are kept.
 func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) error {
 	if err := sh.settle(ctx); err != nil {
-		return fmt.Errorf("the move of %s is not finished; its constraint stays until crm resource clear %[1]s", id)
+		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+
+			"%[1]s'", id)
 	}
 	err := sh.amend(ctx, func(conf *config.Config) error {
 		for _, o := range conf.Objects() {
@@ -97,7 +100,8 @@ func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) 
 		}
 		f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
 		if f.Disturbs {
-			return fmt.Errorf("the constraint stays, as resources would move again without it; raise resource-stickiness, then crm resource clear %s", id)
+			return fmt.Errorf("the constraint stays, because resources would move again without it; raise "+
+				"resource-stickiness, then run 'crm resource clear %s'", id)
 		}
 		return err
 	})

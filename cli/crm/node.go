@@ -23,36 +23,37 @@ import (
 func nodeLevel() *level {
 	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: checked([]command{
 		{name: "show", aliases: []string{"list"}, usage: "[NODE…]", short: "show nodes with their attributes", run: showNodes},
-		{name: "status", usage: "[NODE]", short: "show nodes with what runs on them", run: func(ctx context.Context, sh *shell, args []string) error {
+		{name: "status", usage: "[NODE]", short: "show nodes and the resources running on them", run: func(ctx context.Context, sh *shell, args []string) error {
 			if len(args) > 0 {
 				return showStatus(ctx, sh, []string{"bynode", "--node", args[0]})
 			}
 			return showStatus(ctx, sh, []string{"bynode"})
 		}},
-		{name: "standby", usage: "[NODE…|--all] [reboot|forever]", short: "have nothing run on a node", run: setNode("standby", "standby", "on")},
-		{name: "online", usage: "[NODE…|--all] [reboot|forever]", short: "end standby", run: setNode("online", "standby", "off")},
-		{name: "maintenance", usage: "[NODE…|--all]", short: "leave alone what runs on a node", run: setNode("maintenance", "maintenance", "true")},
-		{name: "ready", usage: "[NODE…|--all]", short: "end maintenance", run: setNode("ready", "maintenance", "off")},
-		{name: "fence", usage: "NODE", short: "have a node fenced", run: fenceNode},
-		{name: "clearstate", usage: "[NODE]", short: "confirm that a lost node is down, or forget the failures on one that is online", run: clearState},
-		{name: "delete", aliases: []string{"remove"}, usage: "NODE", short: "forget a node that is gone", run: deleteNode},
-		{name: "attribute", usage: "NODE " + valueUsage, short: "an attribute of a node", run: nodeValue("-t", "nodes")},
-		{name: "status-attr", usage: "NODE " + valueUsage, short: "an attribute that lasts until the node leaves", run: nodeValue("-t", "status")},
-		{name: "utilization", usage: "NODE " + valueUsage, short: "what a node can bear", run: nodeValue("-z")},
-		{name: "server", usage: "[NODE…]", short: "show the names of the machines", run: nodeServers},
+		{name: "standby", usage: "[NODE…|--all] [reboot|forever]", short: "put nodes into standby, so that no resources run on them", run: setNode("standby", "standby", "on")},
+		{name: "online", usage: "[NODE…|--all] [reboot|forever]", short: "take nodes out of standby", run: setNode("online", "standby", "off")},
+		{name: "maintenance", usage: "[NODE…|--all]", short: "stop managing the resources on nodes", run: setNode("maintenance", "maintenance", "true")},
+		{name: "ready", usage: "[NODE…|--all]", short: "take nodes out of maintenance mode", run: setNode("ready", "maintenance", "off")},
+		{name: "fence", usage: "NODE", short: "fence a node", run: fenceNode},
+		{name: "clearstate", usage: "[NODE]", short: "confirm that a lost node is down, or clear the failures on " +
+			"an online node", run: clearState},
+		{name: "delete", aliases: []string{"remove"}, usage: "NODE", short: "delete a node that has left the cluster", run: deleteNode},
+		{name: "attribute", usage: "NODE " + valueUsage, short: "show, set or delete a permanent node attribute", run: nodeValue("-t", "nodes")},
+		{name: "status-attr", usage: "NODE " + valueUsage, short: "show, set or delete a node attribute that lasts until the node leaves", run: nodeValue("-t", "status")},
+		{name: "utilization", usage: "NODE " + valueUsage, short: "show, set or delete a node's capacity", run: nodeValue("-z")},
+		{name: "server", usage: "[NODE…]", short: "show the host names of nodes", run: nodeServers},
 	})}
 }
 
-// cluster reads the state of the cluster, or its configuration alone.
+// cluster reads and unpacks the CIB. If state is false, the operation history is not unpacked.
 func (sh *shell) cluster(ctx context.Context, state bool) (*status.Cluster, error) {
-	root, err := sh.present(ctx)
+	root, err := sh.loadCIB(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: !state, Sanitized: true})
 }
 
-// localNode is the name of the node that the tool runs on.
+// localNode returns the name of the node that the shell runs on.
 func (sh *shell) localNode(ctx context.Context) (string, error) {
 	c, err := cibsource.Controller(sh.io)
 	if err != nil {
@@ -78,7 +79,7 @@ func nodeNamed(c *status.Cluster, name string) (*status.Node, error) {
 	return nil, atWord(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
 }
 
-// nodes returns the nodes that are named; without names it is the one that the tool runs on.
+// nodes validates the named nodes and returns their names. It defaults to the local node.
 func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
 	if slices.Contains(args, "--all") {
 		return namesOfNodes(c), nil
@@ -86,7 +87,7 @@ func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([
 	if len(args) == 0 {
 		name, err := sh.localNode(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("name a node; this one does not say its name: %w", err)
+			return nil, fmt.Errorf("specify a node; cannot get the name of the local node: %w", err)
 		}
 		args = []string{name}
 	}
@@ -101,7 +102,7 @@ func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([
 	return out, nil
 }
 
-// didYouMean is a hint to put behind a complaint.
+// didYouMean returns a suggestion to append to an error message, or "" if no known name is similar.
 func didYouMean(name string, known []string) string {
 	if w := nearest.Word(name, known); w != "" {
 		return "; did you mean " + w + "?"
@@ -109,8 +110,10 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// setNode makes a command that sets an attribute of nodes. Permanent values are one change,
-// so that nothing moves to a node that is next. Off without a lifetime is for both.
+// setNode returns a handler that sets an attribute on nodes. The permanent values of all the nodes
+// are written in one change, so that no resource moves to a node that is about to enter standby
+// too. Turning an attribute off without a lifetime clears both its permanent and its transient
+// value.
 func setNode(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		args, reboot := takeWord(args, "reboot")
@@ -132,7 +135,7 @@ func setNode(verb, name, val string) handler {
 			return err
 		}
 		for _, n := range nodes {
-			// A transient value outweighs the permanent one, so it must not say otherwise.
+			// A transient value overrides the permanent one, so remove it if it could conflict.
 			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
 			if reboot || len(transient) > 0 && (!forever || val != "off") {
 				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {
@@ -191,7 +194,7 @@ func showNodes(ctx context.Context, sh *shell, args []string) error {
 
 func fenceNode(ctx context.Context, sh *shell, args []string) error {
 	if (sh.ask != nil || sh.deny) && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
-		return fmt.Errorf("node.fence: %s is not fenced", args[0])
+		return fmt.Errorf("node.fence: %s was not fenced", args[0])
 	}
 	return sh.toolAndWait(ctx, "stonith_admin", "--reboot", args[0])
 }
@@ -210,10 +213,10 @@ func clearState(ctx context.Context, sh *shell, args []string) error {
 	n := c.FindNode(args[0])
 	question, call := "This tells the cluster that %s is down. If it is not, data may be lost. Is it down", []string{"stonith_admin", "--confirm", n.Name}
 	if n.Online && !n.Unclean {
-		question, call = "%s is online. Forget the failures of its resources", []string{"crm_resource", "--cleanup", "-N", n.Name}
+		question, call = "%s is online. Clear the failures of its resources", []string{"crm_resource", "--cleanup", "-N", n.Name}
 	}
 	if !sh.confirm(question, n.Name) {
-		return errors.New("node.clearstate: nothing is done; crm -F answers yes")
+		return errors.New("node.clearstate: nothing was done; use 'crm -F' to skip the confirmation")
 	}
 	return sh.toolAndWait(ctx, call[0], call[1:]...)
 }
@@ -229,7 +232,7 @@ func deleteNode(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "crm_node", "--force", "-R", args[0])
 }
 
-// nodeValue makes a command for one value of a node.
+// nodeValue returns a handler that shows, sets or deletes one attribute of a node.
 func nodeValue(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		call := append(slices.Clone(flags), "-N", args[0], "-n", args[2])

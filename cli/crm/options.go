@@ -26,8 +26,8 @@ func optionsLevel() *level {
 	commands := []command{
 		{name: "show", usage: "[all|OPTION]", short: "show the options", run: showOptions},
 		{name: "set", usage: "OPTION VALUE", short: "change an option", run: setOption},
-		{name: "save", short: "keep the options for later sessions", run: saveOptions},
-		{name: "reset", short: "give all options their defaults", run: func(ctx context.Context, sh *shell, _ []string) error {
+		{name: "save", short: "save the options for later sessions", run: saveOptions},
+		{name: "reset", short: "reset all options to their defaults", run: func(ctx context.Context, sh *shell, _ []string) error {
 			if sh.prefs["user"] != "" {
 				sh.environment("CIB_user", "")
 			}
@@ -47,10 +47,11 @@ func optionsLevel() *level {
 			return setOption(ctx, sh, []string{o.Name, args[0]})
 		}})
 	}
-	return &level{name: "options", short: "how the shell behaves", commands: checked(commands)}
+	return &level{name: "options", short: "settings of the shell", commands: checked(commands)}
 }
 
-// userFile returns a file of the user's for the shell, "" where there is no home.
+// userFile returns the path of a per-user file of the shell. The file is under the XDG directory
+// named by variable or, if that is unset, under $HOME/usual. It returns "" if HOME is unset too.
 func (sh *shell) userFile(variable, usual, name string) string {
 	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
 	case dir != "":
@@ -63,7 +64,7 @@ func (sh *shell) userFile(variable, usual, name string) string {
 
 func (sh *shell) optionsFile() string { return sh.userFile("XDG_CONFIG_HOME", ".config", "crm.conf") }
 
-// readOptions reads the options of the machine, then those of the user. Both files are optional.
+// readOptions reads the system-wide options and then the user's. Both files are optional.
 func (sh *shell) readOptions() {
 	sh.prefs, sh.chosen = prefs.Values{}, prefs.Values{}
 	if text, err := os.ReadFile(sh.io.Paths.Abs("/etc/crm/crm.conf")); err == nil {
@@ -97,7 +98,7 @@ func optionNamed(name string) (prefs.Option, error) {
 	return o, nil
 }
 
-// prefer sets an option for this run.
+// prefer sets an option for this run without saving it.
 func (sh *shell) prefer(name, text string) (prefs.Option, error) {
 	o, err := optionNamed(name)
 	if err == nil {
@@ -126,7 +127,8 @@ func setOption(ctx context.Context, sh *shell, args []string) error {
 	return sh.optionsChanged(ctx)
 }
 
-// optionsChanged saves at once where no further command follows that they could be for.
+// optionsChanged saves the options if the command came from the command line, where the change
+// would otherwise be lost when the shell exits.
 func (sh *shell) optionsChanged(ctx context.Context) error {
 	if !sh.single {
 		return nil
@@ -151,7 +153,7 @@ func showOptions(_ context.Context, sh *shell, args []string) error {
 func saveOptions(_ context.Context, sh *shell, _ []string) error {
 	file := sh.optionsFile()
 	if file == "" {
-		return errors.New("options.save: there is no place for crm.conf; set HOME")
+		return errors.New("options.save: cannot determine where to save crm.conf; set HOME")
 	}
 	old, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -163,12 +165,12 @@ func saveOptions(_ context.Context, sh *shell, _ []string) error {
 	return writeFile(file, sh.chosen.Write(string(old)))
 }
 
-// obscured reports whether the value of a name is not to be shown.
+// obscured reports whether the value of the named parameter must be hidden.
 func (sh *shell) obscured(name string) bool {
 	return slices.ContainsFunc(strings.Split(sh.prefs.Get("obscure-pattern"), "|"), func(p string) bool { return glob(p, name) })
 }
 
-// painter returns how show marks words, nil for not at all.
+// painter returns the function that show uses to highlight words, or nil for no highlighting.
 func (sh *shell) painter() func(grammar.Part, string) string {
 	capable := sh.rows() > 0 && sh.io.Env("TERM") != "dumb" && sh.io.Env("NO_COLOR") == ""
 	switch style := sh.prefs.Get("output"); {
@@ -186,7 +188,7 @@ func (sh *shell) painter() func(grammar.Part, string) string {
 	return nil
 }
 
-// rows is the height of the terminal that output goes to, 0 where it goes elsewhere.
+// rows returns the height of the terminal, or 0 if standard output is not a terminal.
 func (sh *shell) rows() int {
 	if f, ok := sh.io.Stdout.(*os.File); ok {
 		if size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ); err == nil {
@@ -196,7 +198,8 @@ func (sh *shell) rows() int {
 	return 0
 }
 
-// page prints a text, at the prompt through the user's pager where it is longer than the screen.
+// page prints text. In an interactive session it uses the pager if the text does not fit on the
+// screen.
 func (sh *shell) page(ctx context.Context, text string) {
 	pager := cmp.Or(sh.prefs.Get("pager"), sh.io.Env("PAGER"))
 	if rows := sh.rows(); sh.interactive && pager != "" && rows > 0 && strings.Count(text, "\n") >= rows {

@@ -12,15 +12,16 @@ import (
 	"github.com/quorate/quorate/cli/crm/forecast"
 )
 
-// glance is how long the prompt waits after a commit, to tell of a start that fails at once.
-const glance = "2s"
+// briefWait is how long an interactive commit waits, so that it can report a start that fails
+// immediately.
+const briefWait = "2s"
 
-// foretell prints what the cluster will do because of changes, and reports whether that
-// touches something that runs.
-func (sh *shell) foretell(conf *config.Config) (disturbs bool) {
+// printForecast prints what the cluster will do as a result of the changes, and reports whether
+// that affects a running resource.
+func (sh *shell) printForecast(conf *config.Config) (disturbs bool) {
 	f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
 	if err != nil {
-		sh.warn("cannot tell what the cluster will do: %s", err)
+		sh.warn("cannot predict what the cluster will do: %s", err)
 		return true
 	}
 	if len(f.Actions) > 0 {
@@ -35,8 +36,8 @@ func (sh *shell) foretell(conf *config.Config) (disturbs bool) {
 	return f.Disturbs
 }
 
-// followUp waits as the user wants after objects were changed, and says why those of their
-// resources that are meant to run do not.
+// followUp runs after objects were changed. It waits for the cluster if the user asked for that,
+// and then explains why any of the affected resources that should be running are not.
 func (sh *shell) followUp(ctx context.Context, ids []string) error {
 	err := sh.await(ctx)
 	conf := sh.configuration(ctx)
@@ -44,9 +45,10 @@ func (sh *shell) followUp(ctx context.Context, ids []string) error {
 		return err
 	}
 	if sh.interactive && !sh.wait && sh.live() {
-		_, _ = sh.silently(ctx, "crm_resource", "--wait", "--timeout", glance) // a slow start is no fault
+		// a timeout is not an error; the start may just be slow
+		_, _ = sh.silently(ctx, "crm_resource", "--wait", "--timeout", briefWait)
 	}
-	if now, err := sh.present(ctx); err == nil {
+	if now, err := sh.loadCIB(ctx); err == nil {
 		sh.whyStopped(config.View(now), ids)
 	}
 	return err
@@ -58,11 +60,11 @@ func (sh *shell) whyStopped(conf *config.Config, ids []string) {
 		sh.warn("%s", a)
 	}
 	if err != nil {
-		sh.warn("cannot tell whether the resources will run: %s", err)
+		sh.warn("cannot predict whether the resources will run: %s", err)
 	}
 }
 
-// await waits until the cluster has done what was asked for, where the user wants that.
+// await waits until the cluster is idle, if the wait option is set.
 func (sh *shell) await(ctx context.Context) error {
 	if !sh.wait {
 		return nil
@@ -70,7 +72,7 @@ func (sh *shell) await(ctx context.Context) error {
 	return sh.settle(ctx)
 }
 
-// settle waits until the cluster is idle. When the time is up, the tool names what is pending.
+// settle waits until the cluster is idle. On a timeout, crm_resource lists the pending actions.
 func (sh *shell) settle(ctx context.Context) error {
 	if !sh.live() {
 		return nil

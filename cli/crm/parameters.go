@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// generalParameters are understood for agents that do not name them.
+// generalParameters are accepted for every agent, even if its metadata does not list them.
 var generalParameters = []string{"trace_ra", "trace_dir", "trace_file", "OCF_CHECK_LEVEL"}
 
-// checkAgents compares some objects with what their agents say.
+// checkAgents checks the objects with the given IDs against their agents' metadata.
 func (sh *shell) checkAgents(ctx context.Context, conf *config.Config, ids []string) findings {
 	var f findings
 	if sh.prefs.Get("check-frequency") == "never" {
@@ -47,18 +47,19 @@ func (sh *shell) checkAgents(ctx context.Context, conf *config.Config, ids []str
 	return f
 }
 
-// agentFaults compares a primitive or a template with what its agent says.
+// agentFaults checks a primitive or a template against its agent's metadata, and returns errors and
+// warnings.
 func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar.Object) (wrong []error, doubts []string) {
 	a, ok := agentOf(conf, o.Element)
 	if !ok || !aPrimitive(o) && o.Kind.Name != "rsc_template" {
 		return nil, nil
 	}
-	m := sh.book().about(ctx, a)
+	m := sh.cachedAgents().metadataOf(ctx, a)
 	switch {
 	case m != nil:
 		wrong, doubts = checkValues(o, m, a.Class == "stonith")
 		return append(wrong, checkRequired(conf, o, m)...), slices.Concat(doubts, checkTimeouts(o, m), checkUnique(conf, o, m))
-	case inUse(conf.Base(), a), // it may be on other nodes only, or in an image
+	case inUse(conf.Base(), a), // the agent may exist only on other nodes, or in a container image
 		o.Element.Parent().Tag == "bundle" && options.Unsupported(a.Class, a.Provider, a.Type) == "":
 		return nil, []string{fmt.Sprintf("%s: cannot check the parameters: %s is not on this node", o.ID, agentName(a))}
 	}
@@ -69,7 +70,7 @@ func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
 	if why := options.Unsupported(a.Class, a.Provider, a.Type); why != "" {
 		return atWord(a.Type, "%s", why)
 	}
-	return atWord(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.likely(ctx, a))
+	return atWord(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.suggestAgent(ctx, a))
 }
 
 func inUse(root *etree.Element, a lrmd.Agent) bool {
@@ -80,8 +81,8 @@ func inUse(root *etree.Element, a lrmd.Agent) bool {
 	})
 }
 
-// checkValues finds unknown names, and doubts values of another type. Agents are often
-// looser than their metadata, so those are no errors.
+// checkValues returns errors for unknown parameter names and warnings for values of the wrong type.
+// The latter are only warnings because agents often accept more than their metadata says.
 func checkValues(o grammar.Object, m *metadata.Agent, fences bool) (wrong []error, doubts []string) {
 	names := parameterNames(m.Parameters)
 	for set := range document.Children(o.Element, "instance_attributes") {
@@ -92,11 +93,12 @@ func checkValues(o grammar.Object, m *metadata.Agent, fences bool) (wrong []erro
 			switch i := slices.Index(names, name); {
 			case name == "" || fences && (device || strings.HasPrefix(name, "pcmk_")) || slices.Contains(generalParameters, name):
 			case i < 0 && meta:
-				wrong = append(wrong, atWord(name, "%s: parameter %q is not known; it is a meta attribute, and stands behind meta", o.ID, name))
+				wrong = append(wrong, atWord(name, "%s: parameter %q is not known; it is a meta attribute, so put "+
+					"it after the keyword meta", o.ID, name))
 			case i < 0:
 				wrong = append(wrong, atWord(name, "%s: parameter %q is not known%s", o.ID, name, didYouMean(name, names)))
 			case !ofType(m.Parameters[i].Type, document.Get(nv, "value")):
-				doubts = append(doubts, fmt.Sprintf("%s: the value of %s is no %s", o.ID, name, m.Parameters[i].Type))
+				doubts = append(doubts, fmt.Sprintf("%s: the value of %s is not a valid %s", o.ID, name, m.Parameters[i].Type))
 			case m.Parameters[i].Deprecated:
 				doubts = append(doubts, fmt.Sprintf("%s: parameter %s is deprecated", o.ID, name))
 			}
@@ -113,11 +115,11 @@ func ofType(typ, text string) bool {
 	case "boolean":
 		_, ok = value.Bool(text)
 	}
-	return ok || text == "" || text == "lrm://" // a secret that is kept outside of the CIB
+	return ok || text == "" || text == "lrm://" // lrm:// marks a secret that is stored outside the CIB
 }
 
-// checkUnique finds another resource of the agent that has the same values in all parameters
-// that tell its resources apart, such as an address.
+// checkUnique warns if another resource with the same agent has the same values for all the
+// parameters that the agent marks as unique, such as an IP address.
 func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []string {
 	identity := func(e *etree.Element) map[string]string {
 		out := map[string]string{}
@@ -136,14 +138,15 @@ func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []str
 	agent, _ := agentOf(conf, o.Element)
 	for other := range document.All(document.Section(conf.Root(), "resources"), "primitive") {
 		if a, _ := agentOf(conf, other); other != o.Element && a == agent && maps.Equal(own, identity(other)) {
-			return []string{fmt.Sprintf("%s has the same %s as %s; the agent takes the two for one", o.ID, strings.Join(slices.Sorted(maps.Keys(own)), ", "), document.ID(other))}
+			return []string{fmt.Sprintf("%s has the same %s as %s; the agent cannot tell the two apart", o.ID, strings.Join(slices.Sorted(maps.Keys(own)), ", "), document.ID(other))}
 		}
 	}
 	return nil
 }
 
-// checkRequired finds the missing parameters. Fence agents require both the old and the new
-// name of a parameter and take either; the two have the same description.
+// checkRequired returns an error for each required parameter that is missing. Fence agents mark
+// both the deprecated and the current name of a parameter as required but accept either. Such pairs
+// are recognized by their identical descriptions.
 func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []error {
 	given, foreign := parametersOf(conf, o.Element)
 	if foreign || !aPrimitive(o) {
@@ -159,8 +162,8 @@ func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []e
 	return wrong
 }
 
-// parametersOf returns the names of the parameters that a resource is given, those of its
-// template and its group among them, and whether there may be others that stand elsewhere.
+// parametersOf returns the names of the parameters set on a resource, including those inherited
+// from its template and its parents. The result foreign is true if an id-ref may supply more.
 func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
 	given = map[string]bool{}
 	from := []*etree.Element{e}

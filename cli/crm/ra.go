@@ -19,17 +19,17 @@ func raLevel() *level {
 	return &level{name: "ra", short: "resource agents and their parameters", commands: checked([]command{
 		{name: "classes", short: "list the classes of agents", run: raClasses},
 		{name: "list", usage: "CLASS [PROVIDER]", short: "list the agents of a class", run: raList},
-		{name: "providers", usage: "TYPE [CLASS]", short: "list who has an agent of a type", run: raProviders},
+		{name: "providers", usage: "TYPE [CLASS]", short: "list the providers of an agent", run: raProviders},
 		{name: "info", aliases: []string{"meta"}, usage: "{[CLASS:[PROVIDER:]]TYPE|cluster|TYPE CLASS [PROVIDER]}", short: "show what an agent does, and its parameters", run: raInfo},
-		{name: "validate", usage: "[CLASS:[PROVIDER:]]TYPE [NAME=VALUE…]", short: "have an agent check parameters", run: raValidate},
+		{name: "validate", usage: "[CLASS:[PROVIDER:]]TYPE [NAME=VALUE…]", short: "ask an agent to validate parameters", run: raValidate},
 	})}
 }
 
 func raClasses(ctx context.Context, sh *shell, _ []string) error {
-	for _, class := range sh.book().classes().Names(ctx) {
+	for _, class := range sh.cachedAgents().classes().Names(ctx) {
 		line := class
 		if class == "ocf" {
-			providers, err := sh.book().classes().Providers(ctx, "")
+			providers, err := sh.cachedAgents().classes().Providers(ctx, "")
 			if err == nil && len(providers) > 0 {
 				line += " / " + strings.Join(providers, " ")
 			}
@@ -41,10 +41,10 @@ func raClasses(ctx context.Context, sh *shell, _ []string) error {
 
 func raList(ctx context.Context, sh *shell, args []string) error {
 	class := args[0]
-	if known := sh.book().classes().Names(ctx); !slices.Contains(known, class) {
-		return fmt.Errorf("ra.list: class %s does not exist, there are %s", class, strings.Join(known, ", "))
+	if known := sh.cachedAgents().classes().Names(ctx); !slices.Contains(known, class) {
+		return fmt.Errorf("ra.list: class %s does not exist; the classes are %s", class, strings.Join(known, ", "))
 	}
-	found, err := sh.book().classes().Agents(ctx, class, strings.Join(args[1:], ""))
+	found, err := sh.cachedAgents().classes().Agents(ctx, class, strings.Join(args[1:], ""))
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func raList(ctx context.Context, sh *shell, args []string) error {
 }
 
 func raProviders(ctx context.Context, sh *shell, args []string) error {
-	found, err := sh.book().classes().Providers(ctx, args[0])
+	found, err := sh.cachedAgents().classes().Providers(ctx, args[0])
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,8 @@ func raProviders(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// agentNamed reads the name of an agent; a class alone may be missing.
+// agentNamed parses an agent name. If the class or the provider is omitted, it searches for one
+// that has an agent of that type.
 func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
 	parts := strings.Split(spec, ":")
 	a := lrmd.Agent{Class: parts[0], Type: parts[len(parts)-1]}
@@ -73,16 +74,16 @@ func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
 	case len(parts) == 3:
 		a.Provider = parts[1]
 	case len(parts) == 1 || parts[0] == "ocf":
-		a.Class, a.Provider = "ocf", sh.book().provider(ctx, a.Type)
+		a.Class, a.Provider = "ocf", sh.cachedAgents().provider(ctx, a.Type)
 	}
 	if len(parts) > 1 {
 		return a
 	}
-	if sh.book().about(ctx, a) != nil {
+	if sh.cachedAgents().metadataOf(ctx, a) != nil {
 		return a
 	}
 	for _, class := range []string{"stonith", "systemd", "lsb"} {
-		if other := (lrmd.Agent{Class: class, Type: a.Type}); sh.book().about(ctx, other) != nil {
+		if other := (lrmd.Agent{Class: class, Type: a.Type}); sh.cachedAgents().metadataOf(ctx, other) != nil {
 			return other
 		}
 	}
@@ -90,11 +91,12 @@ func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
 }
 
 func raInfo(ctx context.Context, sh *shell, args []string) error {
-	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":") // also: meta TYPE CLASS [PROVIDER]
+	// this also accepts the form: meta TYPE CLASS [PROVIDER]
+	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":")
 	m := daemonOptions(name)
 	if m == nil {
 		a := sh.agentNamed(ctx, name)
-		if m, name = sh.book().about(ctx, a), agentName(a); m == nil {
+		if m, name = sh.cachedAgents().metadataOf(ctx, a), agentName(a); m == nil {
 			return sh.noAgent(ctx, a)
 		}
 	}
@@ -102,8 +104,8 @@ func raInfo(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// daemonOptions returns the options that a daemon documents as if it were an agent, nil
-// for the name of none.
+// daemonOptions returns the options of the named daemon in the form of agent metadata, or nil if
+// name is not a daemon.
 func daemonOptions(name string) *metadata.Agent {
 	if name == "pacemaker-fenced" || name == "stonithd" {
 		return &metadata.Agent{Short: "Parameters of all fence devices", Parameters: asParameters(options.Of(options.OfDevice))}

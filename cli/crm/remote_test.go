@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-func TestARemoteNodeAndItsConnectionShareAName(t *testing.T) {
-	sh, out, _ := at(t)
+func TestRemoteNodeAndConnectionResourceShareAName(t *testing.T) {
+	sh, out, _ := newTestShell(t)
 	saved := filepath.Join(t.TempDir(), "saved")
 	for _, row := range [][2]string{
 		{"configure primitive far ocf:pacemaker:remote", "primitive"},
@@ -37,8 +37,8 @@ func TestARemoteNodeAndItsConnectionShareAName(t *testing.T) {
 	}
 }
 
-func TestTheAgentOfABundleMayBeInItsImageOnly(t *testing.T) {
-	sh, out, _ := at(t)
+func TestBundleAgentNeedNotExistOnTheHost(t *testing.T) {
+	sh, out, _ := newTestShell(t)
 	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
 		sh.line(t.Context(), line)
 	}

@@ -17,8 +17,8 @@ import (
 
 const (
 	reportUsage = "[-f FROM] [-t TO] [-n NODES] [-E FILE]… [-p PATTERN]… [-S] [-Q] [-M] [-d] [-u USER] [-X SSH-OPTIONS] [DEST]"
-	// recently is how far back reports and the history go unless told.
-	recently = "12H"
+	// defaultLookback is how far back reports and the history level go by default.
+	defaultLookback = "12H"
 )
 
 // makeReport runs crm_report with crmsh's options and defaults.
@@ -35,7 +35,7 @@ func makeReport(ctx context.Context, sh *shell, args []string) error {
 			args[i], args[i+1] = "--rsh", remote.Default+" "+args[i+1]
 		}
 	}
-	// Only what has a default here is looked for; crm_report judges the rest.
+	// Parse only the options that get a default here. crm_report validates the rest.
 	fs := pflag.NewFlagSet("", pflag.ContinueOnError)
 	fs.ParseErrorsAllowlist.UnknownFlags = true
 	fs.Usage = func() {}
@@ -48,7 +48,7 @@ func makeReport(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	if *from == "" {
-		args = append(args, "--from", recently)
+		args = append(args, "--from", defaultLookback)
 	}
 	if *dest == "" && fs.NArg() == 0 {
 		args = append(args, "--dest", "crm_report-"+time.Now().Format("2006-01-02-150405"))

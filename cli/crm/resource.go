@@ -19,26 +19,27 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// valueUsage is what stands behind the owner in the commands for one value.
+// valueUsage describes the arguments that follow the resource or node in the commands that show,
+// set or delete one value.
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
 	return &level{name: "resource", short: "resources: start, stop, move, clean up", commands: checked([]command{
-		{name: "status", aliases: []string{"list"}, usage: "[RESOURCE…]", short: "show resources, or where some run", run: resourceStatus},
-		{name: "show", usage: "[RESOURCE…]", short: "show resources, or the XML of one", run: resourceShow},
+		{name: "status", aliases: []string{"list"}, usage: "[RESOURCE…]", short: "list all resources, or show where the named ones run", run: resourceStatus},
+		{name: "show", usage: "[RESOURCE…]", short: "list all resources, or show the XML of the named ones", run: resourceShow},
 		{name: "start", usage: "RESOURCE…", short: "start resources", run: setMeta("target-role", "Started")},
 		{name: "stop", usage: "RESOURCE…", short: "stop resources", run: setMeta("target-role", "Stopped")},
 		{name: "restart", usage: "RESOURCE…", short: "stop resources and start them again", run: eachResource("--restart")},
-		{name: "promote", usage: "RESOURCE", short: "give a promotable clone its promoted instances", run: setMeta("target-role", "Promoted")},
-		{name: "demote", usage: "RESOURCE", short: "have only unpromoted instances of a clone", run: setMeta("target-role", "Unpromoted")},
-		{name: "manage", usage: "RESOURCE…", short: "have the cluster manage resources again", run: setMeta("is-managed", "true")},
-		{name: "unmanage", usage: "RESOURCE…", short: "have the cluster leave resources alone", run: setMeta("is-managed", "false")},
-		{name: "maintenance", usage: "RESOURCE [on|off|BOOLEAN]", short: "have the cluster neither manage nor watch a resource", run: resourceMaintenance},
-		{name: "move", aliases: []string{"migrate"}, usage: "RESOURCE [NODE] [LIFETIME] [force|--once]…", short: "move a resource, to a node or away", run: moveResource("move")},
+		{name: "promote", usage: "RESOURCE", short: "allow instances of a promotable clone to be promoted", run: setMeta("target-role", "Promoted")},
+		{name: "demote", usage: "RESOURCE", short: "demote all instances of a promotable clone", run: setMeta("target-role", "Unpromoted")},
+		{name: "manage", usage: "RESOURCE…", short: "let the cluster manage resources again", run: setMeta("is-managed", "true")},
+		{name: "unmanage", usage: "RESOURCE…", short: "stop the cluster from starting and stopping resources", run: setMeta("is-managed", "false")},
+		{name: "maintenance", usage: "RESOURCE [on|off|BOOLEAN]", short: "stop or resume managing and monitoring a resource", run: resourceMaintenance},
+		{name: "move", aliases: []string{"migrate"}, usage: "RESOURCE [NODE] [LIFETIME] [force|--once]…", short: "move a resource to a node, or away from its current node", run: moveResource("move")},
 		{name: "ban", usage: "RESOURCE [NODE] [LIFETIME] [force]", short: "keep a resource off a node", run: moveResource("ban")},
-		{name: "clear", aliases: []string{"unmigrate", "unmove", "unban"}, usage: "RESOURCE [NODE]", short: "remove what move and ban made", run: clearResource},
-		{name: "cleanup", usage: "[RESOURCE] [NODE] [force]", short: "forget failures and look again", run: cleanResource("--cleanup")},
-		{name: "refresh", aliases: []string{"reprobe"}, usage: "[RESOURCE] [NODE] [force]", short: "forget the history and look again", run: cleanResource("--refresh")},
+		{name: "clear", aliases: []string{"unmigrate", "unmove", "unban"}, usage: "RESOURCE [NODE]", short: "remove the constraints that move and ban created", run: clearResource},
+		{name: "cleanup", usage: "[RESOURCE] [NODE] [force]", short: "clear failures and probe again", run: cleanResource("--cleanup")},
+		{name: "refresh", aliases: []string{"reprobe"}, usage: "[RESOURCE] [NODE] [force]", short: "clear the operation history and probe again", run: cleanResource("--refresh")},
 		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: eachResource("--locate")},
 		{name: "why", usage: "[RESOURCE [NODE]]", short: "show why a resource is where it is, and what would change that", run: whyResource},
 		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: eachResource("-a")},
@@ -47,12 +48,12 @@ func resourceLevel() *level {
 			return sh.tool(ctx, "crm_simulate", "-sUL")
 		}},
 		{name: "failcount", usage: "RESOURCE {show NODE|delete NODE|set NODE COUNT [OPERATION [INTERVAL]]}", short: "show and change fail counts", run: failCount},
-		{name: "param", usage: "RESOURCE " + valueUsage, short: "one parameter of a resource", run: resourceValue()},
-		{name: "meta", usage: "RESOURCE " + valueUsage, short: "one meta attribute of a resource", run: resourceValue("--meta")},
-		{name: "utilization", usage: "RESOURCE " + valueUsage, short: "what a resource needs", run: resourceValue("--utilization")},
-		{name: "trace", usage: "RESOURCE [OPERATION] [INTERVAL] [FOLDER]", short: "have the agent log each line that it runs", run: traceResource},
-		{name: "untrace", usage: "RESOURCE [OPERATION [INTERVAL]]", short: "end that", run: untraceResource},
-		{name: "secret", usage: "RESOURCE {set|stash|unstash|delete|show|check} NAME [VALUE]", short: "parameters that stand in no configuration", run: resourceSecret},
+		{name: "param", usage: "RESOURCE " + valueUsage, short: "show, set or delete a parameter of a resource", run: resourceValue()},
+		{name: "meta", usage: "RESOURCE " + valueUsage, short: "show, set or delete a meta attribute of a resource", run: resourceValue("--meta")},
+		{name: "utilization", usage: "RESOURCE " + valueUsage, short: "show, set or delete the capacity that a resource needs", run: resourceValue("--utilization")},
+		{name: "trace", usage: "RESOURCE [OPERATION] [INTERVAL] [DIR]", short: "make the agent log each line that it runs", run: traceResource},
+		{name: "untrace", usage: "RESOURCE [OPERATION [INTERVAL]]", short: "stop tracing an agent", run: untraceResource},
+		{name: "secret", usage: "RESOURCE {set|stash|unstash|delete|show|check} NAME [VALUE]", short: "manage parameters that are stored outside the configuration", run: resourceSecret},
 	})}
 }
 
@@ -70,10 +71,11 @@ func resourceShow(ctx context.Context, sh *shell, args []string) error {
 	return eachResource("--query-xml")(ctx, sh, args)
 }
 
-// eachResource makes a command that does the same with each resource named.
+// eachResource returns a handler that runs crm_resource with the given arguments for each named
+// resource.
 func eachResource(tail ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		ids, err := sh.untagged(ctx, args)
+		ids, err := sh.expandTags(ctx, args)
 		if err != nil {
 			return err
 		}
@@ -86,9 +88,9 @@ func eachResource(tail ...string) handler {
 	}
 }
 
-// untagged replaces tags by the resources that they name. The name of an instance, such as
-// db:0, passes as it is.
-func (sh *shell) untagged(ctx context.Context, ids []string) ([]string, error) {
+// expandTags replaces each tag in ids with the resources that it refers to. Instance names such as
+// db:0 are returned unchanged.
+func (sh *shell) expandTags(ctx context.Context, ids []string) ([]string, error) {
 	c, err := sh.cluster(ctx, true)
 	if err != nil {
 		return nil, err
@@ -110,7 +112,7 @@ func (sh *shell) untagged(ctx context.Context, ids []string) ([]string, error) {
 	return out, nil
 }
 
-// setMeta makes a command that sets a meta attribute of resources, all in one change.
+// setMeta returns a handler that sets a meta attribute on several resources in one change.
 func setMeta(name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		if err := sh.writeMeta(ctx, args, name, val); err != nil {
@@ -126,13 +128,13 @@ func setMeta(name, val string) handler {
 func (sh *shell) writeMeta(ctx context.Context, ids []string, name, val string) error {
 	overrule := func(id, has string) bool {
 		how := sh.prefs.Get("manage-children")
-		return how == "always" || how == "ask" && (!sh.interactive || sh.confirm("%s has %s=%s of its own. Remove that", id, name, has))
+		return how == "always" || how == "ask" && (!sh.interactive || sh.confirm("%s has its own setting %s=%s. Remove it", id, name, has))
 	}
 	return sh.amend(ctx, func(conf *config.Config) error {
 		found, err := conf.Resources(ids)
 		for _, e := range found {
 			if above := e.Parent(); above.Tag == "clone" || above.Tag == "master" {
-				e = above // a clone and what it holds are one to people
+				e = above // users think of a clone and its child as one resource
 			}
 			if (val == "Promoted" || val == "Unpromoted") && !promotable(conf.Base(), document.ID(e)) {
 				return atWord(document.ID(e), "%s is not a promotable resource", document.ID(e))
@@ -196,8 +198,8 @@ func whyResource(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// stuckMember returns the member at which a group that runs in part ends, as that is what
-// people ask about. For any other resource it returns the id.
+// stuckMember returns the first stopped member of a partly running group, because that is the
+// member that the user wants explained. For any other resource it returns id.
 func stuckMember(c *status.Cluster, id string) string {
 	if r := c.FindResource(id, status.MatchExact); r != nil && r.Variant == status.Group {
 		if i := slices.IndexFunc(r.Children, func(m *status.Resource) bool { return len(m.ActiveOn) == 0 }); i > 0 {
@@ -253,10 +255,10 @@ func primitiveNamed(c *status.Cluster, id string) (*status.Resource, error) {
 	if _, err := config.View(c.Root).Resources([]string{id}); err != nil {
 		return nil, err
 	}
-	return nil, atWord(id, "%s is not a primitive; name one that it holds", id)
+	return nil, atWord(id, "%s is not a primitive; specify one of its primitives", id)
 }
 
-// resourceValue makes a command for one value of a resource.
+// resourceValue returns a handler that shows, sets or deletes one value of a resource.
 func resourceValue(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		call := append([]string{"-r", args[0]}, flags...)
@@ -278,7 +280,8 @@ func resourceSecret(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
 }
 
-// running returns those of some objects that are or hold a primitive that is active in a document.
+// running returns the IDs among ids that are, or contain, a primitive that is active according to
+// root.
 func running(root *etree.Element, conf *config.Config, ids []string) []string {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now(), Sanitized: true})
 	if err != nil {

@@ -27,47 +27,47 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// reachTime is added to the timeout of an action for reaching another node.
-const reachTime = 15 * time.Second
+// sshAllowance is added to an action's timeout to allow for connecting to another node.
+const sshAllowance = 15 * time.Second
 
-// A bench runs the agents of resources past the cluster, with the parameters of a document
-// that need not be committed.
-type bench struct {
+// An agentRunner runs resource agents directly, bypassing the cluster. It takes their parameters
+// from a document that need not be committed.
+type agentRunner struct {
 	sh      *shell
 	root    *etree.Element
 	cluster *status.Cluster
 	here    string // this node
 }
 
-func (sh *shell) newBench(ctx context.Context, root *etree.Element) (*bench, error) {
+func (sh *shell) newAgentRunner(ctx context.Context, root *etree.Element) (*agentRunner, error) {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now()})
 	if err != nil {
 		return nil, err
 	}
 	here, err := sh.localNode(ctx)
-	if err != nil { // agents can be tried before the cluster runs
+	if err != nil { // agents can be tested before the cluster is started
 		here, err = os.Hostname()
 	}
-	return &bench{sh, root, c, here}, err
+	return &agentRunner{sh, root, c, here}, err
 }
 
-// run carries out one action and returns the agent's exit code and what was said.
-func (b *bench) run(ctx context.Context, node, id, action string) (code int, said string) {
-	timeout := usualTimeout
+// run runs one action and returns the agent's exit code and output.
+func (b *agentRunner) run(ctx context.Context, node, id, action string) (code int, output string) {
+	timeout := defaultTimeout
 	if found := b.cluster.Named(id); len(found) > 0 {
 		meta := b.cluster.OpMeta(found[0], nil, action, 0, found[0].Operation(action, 0, false))
 		if ms, ok := value.Int(meta["timeout"]); ok && ms > 0 {
 			timeout = time.Duration(ms) * time.Millisecond
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout+reachTime)
+	ctx, cancel := context.WithTimeout(ctx, timeout+sshAllowance)
 	defer cancel()
 	verb := cmp.Or(map[string]string{"monitor": "--force-check", "validate-all": "--validate"}[action], "--force-"+action)
 	args := []string{"-r", id, verb, "-V", "--timeout", seconds(timeout)}
 	if node == b.here {
 		return b.runHere(ctx, args)
 	}
-	// The document goes by standard input, so that no parameter shows in a list of processes.
+	// Send the document on standard input, so that no parameter appears in the process list.
 	var out strings.Builder
 	err := remote.Shell{}.Run(ctx, node, bytes.NewReader(document.Compact(b.root)), &out,
 		append([]string{"sh", "-c", `cat | CIB_file=/dev/stdin crm_resource "$@"`, "sh"}, args...)...)
@@ -81,28 +81,29 @@ func (b *bench) run(ctx context.Context, node, id, action string) (code int, sai
 	return code, out.String() + err.Error() + "\n"
 }
 
-func (b *bench) runHere(ctx context.Context, args []string) (code int, said string) {
-	file, err := temporary("crm-*.xml", string(document.Compact(b.root)))
+func (b *agentRunner) runHere(ctx context.Context, args []string) (code int, output string) {
+	file, err := writeTemp("crm-*.xml", string(document.Compact(b.root)))
 	if err != nil {
 		return int(exit.Error), err.Error()
 	}
 	defer func() { _ = os.Remove(file) }()
 	onFile := &shell{io: cibsource.Real(b.sh.io), find: b.sh.find}
 	onFile.environment("CIB_file", file)
-	said, err = onFile.silently(ctx, "crm_resource", args...)
-	return int(exit.Of(err)), said
+	output, err = onFile.silently(ctx, "crm_resource", args...)
+	return int(exit.Of(err)), output
 }
 
-// expect runs an action and complains of any other exit code than the wanted one.
-func (b *bench) expect(ctx context.Context, node, id, action string, want agents.ExitCode) error {
-	if code, said := b.run(ctx, node, id, action); code != int(want) {
-		return fmt.Errorf("%s of %s on %s: exit code %d instead of %d (%s)\n%s", action, id, node, code, int(want), want, strings.TrimSpace(said))
+// expect runs an action and returns an error unless it exits with the wanted code.
+func (b *agentRunner) expect(ctx context.Context, node, id, action string, want agents.ExitCode) error {
+	if code, output := b.run(ctx, node, id, action); code != int(want) {
+		return fmt.Errorf("%s of %s on %s: exit code %d instead of %d (%s)\n%s", action, id, node, code, int(want), want, strings.TrimSpace(output))
 	}
 	return nil
 }
 
-// try starts and monitors primitives in their order, and stops them in reverse whatever happens.
-func (b *bench) try(ctx context.Context, node string, ids []string) error {
+// try starts and monitors the primitives in order. It then stops them in reverse order, even after
+// a failure.
+func (b *agentRunner) try(ctx context.Context, node string, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -116,7 +117,7 @@ func (b *bench) try(ctx context.Context, node string, ids []string) error {
 	return errors.Join(err, b.expect(context.WithoutCancel(ctx), node, ids[0], "stop", agents.OK))
 }
 
-// primitivesOf returns the ids of the primitives that resources are or hold.
+// primitivesOf returns the IDs of all primitives in the given resources.
 func primitivesOf(conf *config.Config, ids []string) ([]string, error) {
 	resources, err := conf.Resources(ids)
 	var out []string
@@ -128,10 +129,10 @@ func primitivesOf(conf *config.Config, ids []string) ([]string, error) {
 	return out, err
 }
 
-// rsctest tries resources on one node after the other. It ends at the first failure: after
-// one, nobody knows that they are stopped.
+// rsctest tests resources on one node after another. It stops at the first failure, because the
+// resources might then still be running on that node.
 func rsctest(ctx context.Context, sh *shell, args []string) error {
-	b, err := sh.newBench(ctx, sh.session.conf.Root())
+	b, err := sh.newAgentRunner(ctx, sh.session.conf.Root())
 	if err != nil {
 		return err
 	}
@@ -148,8 +149,8 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	if len(ids) == 0 || len(nodes) == 0 {
 		return errors.New("configure.rsctest: expected a resource, and a configuration with nodes")
 	}
-	if err := b.unused(ctx, ids, nodes); err != nil {
-		return fmt.Errorf("configure.rsctest: nothing is started: %w", err)
+	if err := b.ensureStopped(ctx, ids, nodes); err != nil {
+		return fmt.Errorf("configure.rsctest: nothing was started: %w", err)
 	}
 	for _, node := range nodes {
 		sh.io.Printf("testing on %s: %s\n", node, strings.Join(ids, " "))
@@ -160,9 +161,9 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// unused makes sure that primitives run on none of the nodes, and that the real cluster
-// neither runs nor is about to start them.
-func (b *bench) unused(ctx context.Context, ids, nodes []string) error {
+// ensureStopped checks that the primitives are not running on any of the nodes, and that the live
+// cluster is neither running them nor about to start them.
+func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) error {
 	c, err := (&shell{io: cibsource.Real(b.sh.io)}).cluster(ctx, true)
 	if err != nil {
 		return err
@@ -171,7 +172,7 @@ func (b *bench) unused(ctx context.Context, ids, nodes []string) error {
 		if slices.ContainsFunc(c.Named(id), func(r *status.Resource) bool {
 			return len(r.ActiveOn) > 0 || !r.Disabled() && !r.Is(status.Removed)
 		}) {
-			return fmt.Errorf("the cluster runs %s, or may start it; resource stop %[1]s first", id)
+			return fmt.Errorf("the cluster is running %s or may start it; run 'resource stop %[1]s' first", id)
 		}
 		for _, node := range nodes {
 			if err := b.expect(ctx, node, id, "monitor", agents.NotRunning); err != nil {
@@ -187,7 +188,7 @@ func validateAll(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	b, err := sh.newBench(ctx, sh.session.conf.Root())
+	b, err := sh.newAgentRunner(ctx, sh.session.conf.Root())
 	if err != nil {
 		return err
 	}

@@ -71,7 +71,7 @@ func schemaCommand(ctx context.Context, sh *shell, args []string) error {
 	changed := document.Clone(conf.Root())
 	document.Set(changed, "validate-with", args[0])
 	if faults := schema.Validate(changed, nil); len(faults) > 0 {
-		return fmt.Errorf("the configuration does not fit %s: %s", args[0], faults[0])
+		return fmt.Errorf("the configuration is not valid under schema %s: %s", args[0], faults[0])
 	}
 	if err := sh.send(ctx, cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib validate-with=%q/>`, args[0]))}); err != nil {
 		return err
@@ -87,12 +87,12 @@ func upgrade(ctx context.Context, sh *shell, args []string) error {
 	now := document.Get(sh.session.conf.Root(), "validate-with")
 	if !force {
 		if schema.Older(now) {
-			sh.info("the configuration has schema %s; upgrade force brings it to %s", now, schema.Latest())
+			sh.info("the configuration uses schema %s; run 'upgrade force' to upgrade it to %s", now, schema.Latest())
 		}
 		return nil
 	}
 	if sh.session.conf.Changed() {
-		return errors.New("configure.upgrade: there are changes that are not committed")
+		return errors.New("configure.upgrade: there are uncommitted changes")
 	}
 	if !schema.Older(now) {
 		return nil

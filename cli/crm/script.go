@@ -17,7 +17,7 @@ import (
 )
 
 func scriptLevel() *level {
-	return &level{name: "script", short: "configure a usual service in one command", commands: []command{
+	return &level{name: "script", short: "configure a common service with one command", commands: []command{
 		{name: "list", usage: "[names]", short: "list the services", run: listRecipes},
 		{name: "show", aliases: []string{"describe"}, usage: "SERVICE", short: "show what a service needs, and its parameters", run: showRecipe},
 		{name: "verify", usage: "SERVICE NAME=VALUE…", short: "check the parameters and show the configuration", run: func(ctx context.Context, sh *shell, args []string) error {
@@ -40,7 +40,7 @@ func listRecipes(_ context.Context, sh *shell, args []string) error {
 
 func showRecipe(_ context.Context, sh *shell, args []string) error {
 	if len(args) != 1 {
-		return errors.New("script.show: expected a service; script list names them")
+		return errors.New("script.show: expected a service; use 'script list' to list them")
 	}
 	r, err := recipe.Find(args[0])
 	if err != nil {
@@ -66,11 +66,11 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 		if v, ok := strings.CutPrefix(a, "dry_run="); !ok {
 			rest = append(rest, a)
 		} else if dry, ok = value.Bool(v); !ok {
-			return fmt.Errorf("script: dry_run is yes or no, not %q", v)
+			return fmt.Errorf("script: dry_run must be yes or no, not %q", v)
 		}
 	}
 	if len(rest) == 0 {
-		return errors.New("script: expected a service; script list names them")
+		return errors.New("script: expected a service; use 'script list' to list them")
 	}
 	text, err := recipe.Render(rest[0], rest[1:])
 	if err != nil {
@@ -83,8 +83,8 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 	return sh.addService(ctx, text, sh.force)
 }
 
-// addService adds objects to the configuration and commits them; within the configure
-// level they stay pending.
+// addService adds objects to the configuration and commits them. Inside the configure level it
+// leaves them pending instead.
 func (sh *shell) addService(ctx context.Context, text string, overwrite bool) error {
 	if sh.session != nil {
 		return addObjects(sh.session.conf, text, overwrite)
@@ -100,7 +100,8 @@ func (sh *shell) addService(ctx context.Context, text string, overwrite bool) er
 	return sh.back(ctx, depth, err)
 }
 
-// addObjects changes objects that exist only if it may overwrite them.
+// addObjects adds the objects defined in text. It refuses to change an existing object unless
+// overwrite is true.
 func addObjects(conf *config.Config, text string, overwrite bool) error {
 	list, err := conf.ReadText(strings.NewReader(text))
 	if err != nil {
@@ -114,7 +115,8 @@ func addObjects(conf *config.Config, text string, overwrite bool) error {
 	}
 	for _, o := range list {
 		if old := shown(o.ID); old != "" && !overwrite && old != conf.Text([]grammar.Object{o}, grammar.Style{}) {
-			return fmt.Errorf("%s exists with other settings: choose another id, or replace it with crm -F", o.ID)
+			return fmt.Errorf("%s already exists with different settings; choose another ID, or use 'crm -F' to "+
+				"replace it", o.ID)
 		}
 	}
 	return conf.Update(list)

@@ -36,8 +36,8 @@ const twoNodes = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" n
 <node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"/>
 <node_state id="2" uname="beta" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-// A desk is a shell with the real tools, a CIB in a file and the agent ocf:test:svc.
-type desk struct {
+// A fixture is a shell with the real tools, a CIB in a file and the agent ocf:test:svc.
+type fixture struct {
 	t     *testing.T
 	io    *cli.IO
 	sh    *shell
@@ -45,11 +45,11 @@ type desk struct {
 	agent string
 }
 
-func newDesk(t *testing.T) *desk {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	dir := t.TempDir()
 	env := map[string]string{"CIB_file": filepath.Join(dir, "cib.xml"), "CIB_shadow_dir": dir, "HOME": dir}
-	d := &desk{t: t}
+	d := &fixture{t: t}
 	d.io = &cli.IO{Stdin: strings.NewReader(""), Stdout: &d.out, Stderr: &d.out, Tool: "crm", Env: func(name string) string { return env[name] }}
 	d.io.Paths.Root = dir
 	d.agent = filepath.Join(dir, "usr/lib/ocf/resource.d/test/svc")
@@ -63,15 +63,15 @@ func newDesk(t *testing.T) *desk {
 	return d
 }
 
-func (d *desk) must(err error) {
+func (d *fixture) must(err error) {
 	d.t.Helper()
 	if err != nil {
 		d.t.Fatal(err)
 	}
 }
 
-// typeIn types lines at the prompt; a question takes the next one for its answer.
-func (d *desk) typeIn(lines ...string) {
+// typeIn types lines at the prompt. If a command asks a question, the next line is the answer.
+func (d *fixture) typeIn(lines ...string) {
 	d.sh.ask = func(prompt string) string {
 		line := argument(lines, 0)
 		lines = lines[min(1, len(lines)):]
@@ -84,8 +84,8 @@ func (d *desk) typeIn(lines ...string) {
 	}
 }
 
-// crm runs another shell to its end.
-func (d *desk) crm(input string, args ...string) {
+// crm runs a second shell until it exits.
+func (d *fixture) crm(input string, args ...string) {
 	other := as(d.io, "crm")
 	other.Stdin = strings.NewReader(input)
 	if code := run(d.t.Context(), other, Options{Find: d.sh.find}, args); code != 0 {
@@ -93,8 +93,8 @@ func (d *desk) crm(input string, args ...string) {
 	}
 }
 
-// settle does on paper what the cluster would.
-func (d *desk) settle() {
+// settle simulates the actions that the cluster would run.
+func (d *fixture) settle() {
 	root, err := readDocument(d.io.Env("CIB_file"))
 	d.must(err)
 	r, err := sim.Simulate(root, sim.Options{Now: time.Now(), Simulate: true})
@@ -110,10 +110,11 @@ func (d *desk) settle() {
 //	call    command lines, each of another shell
 //	tab     lines that end with | where Tab is pressed
 //
-// With grep=PATTERN only such lines of the output count. DIR is a scratch folder.
+// With grep=PATTERN, only the matching lines of the output are compared. DIR stands for a temporary
+// directory.
 func TestSessions(t *testing.T) {
 	datadriven.Walk(t, "testdata/sessions", func(t *testing.T, path string) {
-		d := newDesk(t)
+		d := newFixture(t)
 		datadriven.RunTest(t, path, func(t *testing.T, data *datadriven.TestData) string {
 			d.out.Reset()
 			d.step(data.Cmd, strings.ReplaceAll(data.Input, "DIR", d.io.Paths.Root))
@@ -125,7 +126,7 @@ func TestSessions(t *testing.T) {
 	})
 }
 
-func (d *desk) step(verb, input string) {
+func (d *fixture) step(verb, input string) {
 	switch lines := strings.Split(input, "\n"); verb {
 	case "given":
 		if d.crm(input, "configure"); !strings.Contains(d.out.String(), "ERROR") {
@@ -151,7 +152,7 @@ func (d *desk) step(verb, input string) {
 }
 
 func TestRsctestStopsWhatItStartedInReverse(t *testing.T) {
-	d := newDesk(t)
+	d := newFixture(t)
 	here, err := os.Hostname()
 	d.must(err)
 	d.typeIn("configure", "node 9: "+here, "primitive a ocf:test:svc port=1", "primitive b ocf:test:svc port=2 fails=start", "group g a b", "rsctest g "+here)
@@ -165,8 +166,8 @@ func TestRsctestStopsWhatItStartedInReverse(t *testing.T) {
 	}
 }
 
-func TestAChangeDuringTheQuestionIsNotOverwritten(t *testing.T) {
-	d := newDesk(t)
+func TestChangeMadeDuringConfirmationPromptIsNotOverwritten(t *testing.T) {
+	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.typeIn("configure", "set a.port 2")
 	d.sh.ask = func(string) string {
@@ -178,13 +179,13 @@ func TestAChangeDuringTheQuestionIsNotOverwritten(t *testing.T) {
 	}
 }
 
-func TestATrialOutlastsOtherCommitsAndIsNoObject(t *testing.T) {
-	d := newDesk(t)
+func TestUnconfirmedCommitSurvivesLaterCommitsAndStaysHidden(t *testing.T) {
+	d := newFixture(t)
 	d.typeIn("configure", "primitive tried ocf:test:svc port=1")
 	d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))
 	d.crm("primitive later ocf:test:svc port=2\nrole watcher read cib\ncommit replace\nshow", "configure")
 	d.crm("undo", "configure")
-	now, err := d.sh.present(t.Context())
+	now, err := d.sh.loadCIB(t.Context())
 	d.must(err)
 	if ids := resourceIDs(now); !slices.Equal(ids, []string{"later"}) || trial.Without(now) != now || strings.Contains(d.out.String(), trial.SetID) {
 		t.Errorf("%v\n%s", ids, &d.out)
@@ -197,15 +198,15 @@ func TestLoadFromAURL(t *testing.T) {
 	server := httptest.NewServer(mux)
 	defer server.Close()
 	for page, want := range map[string]string{"/site": "INFO: changed: a", "/none": "404 Not Found"} {
-		d := newDesk(t)
+		d := newFixture(t)
 		if d.crm("load update "+server.URL+page, "configure"); !strings.Contains(d.out.String(), want) {
 			t.Errorf("%s: %s", page, &d.out)
 		}
 	}
 }
 
-func TestHelpIsTrue(t *testing.T) {
-	sh := newDesk(t).sh
+func TestHelpPagesAreReachableAndTheirExamplesParse(t *testing.T) {
+	sh := newFixture(t).sh
 	for _, p := range helpPages() {
 		if text, err := sh.helpFor(strings.Split(p.name, ".")); err != nil || !strings.Contains(text, p.text) {
 			t.Errorf("%s cannot be reached: %v", p.name, err)
@@ -220,9 +221,10 @@ func TestHelpIsTrue(t *testing.T) {
 	}
 }
 
-// Commands count on their usage lines, so each is run with whatever its line lets through.
-func TestNoArgumentsMakeACommandPanic(t *testing.T) {
-	d := newDesk(t)
+// Handlers assume that their arguments match their usage lines, so this test runs each handler with
+// random arguments that the usage line accepts.
+func TestCommandsDoNotPanicOnAnyArguments(t *testing.T) {
+	d := newFixture(t)
 	t.Chdir(t.TempDir())
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.sh.find = func(string) (cli.Tool, bool) { return cli.Tool{}, false }

@@ -22,22 +22,23 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A handler carries out a command with its arguments.
+// A handler runs a command with its arguments.
 type handler = func(ctx context.Context, sh *shell, args []string) error
 
-// A command is one thing that the shell can do at a level, or a level below it.
+// A command is an entry in a level: either an action or a sublevel.
 type command struct {
 	name    string
 	aliases []string
-	usage   string // what stands behind the name, as package synopsis reads it
-	short   string // one line for people
-	checked bool   // only arguments that fit usage reach run
+	usage   string // the syntax of the arguments, in the notation of package synopsis
+	short   string // a one-line description for the help
+	checked bool   // whether the arguments are validated against usage before run is called
 	run     handler
-	// level makes the level that the command leads to, instead of run.
+	// level creates the sublevel that the command enters. It is set instead of run.
 	level func() *level
 }
 
-// A level is a set of commands. Entering one may begin something that leaving it ends.
+// A level is a set of commands. The optional hooks enter and leave run when the level is entered
+// and left.
 type level struct {
 	name     string
 	short    string
@@ -46,26 +47,26 @@ type level struct {
 	leave    func(*shell, context.Context) error
 }
 
-// A shell carries out commands.
+// A shell holds the state of one run of crm.
 type shell struct {
 	io          *cli.IO
 	find        func(name string) (cli.Tool, bool)
-	levels      []*level // where it is, from the top
-	force, deny bool     // all questions are answered with yes, or no
+	levels      []*level // the stack of entered levels, starting with the top level
+	force, deny bool     // answer every question with yes (force) or with no (deny)
 	wait        bool
-	interactive bool // somebody types at the prompt
-	single      bool // the command is that of the command line
+	interactive bool // a user is typing at the prompt
+	single      bool // the command was given on the command line
 	quit        bool
 	failed      bool
-	ask         func(question string) string // nil where nobody answers
-	session     *session                     // of the configure level, nil outside
+	ask         func(question string) string // nil if there is no user to answer
+	session     *session                     // the configure level's session; nil outside that level
 
 	prefs   prefs.Values     // the options in effect
-	chosen  prefs.Values     // those to save: not the machine's, nor the command line's
-	agents  *agentBook       // nil until one is asked for
-	undos   []*config.Config // the ways back of the commits to the CIB in use, oldest first
-	whatIf  *whatIf          // of the cibstatus level, nil until it is used
-	scratch string           // the file of a shadow copy that ends with the shell
+	chosen  prefs.Values     // the options to save, which exclude system-wide and command-line ones
+	agents  *agentCache      // nil until first used
+	undos   []*config.Config // the inverse of each commit to the CIB in use, oldest first
+	whatIf  *whatIf          // the cibstatus level's simulated status; nil until first used
+	scratch string           // the path of a temporary shadow copy to delete on exit
 }
 
 func (sh *shell) here() *level { return sh.levels[len(sh.levels)-1] }
@@ -78,20 +79,20 @@ func (sh *shell) warn(format string, args ...any) {
 	tagLines(sh.io.Stdout, "WARNING", fmt.Sprintf(format, args...))
 }
 
-// tagLines begins every line with a tag, so that scripts can filter them.
+// tagLines writes text with a tag at the start of every line, so that scripts can filter the lines.
 func tagLines(w io.Writer, tag, text string) {
 	for line := range strings.Lines(text) {
 		fmt.Fprintf(w, "%s: %s\n", tag, strings.TrimRight(line, "\n"))
 	}
 }
 
-// complain prints an error, and remembers that there was one.
-func (sh *shell) complain(err error) {
+// printError prints an error and marks the run as failed.
+func (sh *shell) printError(err error) {
 	sh.failed = true
 	tagLines(sh.io.Stderr, "ERROR", err.Error())
 }
 
-// confirm asks a question. Nobody to answer it means no.
+// confirm asks a yes-or-no question. If there is no user to ask, the answer is no.
 func (sh *shell) confirm(format string, args ...any) bool {
 	question := fmt.Sprintf(format, args...)
 	switch {
@@ -104,10 +105,10 @@ func (sh *shell) confirm(format string, args ...any) bool {
 	return strings.HasPrefix(strings.ToLower(sh.ask(question+" (y/n)? ")), "y")
 }
 
-// do carries out the words of one command at the present level. Levels in front of it are
-// entered and left again.
+// do runs one command at the current level. Any levels named before the command are entered first
+// and left afterwards.
 func (sh *shell) do(ctx context.Context, list []string) error {
-	if topic, ok := sh.asksForHelp(list); ok { // it needs no cluster, so no level is entered
+	if topic, ok := sh.asksForHelp(list); ok { // entering a level may need the cluster, but help must work without one
 		return help(ctx, sh, topic)
 	}
 	depth := len(sh.levels)
@@ -119,8 +120,8 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 		list = list[1:]
 		if c.level == nil {
 			before := len(sh.levels)
-			err := sh.carryOut(ctx, c, list)
-			if len(sh.levels) != before { // it went elsewhere itself
+			err := sh.runCommand(ctx, c, list)
+			if len(sh.levels) != before { // the command changed the level itself
 				return err
 			}
 			return sh.back(ctx, depth, err)
@@ -134,7 +135,7 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 	}
 }
 
-func (sh *shell) carryOut(ctx context.Context, c *command, args []string) (err error) {
+func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err error) {
 	if c.checked {
 		if args, err = sh.checkArguments(c, args); err != nil {
 			return err
@@ -153,11 +154,11 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 	return nil
 }
 
-// errStay has the shell stay at its level, where something is not finished.
+// errStay keeps the shell in its current level because the user has unfinished work there.
 var errStay = errors.New("")
 
-// back leaves levels until only depth are left. After an error nothing is kept of what a
-// level holds back, but who sits at a terminal stays with it.
+// back leaves levels until depth levels remain. If err is not nil, their pending changes are
+// discarded. If leaving a level fails in an interactive session, the shell stays in that level.
 func (sh *shell) back(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
 		l := sh.here()
@@ -174,8 +175,8 @@ func (sh *shell) back(ctx context.Context, depth int, err error) error {
 	return err
 }
 
-// resolve finds a command by its name, a part that no other one begins with, or letters
-// that only it has in this order.
+// resolve finds a command by its name or alias, by a unique prefix, or by a unique subsequence of
+// its letters.
 func (sh *shell) resolve(word string) (*command, error) {
 	here := sh.here()
 	commands := slices.Concat(here.commands, everywhere())
@@ -187,7 +188,7 @@ func (sh *shell) resolve(word string) (*command, error) {
 			return &commands[i], nil
 		}
 	}
-	for _, fits := range []func(name, word string) bool{strings.HasPrefix, lettersOf} {
+	for _, fits := range []func(name, word string) bool{strings.HasPrefix, isAbbreviation} {
 		var found []int
 		for i, c := range commands {
 			if word != "" && fits(c.name, strings.ToLower(word)) {
@@ -215,9 +216,8 @@ func (sh *shell) resolve(word string) (*command, error) {
 	return nil, atWord(word, "%s: No such command%s", sh.qualified(word), hint)
 }
 
-// lettersOf reports whether a name has the letters of a word in their order, beginning with
-// the first.
-func lettersOf(name, word string) bool {
+// isAbbreviation reports whether word is a subsequence of name that starts with the same letter.
+func isAbbreviation(name, word string) bool {
 	if name[0] != word[0] {
 		return false
 	}
@@ -231,32 +231,33 @@ func lettersOf(name, word string) bool {
 	return true
 }
 
-// line carries out a line of text.
+// line parses and runs one line of input.
 func (sh *shell) line(ctx context.Context, text string) {
 	if len(sh.levels) == 1 {
-		text = strings.TrimPrefix(text, "crm ") // as it is pasted from a tutorial
+		text = strings.TrimPrefix(text, "crm ") // accept commands pasted from a tutorial
 	}
 	list, err := grammar.Split(text)
 	switch {
 	case err != nil:
-		sh.complain(fmt.Errorf("syntax: %w", err))
+		sh.printError(fmt.Errorf("syntax: %w", err))
 	case len(list) > 0:
 		sh.report(marked(sh.do(ctx, list), list))
 	}
 }
 
-// report prints what went wrong. A tool that was called has said so itself.
+// report prints an error and marks the run as failed. An error without text comes from a tool that
+// has already printed its own message.
 func (sh *shell) report(err error) {
 	if err == nil {
 		return
 	}
 	sh.failed = sh.failed || !errors.Is(err, errStay)
 	if err.Error() != "" {
-		sh.complain(err)
+		sh.printError(err)
 	}
 }
 
-// tool runs another tool on behalf of the shell. What it has to say it says itself.
+// tool runs another tool in-process. The tool prints its own output and errors.
 func (sh *shell) tool(ctx context.Context, name string, args ...string) error {
 	t, ok := sh.find(name)
 	if !ok {
@@ -271,7 +272,7 @@ func (sh *shell) tool(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
-// toolAndWait runs a tool that changes the cluster.
+// toolAndWait runs a tool that changes the cluster, and then waits if the wait option is set.
 func (sh *shell) toolAndWait(ctx context.Context, name string, args ...string) error {
 	if err := sh.tool(ctx, name, args...); err != nil {
 		return err
@@ -279,17 +280,17 @@ func (sh *shell) toolAndWait(ctx context.Context, name string, args ...string) e
 	return sh.await(ctx)
 }
 
-// silently runs a tool and returns what it says instead of printing it.
+// silently runs a tool and returns its output instead of printing it.
 func (sh *shell) silently(ctx context.Context, name string, args ...string) (string, error) {
-	var said strings.Builder
+	var output strings.Builder
 	quiet := &shell{io: as(sh.io, name), find: sh.find}
-	quiet.io.Stdout, quiet.io.Stderr = &said, &said
+	quiet.io.Stdout, quiet.io.Stderr = &output, &output
 	err := quiet.tool(ctx, name, args...)
-	return said.String(), err
+	return output.String(), err
 }
 
-// present reads the CIB in use.
-func (sh *shell) present(ctx context.Context) (*etree.Element, error) {
+// loadCIB reads the CIB in use.
+func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
 	root, err := cibsource.Load(ctx, as(sh.io, "crm"))
 	if err != nil {
 		return nil, cibsource.Failed("cannot read the configuration", err)
@@ -297,7 +298,7 @@ func (sh *shell) present(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// as returns the IO under which another tool runs on behalf of crm.
+// as returns a copy of io for running the named tool.
 func as(io *cli.IO, tool string) *cli.IO {
 	other := *io
 	other.Tool = tool

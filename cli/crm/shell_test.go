@@ -21,8 +21,9 @@ const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" 
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources><constraints/>
 </configuration><status/></cib>`
 
-// at is a shell on a file of its own. What it has other tools do is in calls.
-func at(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
+// newTestShell returns a shell whose CIB is a temporary file. The shell records its calls to other
+// tools in calls.
+func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "cib.xml")
 	if err := os.WriteFile(file, []byte(document1), 0o600); err != nil {
@@ -41,11 +42,11 @@ func at(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
 	return &shell{io: io, find: find, levels: []*level{top()}}, out, calls
 }
 
-func TestWhoLeavesWithChangesDecides(t *testing.T) {
+func TestLeavingConfigureAsksAboutPendingChanges(t *testing.T) {
 	for answer, want := range map[string]struct{ left, kept bool }{
 		"c": {true, true}, "d": {true, false}, "": {false, false}, "what?": {false, false},
 	} {
-		sh, out, _ := at(t)
+		sh, out, _ := newTestShell(t)
 		sh.interactive = true
 		sh.ask = func(string) string { return answer }
 		for _, line := range []string{"configure", "property no-quorum-policy=stop", "up"} {
@@ -63,7 +64,7 @@ func TestWhoLeavesWithChangesDecides(t *testing.T) {
 }
 
 func TestCompletion(t *testing.T) {
-	sh, _, _ := at(t)
+	sh, _, _ := newTestShell(t)
 	for line, want := range map[string]string{
 		"conf":                                "configure",
 		"configure prim":                      "primitive",
@@ -86,7 +87,7 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-func TestCommandsOfOtherTools(t *testing.T) {
+func TestCommandsRunTheEquivalentTools(t *testing.T) {
 	for line, want := range map[string]string{
 		"resource move web alpha PT5M":      "crm_resource -Q -r web --move -N alpha --lifetime PT5M",
 		"resource failcount web show alpha": "crm_failcount -r web -N alpha --query",
@@ -99,7 +100,7 @@ func TestCommandsOfOtherTools(t *testing.T) {
 		"report -f 10:00 /tmp/out":          "crm_report -f 10:00 /tmp/out",
 		"rsc why web alpha":                 "crm_resource -r web --explain -N alpha",
 	} {
-		sh, out, calls := at(t)
+		sh, out, calls := newTestShell(t)
 		sh.line(t.Context(), line)
 		if sh.failed || len(*calls) != 1 || (*calls)[0] != want {
 			t.Errorf("%s: %q, want %s\n%s", line, *calls, want, out)
@@ -112,8 +113,8 @@ const active = `<status><node_state id="1" uname="alpha" in_ccm="true" crmd="onl
 <lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="web_last_0" operation="start" operation_key="web_start_0" interval="0"
 transition-key="1:1:0:a" transition-magic="0:0;1:1:0:a" call-id="2" rc-code="0" op-status="0"/></lrm_resource></lrm_resources></lrm></node_state></status>`
 
-func TestCommitTellsWhatItStops(t *testing.T) {
-	sh, out, _ := at(t)
+func TestCommitListsTheResourcesItStops(t *testing.T) {
+	sh, out, _ := newTestShell(t)
 	file := sh.io.Env("CIB_file")
 	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", active, 1)), 0o600); err != nil {
 		t.Fatal(err)
@@ -143,7 +144,7 @@ func TestCommitTellsWhatItStops(t *testing.T) {
 	}
 }
 
-func TestRefusalsNameTheObjectAndWhatWasMeant(t *testing.T) {
+func TestErrorsNameTheObjectAndSuggestACorrection(t *testing.T) {
 	for line, want := range map[string]string{
 		"configure order first Mandatory: web wep":             "first refers to missing object wep; did you mean web?",
 		"configure location l web most: alpha":                 "most is no score",
@@ -154,7 +155,7 @@ func TestRefusalsNameTheObjectAndWhatWasMeant(t *testing.T) {
 		"node standby alpa":                                    "node alpa is not known to the cluster; did you mean alpha?",
 		"configuer show":                                       "configuer: No such command; did you mean configure?",
 	} {
-		sh, out, _ := at(t)
+		sh, out, _ := newTestShell(t)
 		sh.line(t.Context(), line)
 		if !sh.failed || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: want %q\n%s", line, want, out)
@@ -162,8 +163,8 @@ func TestRefusalsNameTheObjectAndWhatWasMeant(t *testing.T) {
 	}
 }
 
-func TestEditorPutsObjectsIntoPlace(t *testing.T) {
-	sh, out, _ := at(t)
+func TestEditReplacesTheSelectedObjects(t *testing.T) {
+	sh, out, _ := newTestShell(t)
 	sh.interactive = true
 	asked := 0
 	sh.ask = func(string) string {
@@ -185,14 +186,14 @@ func TestEditorPutsObjectsIntoPlace(t *testing.T) {
 	}
 }
 
-func TestTwoWhoEditAtOnce(t *testing.T) {
+func TestConcurrentEditsMergeOrConflict(t *testing.T) {
 	for line, want := range map[string]string{
 		"set o.stonith-enabled no":  "somebody else changed o.stonith-enabled in the meantime",
 		"delete web":                "somebody else changed web in the meantime",
 		"property o: batch-limit=3": "",
 		"primitive third Dummy":     "",
 	} {
-		sh, out, _ := at(t)
+		sh, out, _ := newTestShell(t)
 		sh.line(t.Context(), "configure")
 		theirs := &shell{io: sh.io, find: sh.find, levels: []*level{top()}}
 		theirs.line(t.Context(), "configure monitor web 10s")

@@ -21,24 +21,24 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// glob reports whether a name fits a pattern of the shell.
+// glob reports whether name matches a shell pattern.
 func glob(pattern, name string) bool {
 	ok, err := path.Match(pattern, name)
 	return ok && err == nil
 }
 
-// A choice is what words such as type:primitive choose among the objects.
-type choice struct {
+// A selection is the set of objects selected by arguments such as type:primitive.
+type selection struct {
 	objects []grammar.Object
 	hide    func(string) bool
 	xml     bool
-	all     bool // nothing was chosen
+	all     bool // no selector was given, so all objects are selected
 }
 
-// choose reads the words of show, save, edit and filter.
-func (sh *shell) choose(args []string) (choice, error) {
+// choose parses the arguments of show, save, edit and filter.
+func (sh *shell) choose(args []string) (selection, error) {
 	conf := sh.session.conf
-	c := choice{}
+	c := selection{}
 	if len(args) > 0 && args[0] == "xml" {
 		c.xml, args = true, args[1:]
 	}
@@ -84,7 +84,7 @@ func (sh *shell) choose(args []string) (choice, error) {
 	return c, nil
 }
 
-// match finds the objects that one word means.
+// match returns the objects that one selector matches.
 func (sh *shell) match(objects []grammar.Object, word string) (map[*etree.Element]bool, error) {
 	conf := sh.session.conf
 	fits := func(o grammar.Object) bool { return o.ID == word }
@@ -124,7 +124,7 @@ func (sh *shell) match(objects []grammar.Object, word string) (map[*etree.Elemen
 	return out, nil
 }
 
-// changed finds the objects that are not as they were read.
+// changed returns a predicate that reports whether an object has uncommitted changes.
 func (sh *shell) changed() func(grammar.Object) bool {
 	conf := sh.session.conf
 	before := config.View(conf.Base())
@@ -134,7 +134,8 @@ func (sh *shell) changed() func(grammar.Object) bool {
 	}
 }
 
-// related reports whether an object is, uses or names something.
+// related reports whether what is the object's ID, its agent type, or an ID that the object refers
+// to.
 func related(o grammar.Object, what string) bool {
 	if o.ID == what {
 		return true
@@ -147,7 +148,7 @@ func related(o grammar.Object, what string) bool {
 
 func show(ctx context.Context, sh *shell, args []string) error {
 	if sh.interactive && !sh.pending() {
-		_ = sh.catchUp(ctx) // without the cluster the copy is still worth showing
+		_ = sh.catchUp(ctx) // if the cluster is unreachable, show the old copy
 	}
 	c, err := sh.choose(args)
 	if err != nil {
@@ -157,8 +158,8 @@ func show(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// write writes what was chosen as text or as XML.
-func (sh *shell) write(c choice, style grammar.Style) string {
+// write formats the selected objects as text or as XML.
+func (sh *shell) write(c selection, style grammar.Style) string {
 	if !c.xml {
 		return sh.session.conf.Text(c.objects, style)
 	}
@@ -183,26 +184,27 @@ func showDiff(ctx context.Context, sh *shell, _ []string) error {
 	return nil
 }
 
-// drawTime bounds the work of Graphviz.
-const drawTime = 2 * time.Minute
+// drawTimeout limits how long Graphviz may run.
+const drawTimeout = 2 * time.Minute
 
 func drawGraph(ctx context.Context, sh *shell, args []string) error {
 	text := sh.session.conf.Dot()
 	if format := argument(args, 2); format != "" {
-		ctx, cancel := context.WithTimeout(ctx, drawTime)
+		ctx, cancel := context.WithTimeout(ctx, drawTimeout)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, "dot", "-T"+format) //nolint:gosec // one argument, no shell
 		cmd.Stdin, cmd.Stderr = strings.NewReader(text), sh.io.Stderr
 		picture, err := cmd.Output()
 		if err != nil {
-			return fmt.Errorf("configure.graph: %w; a picture needs dot of the package graphviz", err)
+			return fmt.Errorf("configure.graph: %w; rendering an image requires the dot program from the graphviz "+
+				"package", err)
 		}
 		text = string(picture)
 	}
 	return sh.writeOut(cmp.Or(argument(args, 1), "-"), text)
 }
 
-// writeOut writes a text to a file, where - is standard output.
+// writeOut writes text to a file, or to standard output if file is "-".
 func (sh *shell) writeOut(file, text string) error {
 	if file == "-" || file == "/dev/stdout" {
 		sh.io.Printf("%s", text)

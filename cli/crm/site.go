@@ -8,7 +8,7 @@ import (
 )
 
 func siteLevel() *level {
-	return &level{name: "site", short: "tickets of a cluster that is one site of several", commands: checked([]command{
+	return &level{name: "site", short: "manage the tickets of this site in a multi-site cluster", commands: checked([]command{
 		{name: "ticket", usage: "{grant|revoke|standby|activate|show|time|delete} TICKET", short: "show and change a ticket", run: ticket},
 	})}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// statusFlags are the words of crm status and what crm_mon calls them.
+// statusFlags maps the arguments of crm status to crm_mon options.
 var statusFlags = map[string][]string{
 	"full": {"-r", "-n", "-c", "-o", "-t", "-f"}, "bynode": {"-n"}, "inactive": {"-r"}, "ops": {"-o"}, "timing": {"-t"},
 	"failcounts": {"-f"}, "verbose": {"-V"}, "quiet": {"-Q"}, "simple": {"-s"}, "xml": {"--as-xml"}, "noheaders": {"-D"},
@@ -28,30 +28,31 @@ func statusUsage() string {
 }
 
 func showStatus(ctx context.Context, sh *shell, args []string) error {
-	call, forPeople := []string{"-1"}, true
+	call, humanReadable := []string{"-1"}, true
 	if len(args) == 0 {
 		call = append(call, "-r")
 	}
 	for i, w := range args {
-		if strings.HasPrefix(w, "-") { // from here on the words are crm_mon's own
-			call, forPeople = append(call, args[i:]...), false
+		if strings.HasPrefix(w, "-") { // pass this and all later arguments to crm_mon unchanged
+			call, humanReadable = append(call, args[i:]...), false
 			break
 		}
-		call = append(call, statusFlags[w]...) // other words are ignored, as they always were
-		forPeople = forPeople && !slices.Contains([]string{"xml", "html", "simple"}, w)
+		call = append(call, statusFlags[w]...) // unknown words are ignored for compatibility
+		humanReadable = humanReadable && !slices.Contains([]string{"xml", "html", "simple"}, w)
 	}
 	if err := sh.tool(ctx, "crm_mon", call...); err != nil {
 		return fmt.Errorf("status: crm_mon (rc=%d)", exit.Of(err))
 	}
 	sh.io.Printf("\n")
-	if forPeople {
+	if humanReadable {
 		sh.remind(ctx)
 	}
 	return nil
 }
 
-// remind names what people forget: a commit on trial, and what move and ban left behind.
-// It is an addition to the status, and silent where the user may not read that.
+// remind prints things that users tend to forget: an unconfirmed commit, and constraints left by
+// move and ban. It only supplements the status, so it prints nothing if the user may not read the
+// configuration.
 func (sh *shell) remind(ctx context.Context) {
 	store, err := cibsource.Open(as(sh.io, "crm"))
 	if err != nil {
@@ -71,10 +72,10 @@ func (sh *shell) remind(ctx context.Context) {
 	for l := range document.Children(document.Section(root, "constraints"), "rsc_location") {
 		id := document.ID(l)
 		if node := document.Get(l, "node"); node != "" && (strings.HasPrefix(id, "cli-prefer-") || strings.HasPrefix(id, "cli-ban-")) {
-			sh.info("%s is left from a move or a ban; `crm resource clear` removes it", id)
+			sh.info("%s is left over from a move or a ban; `crm resource clear` removes it", id)
 		}
 	}
-	sh.tellTrial(root)
+	sh.warnUnconfirmed(root)
 }
 
 func verifyCluster(ctx context.Context, sh *shell, args []string) error {

@@ -14,23 +14,24 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// survivalPatience is how long a commit may be held up by trying failures.
-const survivalPatience = time.Second
+// survivalTimeout limits how long simulating failures may delay a commit.
+const survivalTimeout = time.Second
 
-// warnOfRegressions names the failures that resources survive now and will not after changes.
+// warnOfRegressions warns about failures that resources survive now but would not survive after the
+// changes.
 func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) {
-	ctx, cancel := context.WithTimeout(ctx, survivalPatience)
+	ctx, cancel := context.WithTimeout(ctx, survivalTimeout)
 	defer cancel()
 	in := survival.Input{CIB: changed.Base(), Now: time.Now(), Canceled: ctx.Err}
 	if sh.io.Env("CIB_file") == "" {
-		in.Ring, _ = conf.Load(sh.io.Paths.CorosyncConf()) // without it, each node has one vote
+		in.Ring, _ = conf.Load(sh.io.Paths.CorosyncConf()) // without corosync.conf, each node has one vote
 	}
 	list, err := survival.Regressions(in, changed.Root())
 	for _, r := range list {
 		sh.warn("%s will no longer survive the loss of %s: %s", strings.Join(r.Resources, " "), r.Failure, r.Detail)
 	}
-	// Other errors are about the CIB itself, and the commit's checks tell them.
+	// Any other error concerns the CIB itself, and the commit's checks report it.
 	if errors.Is(err, context.DeadlineExceeded) && sh.interactive {
-		sh.info("There was no time to try all failures; quorate survives does.")
+		sh.info("There was not enough time to simulate all failures; run 'quorate survives' for a full check.")
 	}
 }

@@ -25,11 +25,12 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// talk reads commands from a terminal, with a history and completion.
-func (sh *shell) talk(ctx context.Context) int {
+// interact reads commands from a terminal, with history and completion.
+func (sh *shell) interact(ctx context.Context) int {
 	in := newPrompter()
 	defer in.Close()
-	// Ctrl-C ends what a command does, not the shell with its changes.
+	// Ctrl-C interrupts the current command. It must not end the shell, which may hold uncommitted
+	// changes.
 	ctx = context.WithoutCancel(ctx)
 	var j words.Joiner
 	in.SetWordCompleter(func(line string, pos int) (string, []string, string) {
@@ -37,10 +38,10 @@ func (sh *shell) talk(ctx context.Context) int {
 		_, begun := typedSoFar(head)
 		return head[:len(head)-len(begun)], forPrompt(sh.complete(ctx, j.Begun()+" "+head)), line[len(head):]
 	})
-	keep := sh.recall(in.State)
+	keep := sh.loadHistory(in.State)
 	sh.interactive = true
 	sh.ask = func(question string) string {
-		answer, _ := in.line(question) // Ctrl-C and Ctrl-D are no answer
+		answer, _ := in.line(question) // Ctrl-C and Ctrl-D give an empty answer
 		return strings.TrimSpace(answer)
 	}
 	alive, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
@@ -56,7 +57,7 @@ func (sh *shell) talk(ctx context.Context) int {
 			j = words.Joiner{}
 			continue
 		}
-		if err != nil { // Ctrl-D leaves, and again leaves without an answer
+		if err != nil { // Ctrl-D quits; a second Ctrl-D quits without asking about pending changes
 			sh.io.Printf("\n")
 			if ended || !errors.Is(err, io.EOF) {
 				break
@@ -77,23 +78,23 @@ func (sh *shell) talk(ctx context.Context) int {
 	return sh.code()
 }
 
-// interruptible carries out a line until Ctrl-C.
+// interruptible runs a line and cancels it on Ctrl-C.
 func (sh *shell) interruptible(ctx context.Context, text string) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	sh.agents = nil // one may have been installed meanwhile
+	sh.agents = nil // agents may have been installed since the last command
 	if sh.session != nil && sh.session.onTrial {
-		_ = sh.catchUp(ctx) // the command that needs the cluster will say that it is gone
+		_ = sh.catchUp(ctx) // if the cluster is unreachable, the next command that needs it reports that
 	}
 	sh.line(ctx, text)
 }
 
-// A prompter reads lines. Between two of them the terminal is as it was found, for editors,
-// pagers and ssh.
+// A prompter reads lines from the terminal. Between lines it restores the original terminal mode,
+// which editors, pagers and ssh expect.
 type prompter struct {
 	*liner.State
 
-	plain, editing liner.ModeApplier // nil where the terminal has no modes
+	plain, editing liner.ModeApplier // nil if the terminal does not support modes
 }
 
 func newPrompter() *prompter {
@@ -118,16 +119,17 @@ func (p *prompter) line(prompt string) (string, error) {
 		if p.plain != nil {
 			_ = p.plain.ApplyMode()
 		}
-		text, err = bufio.NewReader(os.Stdin).ReadString('\n') // a terminal hands over one line at a time
+		// a terminal delivers one line per read, so nothing is left in the buffer
+		text, err = bufio.NewReader(os.Stdin).ReadString('\n')
 	}
 	return strings.TrimSuffix(text, "\n"), err
 }
 
-// readAnswer asks at the terminal where there is no prompt.
+// readAnswer asks a question on the terminal when the shell is running a single command.
 func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	sh.io.Errorf("%s", question)
 	answer := make(chan string, 1)
-	go func() { // a read cannot be cancelled; after Ctrl-C it ends with the program
+	go func() { // a read cannot be canceled, so after Ctrl-C this goroutine lives until the program exits
 		line, _ := bufio.NewReader(sh.io.Stdin).ReadString('\n')
 		answer <- strings.TrimSpace(line)
 	}()
@@ -139,8 +141,8 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// forPrompt shapes what Tab offers. Among several names each stands once, with its
-// description; a word that is complete gets its blank.
+// forPrompt formats completions for the prompt. If there are several names, each is listed once,
+// with its description. A single complete word gets a trailing space.
 func forPrompt(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}
@@ -154,16 +156,16 @@ func forPrompt(found []string) []string {
 	return out
 }
 
-// hasSecret reports whether a line is to stay out of the history.
+// hasSecret reports whether a line may contain a secret and must be kept out of the history.
 func (sh *shell) hasSecret(line string) bool {
 	names := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t=.\"'", c) })
 	return strings.Contains(line, "passw") || slices.Contains(names, "secret") || slices.ContainsFunc(names, sh.obscured)
 }
 
-// recall reads the history of earlier sessions and returns what adds a line to it. Each is
-// written at once: sessions end by lost connections, and run side by side. The history is a
-// comfort, so its errors are ignored.
-func (sh *shell) recall(in *liner.State) (keep func(line string)) {
+// loadHistory reads the history of earlier sessions and returns a function that appends a line to
+// it. Each line is written immediately, because sessions may run concurrently or end with a lost
+// connection. The history is only a convenience, so errors are ignored.
+func (sh *shell) loadHistory(in *liner.State) (keep func(line string)) {
 	path := sh.userFile("XDG_CACHE_HOME", ".cache", "history")
 	if path == "" || os.MkdirAll(filepath.Dir(path), 0o700) != nil {
 		return in.AppendHistory
@@ -183,8 +185,8 @@ func (sh *shell) recall(in *liner.State) (keep func(line string)) {
 	}
 }
 
-// prompt names the configuration in use, this machine, and the levels. A star says that
-// there are changes that are not committed.
+// prompt returns the prompt, which shows the CIB in use, the host name and the current levels. An
+// asterisk indicates uncommitted changes.
 func (sh *shell) prompt() string {
 	where := "live"
 	switch file := cibsource.File(sh.io); file {

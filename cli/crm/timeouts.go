@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// usualTimeout is advised where an agent says nothing.
-const usualTimeout = 20 * time.Second
+// defaultTimeout is the operation timeout to use if the agent does not advise one.
+const defaultTimeout = 20 * time.Second
 
 // advised returns the timeout that an agent advises for an operation.
 func advised(m *metadata.Agent, op *etree.Element) (time.Duration, bool) {
@@ -37,7 +37,8 @@ func advised(m *metadata.Agent, op *etree.Element) (time.Duration, bool) {
 	return 0, false
 }
 
-// sameRole compares roles, which have older names.
+// sameRole reports whether two roles are equal, treating Master and Slave as Promoted and
+// Unpromoted.
 func sameRole(a, b string) bool {
 	newer := map[string]string{"master": "promoted", "slave": "unpromoted"}
 	for _, r := range []*string{&a, &b} {
@@ -49,7 +50,7 @@ func sameRole(a, b string) bool {
 	return a == b
 }
 
-// checkTimeouts finds the timeouts that are shorter than advised.
+// checkTimeouts returns a warning for each timeout that is shorter than the agent advises.
 func checkTimeouts(o grammar.Object, m *metadata.Agent) []string {
 	var out []string
 	for op := range document.All(o.Element, "op") {
@@ -78,14 +79,14 @@ func defaultTimeouts(ctx context.Context, sh *shell, args []string) error {
 			wrong = append(wrong, fmt.Errorf("%s is not a primitive", id))
 		default:
 			a, _ := agentOf(conf, o.Element)
-			setTimeouts(conf, o, sh.book().about(ctx, a))
+			setTimeouts(conf, o, sh.cachedAgents().metadataOf(ctx, a))
 		}
 	}
 	return errors.Join(wrong...)
 }
 
-// setTimeouts gives the operations of a primitive the advised timeouts, and adds start and
-// stop where they are missing.
+// setTimeouts sets the timeouts of a primitive's operations to the advised values, and adds start
+// and stop operations if they are missing.
 func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	var have []string
 	for op := range document.All(o.Element, "op") {
@@ -101,7 +102,7 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 		op := document.New("op", "name", name)
 		t, ok := advised(m, op)
 		if !ok {
-			t = usualTimeout
+			t = defaultTimeout
 		}
 		document.Set(op, "timeout", seconds(t))
 		document.Set(op, "interval", "0")
@@ -109,7 +110,7 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	}
 }
 
-// seconds writes a time as configurations usually have it.
+// seconds formats a duration in whole seconds if possible, and in milliseconds otherwise.
 func seconds(d time.Duration) string {
 	if d%time.Second == 0 {
 		return fmt.Sprintf("%ds", d/time.Second)

@@ -16,13 +16,14 @@ import (
 	"github.com/quorate/quorate/cli/crm/config"
 )
 
-// traceFolder is where agents write traces unless they are told another place.
-const traceFolder = "/var/lib/heartbeat/trace_ra"
+// defaultTraceDir is where agents write traces unless trace_dir is set.
+const defaultTraceDir = "/var/lib/heartbeat/trace_ra"
 
 // operationNames are the operations that the cluster runs.
 var operationNames = []string{"start", "stop", "monitor", "probe", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent"}
 
-// withoutProbe returns an operation as the CIB has it, where a probe is a monitor without interval.
+// withoutProbe translates "probe" to its form in the CIB, a monitor with interval 0. It returns
+// other operations unchanged.
 func withoutProbe(name, interval string) (string, string) {
 	if name == "probe" {
 		return "monitor", "0"
@@ -36,13 +37,13 @@ func traceResource(ctx context.Context, sh *shell, args []string) error {
 		args, dir = args[:last], args[last]
 	}
 	if len(args) > 3 {
-		return atWord(args[3], "resource.trace: expected a folder that begins with /")
+		return atWord(args[3], "resource.trace: expected a directory that begins with /")
 	}
 	err := sh.onOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
 		return conf.Trace(p, name, interval, dir)
 	})
 	if err == nil {
-		sh.info("Trace for %s is written to %s on the node that runs it", args[0], cmp.Or(dir, traceFolder))
+		sh.info("Trace for %s is written to %s on the node that runs it", args[0], cmp.Or(dir, defaultTraceDir))
 	}
 	return err
 }
@@ -54,14 +55,15 @@ func untraceResource(ctx context.Context, sh *shell, args []string) error {
 	})
 }
 
-// onOperations changes each primitive of RESOURCE [OPERATION [INTERVAL]]. That is a commit
-// like any other: new parameters of a start restart the resource.
+// onOperations applies a change to each primitive selected by RESOURCE [OPERATION [INTERVAL]]. It
+// goes through the normal commit checks, because changing the parameters of a start operation
+// restarts the resource.
 func (sh *shell) onOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
 	name, interval := withoutProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {
 		return atWord(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
 	}
-	now, err := sh.present(ctx)
+	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return err
 	}

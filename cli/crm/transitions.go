@@ -23,14 +23,14 @@ import (
 
 const transitionUsage = "[TRANSITION] [scores] [utilization] | log [TRANSITION] | {save|showdot} TRANSITION FILE"
 
-func (r retrospect) inputs(context.Context, []string) error {
+func (r historyView) inputs(context.Context, []string) error {
 	for _, tr := range r.Transitions {
 		r.sh.io.Printf("%s  %s\n", wallTime(tr.At), tr)
 	}
 	return nil
 }
 
-func (r retrospect) transitions(ctx context.Context, _ []string) error {
+func (r historyView) transitions(ctx context.Context, _ []string) error {
 	for _, tr := range r.Transitions {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -44,15 +44,15 @@ func (r retrospect) transitions(ctx context.Context, _ []string) error {
 	return nil
 }
 
-// pick returns the named transition, or else the last that did something to the resources.
-func (r retrospect) pick(names []string, resources ...string) (*timeline.Transition, error) {
+// pick returns the named transition or, if none is named, the last one that acted on the resources.
+func (r historyView) pick(names []string, resources ...string) (*timeline.Transition, error) {
 	if len(names) == 0 {
 		return r.Latest(resources...)
 	}
 	return r.Find(strings.Join(names, " "))
 }
 
-func (r retrospect) transition(ctx context.Context, args []string) error {
+func (r historyView) transition(ctx context.Context, args []string) error {
 	if len(args) > 0 && (args[0] == "save" || args[0] == "showdot") {
 		return r.export(ctx, args)
 	}
@@ -75,14 +75,14 @@ func (r retrospect) transition(ctx context.Context, args []string) error {
 		r.print("", during)
 		return nil
 	}
-	if err := r.narrate(tr); err != nil || flags == nil {
+	if err := r.printTransition(tr); err != nil || flags == nil {
 		return err
 	}
 	return r.replay(ctx, tr, append(flags, "--run")...)
 }
 
-// narrate shows what led to a transition, what it decided, and what came of it.
-func (r retrospect) narrate(tr *timeline.Transition) error {
+// printTransition shows the events that led to a transition, its decisions and its results.
+func (r historyView) printTransition(tr *timeline.Transition) error {
 	decisions, err := tr.Decisions()
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (r retrospect) narrate(tr *timeline.Transition) error {
 	return nil
 }
 
-func (r retrospect) export(ctx context.Context, args []string) error {
+func (r historyView) export(ctx context.Context, args []string) error {
 	if len(args) != 3 {
 		return errors.New("history.transition: expected " + args[0] + " TRANSITION FILE")
 	}
@@ -116,7 +116,7 @@ func (r retrospect) export(ctx context.Context, args []string) error {
 	return writeFile(args[2], string(document.Format(root)))
 }
 
-func (r retrospect) why(ctx context.Context, args []string) error {
+func (r historyView) why(ctx context.Context, args []string) error {
 	if len(args) == 0 {
 		return errors.New("history.why: expected a resource: why RESOURCE[@NODE] [TRANSITION]")
 	}
@@ -125,15 +125,15 @@ func (r retrospect) why(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.narrate(tr); err != nil {
+	if err := r.printTransition(tr); err != nil {
 		return err
 	}
 	r.sh.io.Printf("\n")
 	return r.replay(ctx, tr, "--why", args[0])
 }
 
-// replay prints what crm_simulate makes of a transition's input.
-func (r retrospect) replay(ctx context.Context, tr *timeline.Transition, flags ...string) error {
+// replay runs crm_simulate on a transition's input and prints the output.
+func (r historyView) replay(ctx context.Context, tr *timeline.Transition, flags ...string) error {
 	root, err := tr.Input()
 	if err != nil {
 		return err
@@ -143,14 +143,14 @@ func (r retrospect) replay(ctx context.Context, tr *timeline.Transition, flags .
 	return err
 }
 
-func (r retrospect) simulated(ctx context.Context, root *etree.Element, flags ...string) (string, error) {
+func (r historyView) simulated(ctx context.Context, root *etree.Element, flags ...string) (string, error) {
 	fed := &shell{io: as(r.sh.io, "crm"), find: r.sh.find}
 	fed.io.Stdin = bytes.NewReader(document.Format(root))
 	return fed.printedBy(ctx, "crm_simulate", append([]string{"--xml-pipe"}, flags...)...)
 }
 
-// cibAt returns the input of a transition, or the present CIB for the name live.
-func (r retrospect) cibAt(ctx context.Context, name string) (*etree.Element, error) {
+// cibAt returns the input of the named transition, or the current CIB if name is "live".
+func (r historyView) cibAt(ctx context.Context, name string) (*etree.Element, error) {
 	if name == "live" {
 		return cibsource.Load(ctx, as(r.sh.io, "crm"))
 	}
@@ -161,8 +161,8 @@ func (r retrospect) cibAt(ctx context.Context, name string) (*etree.Element, err
 	return tr.Input()
 }
 
-// textAt returns the configuration or the state at a transition.
-func (r retrospect) textAt(ctx context.Context, name string, state bool) (string, error) {
+// textAt returns the configuration at a transition or, if state is true, the cluster status.
+func (r historyView) textAt(ctx context.Context, name string, state bool) (string, error) {
 	root, err := r.cibAt(ctx, name)
 	if err != nil {
 		return "", err
@@ -176,7 +176,7 @@ func (r retrospect) textAt(ctx context.Context, name string, state bool) (string
 	return conf.Text(list, grammar.Style{Hide: secret.Named}), nil
 }
 
-func (r retrospect) show(ctx context.Context, args []string) error {
+func (r historyView) show(ctx context.Context, args []string) error {
 	state := len(args) == 2 && args[1] == "status"
 	if len(args) != 1 && !state {
 		return errors.New("history.show: expected show TRANSITION [status]")
@@ -186,7 +186,7 @@ func (r retrospect) show(ctx context.Context, args []string) error {
 	return err
 }
 
-func (r retrospect) compare(ctx context.Context, args []string) error {
+func (r historyView) compare(ctx context.Context, args []string) error {
 	state := len(args) == 3 && args[2] == "status"
 	if len(args) != 2 && !state {
 		return errors.New("history.diff: expected diff TRANSITION TRANSITION [status]")

@@ -23,37 +23,39 @@ import (
 )
 
 const (
-	// maxUndos bounds the commits that a session remembers.
+	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped bounds how far undo looks back past the cluster's own changes.
+	// maxSkipped limits how many of the cluster's own changes undo skips to find a user's change.
 	maxSkipped = 100
 )
 
-// remember keeps the way back of a commit.
+// remember pushes the inverse of a commit onto the undo stack.
 func (sh *shell) remember(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withTrial returns the document to send: with the record of a new trial where a time is
-// given, else with the one that the present document may have.
+// withTrial returns the document to send. If span is positive, the document gets a rollback record
+// for this commit. Otherwise it keeps the rollback record of any earlier unconfirmed commit.
 func (sh *shell) withTrial(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {
 	case span > 0 && pending:
-		return nil, errors.New("another commit waits for confirmation, and nothing is committed; confirm or undo that one first")
+		return nil, errors.New("another commit is waiting for confirmation, so nothing was committed; confirm or " +
+			"undo that commit first")
 	case span > 0:
 		if options.Read(now, time.Now()).Bool("enable-acl") {
-			sh.warn("until the confirmation, whoever may read the cluster's properties can read the values that this commit changes")
+			sh.warn("until the commit is confirmed, any user who may read the cluster properties can read the " +
+				"values that it changes")
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
-		merged, _ = merged.Rebase(now) // which differs by the record alone
+		merged, _ = merged.Rebase(now) // now differs from the base only by the rollback record
 	}
 	return merged.Root(), nil
 }
 
-// tellTrial reminds of a commit that waits for confirmation.
-func (sh *shell) tellTrial(root *etree.Element) {
+// warnUnconfirmed prints a reminder if a commit is waiting for confirmation.
+func (sh *shell) warnUnconfirmed(root *etree.Element) {
 	t, pending := trial.Pending(root)
 	if !pending || !sh.live() {
 		return
@@ -63,32 +65,34 @@ func (sh *shell) tellTrial(root *etree.Element) {
 			t.Epoch, t.Deadline.Local().Format(time.TimeOnly), left)
 		return
 	}
-	sh.warn("The commit of epoch %d was not confirmed in time; the cluster takes it back once it has quorum, `crm configure undo` does it now", t.Epoch)
+	sh.warn("The commit of epoch %d was not confirmed in time; the cluster will roll it back once it has quorum, "+
+		"or run `crm configure undo` to do so now", t.Epoch)
 }
 
 func confirmCommit(ctx context.Context, sh *shell, _ []string) error {
-	now, err := sh.present(ctx)
+	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return err
 	}
 	diff, err := trial.Confirm(now)
 	if err != nil {
-		return errors.New("configure.confirm: no commit waits for confirmation; configure log shows whether one was taken back")
+		return errors.New("configure.confirm: no commit is waiting for confirmation; 'configure log' shows whether " +
+			"one was rolled back")
 	}
 	if err := sh.sendPatch(ctx, diff); err != nil {
-		return fmt.Errorf("configure.confirm: %w; configure log shows whether the commit was just taken back", err)
+		return fmt.Errorf("configure.confirm: %w; 'configure log' shows whether the commit was just rolled back", err)
 	}
 	sh.info("The commit is confirmed")
 	return nil
 }
 
-// undo takes back the commit on trial, else the last one of this session, else the last
-// change of the cluster that somebody made.
+// undo reverts the unconfirmed commit if there is one. Otherwise it reverts this session's last
+// commit or, failing that, the last change that any user made to the cluster.
 func undo(ctx context.Context, sh *shell, args []string) error {
 	if sh.session.conf.Changed() {
-		return errors.New("configure.undo: there are changes that are not committed; refresh drops them")
+		return errors.New("configure.undo: there are uncommitted changes; use 'refresh' to drop them")
 	}
-	now, err := sh.present(ctx)
+	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return err
 	}
@@ -97,7 +101,7 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 	case pending && len(args) == 0:
 		err = sh.undoTrial(ctx, now)
 	case last >= 0 && len(args) == 0:
-		if err = sh.takeBack(ctx, sh.undos[last]); err == nil {
+		if err = sh.revert(ctx, sh.undos[last]); err == nil {
 			sh.undos = sh.undos[:last]
 		}
 	default:
@@ -109,10 +113,10 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 	return errors.Join(sh.beginConfigure(ctx), sh.await(ctx))
 }
 
-func (sh *shell) takeBack(ctx context.Context, back *config.Config) error {
+func (sh *shell) revert(ctx context.Context, back *config.Config) error {
 	changed, err := sh.submit(ctx, back, commitMode{undoes: true})
 	if err == nil && len(changed) == 0 {
-		sh.info("Nothing of that change is in effect any more")
+		sh.info("No part of that change is still in effect")
 	}
 	return err
 }
@@ -127,7 +131,7 @@ func (sh *shell) undoTrial(ctx context.Context, now *etree.Element) error {
 		return fmt.Errorf("configure.undo: %w", err)
 	}
 	if len(lost) > 0 {
-		sh.warn("later changes go with it: %s", strings.Join(lost, " "))
+		sh.warn("these later changes are rolled back too: %s", strings.Join(lost, " "))
 	}
 	if err := sh.admit(ctx, config.Between(trial.Without(now), next), commitMode{undoes: true, force: true}); err != nil {
 		return err
@@ -135,13 +139,13 @@ func (sh *shell) undoTrial(ctx context.Context, now *etree.Element) error {
 	return sh.sendPatch(ctx, diff)
 }
 
-// undoLogged takes back a change out of this node's history of the CIB.
+// undoLogged reverts a change found in this node's CIB history.
 func (sh *shell) undoLogged(ctx context.Context, now *etree.Element, args []string) error {
 	if !sh.live() {
 		return errors.New("configure.undo: a file or a shadow copy has no history; only commits of this session can be undone")
 	}
 	changes := disk.Changes(sh.io.Paths.CIBDir())
-	version, err := lastByHand(now, changes)
+	version, err := lastUserChange(now, changes)
 	if len(args) > 0 {
 		version, err = history.ParseVersion(args[0])
 	}
@@ -154,13 +158,14 @@ func (sh *shell) undoLogged(ctx context.Context, now *etree.Element, args []stri
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {
-		return sh.tool(ctx, "cib", "undo", version.String()) // a commit does not change the schema
+		return sh.tool(ctx, "cib", "undo", version.String()) // a commit cannot change the schema, so use the cib tool
 	}
-	return sh.takeBack(ctx, config.Between(trial.Without(after), trial.Without(before)))
+	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))
 }
 
-// lastByHand finds the newest change that is neither the controller's nor a confirmation.
-func lastByHand(now *etree.Element, changes history.Changes) (cib.Version, error) {
+// lastUserChange returns the version of the newest change that was not made by the controller and
+// is not a confirmation.
+func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, error) {
 	skipped := 0
 	for ch, err := range changes {
 		if err != nil {
@@ -176,11 +181,13 @@ func lastByHand(now *etree.Element, changes history.Changes) (cib.Version, error
 		}
 		switch client := document.Get(after, "update-client"); {
 		case client == trial.Client:
-			return version, fmt.Errorf("the cluster has taken the last commit back already; undo %d.%d makes it again", version.AdminEpoch, version.Epoch)
+			return version, fmt.Errorf("the cluster has already rolled back the last commit; use 'undo %d.%d' to "+
+				"apply it again", version.AdminEpoch, version.Epoch)
 		case client == "crmd":
 		case document.Get(before, "validate-with") != document.Get(after, "validate-with"), !sameConfiguration(trial.Without(before), trial.Without(after)):
 			return version, nil
 		}
 	}
-	return cib.Version{}, errors.New("this node knows no change to undo; root and hacluster can read its history")
+	return cib.Version{}, errors.New("found no change to undo in this node's history, which only root and " +
+		"hacluster can read")
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// The files that all members have alike.
+// These are the paths of the files that must be identical on all sites and arbitrators.
 const (
 	Path    = "/etc/booth/booth.conf"
 	KeyPath = "/etc/booth/authkey"
@@ -22,20 +22,21 @@ const (
 
 const (
 	minVoters = 3
-	// Booth wants all its retries to fit into half a lease. Its usual ones do from
-	// longLease on, and those that Text writes otherwise from minLease on; in seconds.
+	// These lease lengths are in seconds. Booth requires all retries to fit into half a lease. Its
+	// default retries fit if the lease is at least longLease. For a shorter lease, down to
+	// minLease, Text configures faster retries.
 	minLease, longLease = 20, 120
 )
 
 var ticketName = lazy.Regexp(`^[A-Za-z][\w-]{0,62}$`)
 
-// A Site is a cluster, with the address at which it runs booth.
+// A Site is a cluster and the address on which it runs booth.
 type Site struct {
 	Cluster string
 	Address netip.Addr
 }
 
-// Split returns the items of a list that has blanks, commas or semicolons between them.
+// Split splits a list at spaces, commas and semicolons.
 func Split(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 }
@@ -50,24 +51,24 @@ func ParseSites(list string) ([]Site, error) {
 			return nil, fmt.Errorf("expected a cluster's name and an IP address, as in east=192.0.2.1, not %q", item)
 		}
 		if slices.ContainsFunc(sites, func(s Site) bool { return s.Cluster == name || s.Address == addr }) {
-			return nil, fmt.Errorf("%s: each site needs a name and an address of its own", item)
+			return nil, fmt.Errorf("%s: each site needs a unique name and a unique address", item)
 		}
 		sites = append(sites, Site{name, addr})
 	}
 	return sites, nil
 }
 
-// Config is what a new booth.conf says.
+// Config holds the settings for a new booth.conf.
 type Config struct {
 	Sites      []Site
 	Arbitrator string // an IP address, or empty
 	Tickets    []string
-	// Expire is the length of a lease, and AcquireAfter the time that a lost site then has
-	// to stop its services; in seconds.
+	// Expire is the length of a lease. AcquireAfter is the time that a lost site has to stop its
+	// services after the lease expires. Both are in seconds.
 	Expire, AcquireAfter uint16
 }
 
-// Text returns the file, or all that is wrong with c.
+// Text returns the contents of booth.conf, or an error that lists every problem with c.
 func (c Config) Text() (string, error) {
 	if err := c.validate(); err != nil {
 		return "", err
@@ -99,7 +100,8 @@ func (c Config) validate() error {
 		}
 	}
 	if voters < minVoters {
-		wrong = append(wrong, errors.New("no majority would outlast the loss of a site: name three sites, or two and an arbitrator"))
+		wrong = append(wrong, errors.New("no majority would remain after the loss of a site: name three sites, or "+
+			"two and an arbitrator"))
 	}
 	if len(c.Tickets) == 0 {
 		wrong = append(wrong, errors.New("there is nothing to arbitrate: name a ticket"))
@@ -115,7 +117,7 @@ func (c Config) validate() error {
 	return errors.Join(wrong...)
 }
 
-// Values returns all that a file says for a key, such as "site".
+// Values returns every value of a key, such as "site", in the text of a booth.conf.
 func Values(text, key string) []string {
 	var values []string
 	for line := range strings.Lines(text) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestOnlyAConfigurationThatCanArbitrateIsWritten(t *testing.T) {
+func TestTextRejectsConfigurationsThatCannotArbitrate(t *testing.T) {
 	const two = "east=192.0.2.1, west=192.0.2.2"
 	for _, row := range []struct {
 		sites, arbitrator, tickets string
@@ -40,7 +40,7 @@ func TestOnlyAConfigurationThatCanArbitrateIsWritten(t *testing.T) {
 	}
 }
 
-func TestMembersAreFoundInAFileWrittenByHand(t *testing.T) {
+func TestValuesReadsAHandWrittenFile(t *testing.T) {
 	got := Values("# site = 192.0.2.9\nsite=\"192.0.2.1\" # east\n\tsite = 192.0.2.2\nsite-user = nobody", "site")
 	if !slices.Equal(got, []string{"192.0.2.1", "192.0.2.2"}) {
 		t.Error(got)

@@ -18,8 +18,8 @@ import (
 func splitComma(s string) []string   { return strings.Split(s, ",") }
 func joinComma(list []string) string { return strings.Join(list, ",") }
 
-// ModifyGroup adds a resource to a group, before or after another one where near is set, or
-// removes it.
+// ModifyGroup adds a resource to a group or removes it, as selected by verb. If near is set, the
+// resource is inserted before or after that member, as selected by side.
 func (c *Config) ModifyGroup(group, verb, rsc, side, near string) error {
 	g, ok := c.Find(group)
 	switch {
@@ -71,8 +71,8 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 	return nil
 }
 
-// Set changes a value that exists: ID.NAME, ID.OPERATION.ATTRIBUTE or
-// ID.OPERATION.INTERVAL.ATTRIBUTE. An operation also takes an attribute that it lacks.
+// Set changes an existing value, identified by ID.NAME, ID.OPERATION.ATTRIBUTE or
+// ID.OPERATION.INTERVAL.ATTRIBUTE. It can also add an attribute to an operation.
 func (c *Config) Set(path, value string) error {
 	o, rest, ok := c.owner(path)
 	if !ok {
@@ -112,7 +112,7 @@ func (c *Config) Set(path, value string) error {
 	return nil
 }
 
-// Paths lists what Set can change.
+// Paths lists the paths that Set accepts.
 func (c *Config) Paths() []string {
 	var out []string
 	for _, o := range c.Objects() {
@@ -140,7 +140,7 @@ func findPair(e *etree.Element, name string) *etree.Element {
 	return nil
 }
 
-// owner finds the object that a path begins with; ids may have dots.
+// owner finds the object whose ID is the longest prefix of path. IDs may themselves contain dots.
 func (c *Config) owner(path string) (o grammar.Object, rest string, ok bool) {
 	for at := strings.LastIndexByte(path, '.'); at > 0; at = strings.LastIndexByte(path[:at], '.') {
 		if o, ok := c.Find(path[:at]); ok {
@@ -167,8 +167,8 @@ func operationOf(o grammar.Object, name string, interval []string) (*etree.Eleme
 		o.ID, name, o.ID, name, document.Get(found[0], "interval"))
 }
 
-// MakeTemplate makes a template of the agent that primitives have in common, and has them
-// use it. What is theirs alone stays with them.
+// MakeTemplate creates a template for the agent that the primitives share, and makes them use it.
+// The primitives keep their other settings.
 func (c *Config) MakeTemplate(ids []string) error {
 	var list []*etree.Element
 	for _, id := range ids {
@@ -201,7 +201,7 @@ func (c *Config) MakeTemplate(ids []string) error {
 		document.Set(e, "template", id)
 	}
 	c.section("resources", true).AddChild(t)
-	c.forget()
+	c.invalidate()
 	return nil
 }
 

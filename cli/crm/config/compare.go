@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// View returns a Config for reading a document, without the cost of a copy.
+// View returns a read-only Config for a document, without copying it.
 func View(root *etree.Element) *Config {
 	if document.Child(root, "configuration") == nil {
 		return New(root, nil)
@@ -19,11 +19,12 @@ func View(root *etree.Element) *Config {
 	return &Config{base: root, root: root}
 }
 
-// Between returns the change from one document to another, for reading and for Rebase.
+// Between returns a Config that represents the change from base to root. It may only be read or
+// rebased.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
-// Rebase returns the same changes made on a newer document. Where somebody else changed the
-// same thing, the result has the change that was made here.
+// Rebase applies the same changes to a newer document and returns the result and any conflicts. In
+// a conflict, the change in c wins.
 func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	next := New(now, c.provider)
 	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
@@ -36,7 +37,7 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	return next, conflicts
 }
 
-// ChangedIDs lists the objects that are new, different or deleted.
+// ChangedIDs lists the IDs of the objects that were added, changed or deleted.
 func (c *Config) ChangedIDs() []string {
 	var ids []string
 	for _, o := range c.changedObjects() {
@@ -61,7 +62,7 @@ func (c *Config) changedObjects() []grammar.Object {
 	return out
 }
 
-// Line returns an object on one line, "" where there is none.
+// Line formats an object on one line. It returns "" if the object does not exist.
 func (c *Config) Line(id string, hide func(string) bool) string {
 	o, ok := c.Find(id)
 	if !ok {
@@ -70,7 +71,8 @@ func (c *Config) Line(id string, hide func(string) bool) string {
 	return grammar.Text(c.Context(), o, grammar.Style{Hide: hide, OneLine: true})
 }
 
-// Diff returns the changed objects as they were, behind -, and as they are, behind +.
+// Diff returns the old form of each changed object, prefixed with "-", and its new form, prefixed
+// with "+".
 func (c *Config) Diff(hide func(string) bool) []string {
 	before := View(c.base)
 	var out []string
@@ -86,7 +88,7 @@ func (c *Config) Diff(hide func(string) bool) []string {
 	return out
 }
 
-// Concerned lists the top-level resources that are, hold or are named by some objects.
+// Concerned returns the top-level resources that the given objects are, belong to or refer to.
 func (c *Config) Concerned(ids []string) []string {
 	var out []string
 	for _, id := range ids {

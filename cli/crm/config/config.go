@@ -20,15 +20,15 @@ import (
 type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
-	// provider finds the provider of an agent that is named by its type alone.
+	// provider returns the provider of an agent for which only the type is given.
 	provider func(string) string
 
-	objects map[string]*etree.Element // by id; nil where it has to be made again
-	ids     map[string]bool           // all that are in use; nil likewise
+	objects map[string]*etree.Element // objects by ID; nil if the index must be rebuilt
+	ids     map[string]bool           // all IDs in use; nil if the index must be rebuilt
 	notes   []string
 }
 
-// New begins to change a document, which stays as it is.
+// New returns a Config that edits a copy of root.
 func New(root *etree.Element, provider func(typ string) string) *Config {
 	c := &Config{base: root, root: document.Clone(root), provider: provider}
 	if c.configuration() == nil {
@@ -37,7 +37,7 @@ func New(root *etree.Element, provider func(typ string) string) *Config {
 	return c
 }
 
-// Root returns the document as it is now.
+// Root returns the document with all changes applied.
 func (c *Config) Root() *etree.Element { return c.root }
 
 // Base returns the document as it was read.
@@ -45,8 +45,8 @@ func (c *Config) Base() *etree.Element { return c.base }
 
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
 
-// Changed reports whether anything is different from what was read, but for the order in
-// which the objects of a section stand.
+// Changed reports whether the configuration differs from what was read. The order of the objects
+// within a section is ignored.
 func (c *Config) Changed() bool {
 	before, now := document.Child(c.base, "configuration"), c.configuration()
 	if document.Equal(c.base, c.root) {
@@ -73,7 +73,8 @@ func (c *Config) Changed() bool {
 	return false
 }
 
-// Context returns what the language needs to know of the configuration.
+// Context returns the facts about the configuration that package grammar needs to parse and format
+// objects.
 func (c *Config) Context() *grammar.Context {
 	ctx := &grammar.Context{Provider: c.provider, OldACL: oldACL(document.Get(c.root, "validate-with"))}
 	for n := range document.Children(c.section("nodes", false), "node") {
@@ -82,18 +83,18 @@ func (c *Config) Context() *grammar.Context {
 	return ctx
 }
 
-// oldACL reports whether a schema is one of before 2.0.
+// oldACL reports whether the named schema is older than 2.0.
 func oldACL(name string) bool {
 	return schema.Known(name) && len(name) > len("pacemaker-0") && name[len("pacemaker-")] < '2' && name != "none"
 }
 
-// order of the sections in a configuration.
+// order is the order of the sections in a configuration.
 var order = []string{
 	"crm_config", "nodes", "resources", "constraints", "tags", "fencing-topology", "rsc_defaults", "op_defaults", "acls", "alerts",
 }
 
-// section returns a section of the configuration, and makes it where asked to. A
-// missing one that is not made is an empty element.
+// section returns a section of the configuration. If the section is missing, it returns an empty
+// element, which is added to the configuration only if create is true.
 func (c *Config) section(name string, create bool) *etree.Element {
 	conf := c.configuration()
 	if e := document.Child(conf, name); e != nil {
@@ -106,8 +107,7 @@ func (c *Config) section(name string, create bool) *etree.Element {
 	return e
 }
 
-// Objects lists the objects in the order of the document, those inside of others behind
-// them.
+// Objects lists the objects in document order. Nested resources follow their parents.
 func (c *Config) Objects() []grammar.Object {
 	var out []grammar.Object
 	var inside func(e *etree.Element, section string)
@@ -129,15 +129,15 @@ func (c *Config) Objects() []grammar.Object {
 	return out
 }
 
-// Sort puts objects into the order in which they are shown: by kind, then by id.
+// Sort sorts objects for display, by kind and then by ID.
 func Sort(list []grammar.Object) {
 	slices.SortStableFunc(list, func(a, b grammar.Object) int {
 		return cmp.Or(cmp.Compare(a.Kind.Rank, b.Kind.Rank), cmp.Compare(a.ID, b.ID))
 	})
 }
 
-// Document returns a document with some of the objects, in their sections; those inside of
-// others come with what holds them. All takes the whole configuration.
+// Document returns a CIB that contains only the listed objects. A nested resource brings its
+// outermost parent with it. If all is true, the whole configuration is included.
 func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	root := document.New("cib")
 	root.Attr = slices.Clone(c.root.Attr)
@@ -174,7 +174,7 @@ func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	return root
 }
 
-// Refs returns the ids that something refers to by id-ref.
+// Refs returns the set of IDs that are the target of an id-ref.
 func (c *Config) Refs() map[string]bool {
 	out := map[string]bool{}
 	for e := range document.All(c.configuration(), "") {
@@ -185,8 +185,8 @@ func (c *Config) Refs() map[string]bool {
 	return out
 }
 
-// Find returns the object with an id; a node is also found by its name. A remote node
-// has the id of its connection, which is the one that is returned.
+// Find returns the object with the given ID. A node can also be found by its name. A remote node
+// has the same ID as its connection resource, and Find returns the resource.
 func (c *Config) Find(id string) (grammar.Object, bool) {
 	if c.objects == nil {
 		c.objects = map[string]*etree.Element{}
@@ -202,7 +202,8 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findLike returns the object that o is a version of: a node for a node, else no node.
+// findLike returns the object in c that corresponds to o. A node matches only a node, and any other
+// object never matches a node.
 func (c *Config) findLike(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))
@@ -220,11 +221,11 @@ func (c *Config) findNode(name string) (grammar.Object, bool) {
 	return grammar.Object{}, false
 }
 
-// A Missing is a name that nothing in the configuration has.
+// A Missing is the error for a reference to an object that does not exist.
 type Missing struct {
 	ID, Nearest string
-	Kind        string // what was looked for, "" for any object
-	By          string // what refers to it, "" where it was typed itself
+	Kind        string // the kind of object expected, or "" for any
+	By          string // the object that contains the reference, or "" if the user typed the ID
 }
 
 // Error implements error.
@@ -242,7 +243,7 @@ func (m *Missing) Error() string {
 // Word returns the name as it was typed.
 func (m *Missing) Word() string { return m.ID }
 
-// Missing returns the complaint that there is no object with an id.
+// Missing returns the error that reports that no object has the given ID.
 func (c *Config) Missing(id string) error { return c.missing(id, "") }
 
 func (c *Config) missing(id, by string) *Missing {
@@ -268,7 +269,8 @@ func (c *Config) taken(id string) bool {
 	return c.ids[id]
 }
 
-// isReference reports whether the id of an element is that of another one.
+// isReference reports whether an element's id attribute refers to another element instead of
+// identifying this one.
 func isReference(e *etree.Element) bool {
 	switch e.Tag {
 	case "resource_ref", "obj_ref", "role_ref", grammar.Member:
@@ -279,7 +281,7 @@ func isReference(e *etree.Element) bool {
 	return false
 }
 
-// name gives ids to the parts of an object that is being put into the configuration.
+// name assigns IDs to the parts of an object that is being added to the configuration.
 func (c *Config) name(e, old *etree.Element) {
 	c.taken("")
 	if id := document.ID(e); id != "" {
@@ -293,5 +295,5 @@ func (c *Config) name(e, old *etree.Element) {
 	grammar.Name(e, old, c.taken, func(id string) { c.ids[id] = true })
 }
 
-// forget has the indexes made again: something is gone.
-func (c *Config) forget() { c.objects, c.ids = nil, nil }
+// invalidate discards the indexes, so that they are rebuilt on next use.
+func (c *Config) invalidate() { c.objects, c.ids = nil, nil }

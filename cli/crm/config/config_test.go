@@ -35,7 +35,7 @@ func begin(t *testing.T) *Config {
 //	do           defines objects, or changes them by delete, rename, set, group and monitor
 //	load METHOD  takes objects from text
 //
-// The answer is the text of what changed, or with xml the document's part.
+// The output is the text of the changed objects or, with the xml argument, their XML.
 func TestObjects(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		c := begin(t)
@@ -105,8 +105,8 @@ func carryOut(c *Config, text string) error {
 	return c.Define(list)
 }
 
-// TestTextReadsBack writes all that the tests define, reads it into an empty
-// configuration, and compares.
+// TestTextReadsBack formats a set of objects, parses the text into an empty configuration, and
+// compares the two.
 func TestTextReadsBack(t *testing.T) {
 	c := begin(t)
 	err := c.Update(mustRead(t, c, `

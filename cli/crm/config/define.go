@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// Define carries out a command that defines an object. Nodes and sets of options that are
-// there already take up what is new.
+// Define runs a command that defines an object. If the object is an existing node or option set,
+// the new values are merged into it.
 func (c *Config) Define(list []string) error {
 	o, err := grammar.Parse(c.Context(), list)
 	if err != nil {
@@ -50,8 +50,8 @@ func isOptions(o grammar.Object) bool {
 	return o.Kind.Name == "property" || o.Kind.Name == "rsc_defaults" || o.Kind.Name == "op_defaults"
 }
 
-// put puts an object into the configuration, in the place of the old one where there is
-// one. Resources inside of it move there.
+// put adds an object to the configuration, replacing old if that is not nil. The object's member
+// resources are moved into it.
 func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	e := o.Element
 	members, err := c.members(o, old)
@@ -77,18 +77,18 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 		e.RemoveChildAt(at)
 		e.InsertChildAt(at, members[i])
 		if old == nil {
-			c.handOver(document.ID(m), o.ID)
+			c.transferConstraints(document.ID(m), o.ID)
 		}
 	}
 	return nil
 }
 
-// replace puts an element into the place of another one, with the ids of its parts. What
-// the old one had inside and the new one has not goes on alone.
+// replace replaces old with e, reusing the IDs of old's parts. Members of old that e does not
+// contain become top-level resources.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
 	parent.RemoveChildAt(at)
-	c.forget()
+	c.invalidate()
 	c.name(e, old)
 	parent.InsertChildAt(at, e)
 	resources := c.section("resources", true)
@@ -99,7 +99,7 @@ func (c *Config) replace(old, e *etree.Element) {
 	}
 }
 
-// members finds the resources that an object has inside.
+// members looks up the resources that an object lists as its members.
 func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element, error) {
 	var out []*etree.Element
 	for m := range document.Children(o.Element, grammar.Member) {
@@ -120,7 +120,8 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	return out, nil
 }
 
-// resolve turns references to an object into those to its first part of the same kind.
+// resolve rewrites each id-ref that names a whole object to name that object's first part of the
+// matching type.
 func (c *Config) resolve(e *etree.Element) {
 	for x := range document.All(e, "") {
 		ref := document.Get(x, "id-ref")
@@ -140,7 +141,7 @@ func (c *Config) resolve(e *etree.Element) {
 	}
 }
 
-// mergeNode takes up a node, or what is new of one that is there.
+// mergeNode adds a node, or merges its settings into the existing node of that name.
 func (c *Config) mergeNode(o grammar.Object) error {
 	name, id := document.Get(o.Element, "uname"), o.ID
 	old, ok := c.findNode(name)
@@ -152,7 +153,7 @@ func (c *Config) mergeNode(o grammar.Object) error {
 			o.ID = name
 			o.Element.Attr = slices.Insert(o.Element.Attr, 0, etree.Attr{Key: "id", Value: name})
 		}
-		defer c.forget() // its connection may have the same id
+		defer c.invalidate() // a remote node's connection resource may have the same ID
 		return c.put(o, nil)
 	}
 	if id != "" && id != old.ID {
@@ -176,8 +177,8 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// counterpart returns the set of a node that holds under the same rule as a new one, so that
-// saying the same twice adds nothing.
+// counterpart returns the node's attribute set that has the same rule as set, or nil. Merging into
+// that set makes a repeated definition idempotent.
 func counterpart(node, set *etree.Element) *etree.Element {
 	for have := range document.Children(node, set.Tag) {
 		if document.Get(have, "id-ref") == document.Get(set, "id-ref") && sameButIDs(document.Child(have, "rule"), document.Child(set, "rule")) {
@@ -187,7 +188,7 @@ func counterpart(node, set *etree.Element) *etree.Element {
 	return nil
 }
 
-// sameButIDs compares rules or pairs, which may be nil, but for their ids.
+// sameButIDs reports whether two rules or pairs are equal apart from their IDs. Either may be nil.
 func sameButIDs(have, typed *etree.Element) bool {
 	if have == nil || typed == nil {
 		return have == typed
@@ -199,7 +200,7 @@ func sameButIDs(have, typed *etree.Element) bool {
 	return grammar.Alike(have, typed)
 }
 
-// mergePairs takes the names and values of one set over into another.
+// mergePairs merges the name-value pairs of one set into another.
 func (c *Config) mergePairs(into, from *etree.Element) {
 	document.Set(from, "id", document.ID(into))
 	c.name(from, nil)

@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package config changes a configuration object by object, as the commands of the crm
-// shell's configure level do, and keeps it whole: a resource that goes takes the
-// constraints with it that only it had, one that joins a group hands its constraints over,
-// and a new name reaches whatever refers to the old one.
+// Package config edits a cluster configuration one object at a time, as the configure level of the
+// crm shell does, and keeps references consistent. Deleting a resource deletes the constraints that
+// depend on it, adding a resource to a group transfers its constraints to the group, and renaming
+// an object updates all references to it.
 //
-// A Config is a copy of the cluster's document. Nothing here reaches the cluster; Rebase
-// returns the document that a commit is to make. The package is pure.
+// A Config is a private copy of the CIB. The package is pure and never contacts the cluster:
+// [Config.Rebase] returns the document that a commit should write.
 package config

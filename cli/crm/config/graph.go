@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// Dot draws nodes, resources and constraints in the language of Graphviz.
+// Dot returns a Graphviz graph of the nodes, resources and constraints.
 func (c *Config) Dot() string {
 	var b strings.Builder
 	b.WriteString("digraph configuration {\n")
@@ -53,8 +53,8 @@ func drawResource(b *strings.Builder, e *etree.Element, indent string) {
 	b.WriteString(indent + "}\n")
 }
 
-// drawConstraint draws an arrow where a constraint has two ends, else a box that is tied to
-// all that it names.
+// drawConstraint draws a constraint with two ends as an arrow. It draws any other constraint as a
+// box connected to everything that it refers to.
 func drawConstraint(b *strings.Builder, o grammar.Object) {
 	get := func(name string) string { return document.Get(o.Element, name) }
 	label := strings.TrimSpace(o.ID + " " + cmp.Or(get("score"), get("kind"), get("ticket")))

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// ReadText reads objects that are written in the language of the shell. All that is wrong
-// with them is in the error, with the lines.
+// ReadText parses objects written in the crm language. The error lists every problem with its line
+// number.
 func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 	ctx := c.Context()
 	var out []grammar.Object
@@ -42,7 +42,7 @@ func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 			o.Element.InsertChildAt(i, etree.NewComment(text))
 		}
 		if name := document.Get(o.Element, "uname"); name != "" && !slices.Contains(ctx.Nodes, name) {
-			ctx.Nodes = append(ctx.Nodes, name) // the topology of all nodes is of this one too
+			ctx.Nodes = append(ctx.Nodes, name) // a later fencing topology for all nodes includes this node
 		}
 		out = append(out, o)
 	}
@@ -64,32 +64,34 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 	}
 	c := &Config{base: root, root: root}
 	out := c.Objects()
-	return slices.DeleteFunc(out, func(o grammar.Object) bool { // those come with what holds them
+	return slices.DeleteFunc(out, func(o grammar.Object) bool { // nested resources are part of their parents
 		return grammar.IsResource(o.Element) && o.Element.Parent().Tag != "resources"
 	}), nil
 }
 
-// Update puts objects into the configuration: new ones are made, others replaced, and sets
-// of options and nodes take up what is new. Either all of it is done or nothing.
+// Update adds objects to the configuration, replacing those with the same IDs. Option sets and
+// nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
 func (c *Config) Update(list []grammar.Object) error { return c.apply(list, true) }
 
-// apply puts objects in. Merge has options and nodes keep what the new ones do not name.
+// apply adds or replaces objects. If merge is true, option sets and nodes keep the values that the
+// new objects do not mention.
 func (c *Config) apply(list []grammar.Object, merge bool) error {
 	before := document.Clone(c.root)
-	list = apart(list)
-	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(turn(a), turn(b)) })
+	list = flatten(list)
+	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(loadOrder(a), loadOrder(b)) })
 	for _, o := range list {
 		if err := c.applyOne(o, merge); err != nil {
 			c.root = before
-			c.forget()
+			c.invalidate()
 			return err
 		}
 	}
 	return nil
 }
 
-// turn is the order in which kinds are put in, so that those inside of others come first.
-func turn(o grammar.Object) int {
+// loadOrder returns the sort key that puts members before the groups, clones and bundles that
+// contain them.
+func loadOrder(o grammar.Object) int {
 	switch o.Kind.Name {
 	case "node", "rsc_template", "primitive":
 		return 0
@@ -117,7 +119,8 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	return c.put(o, old.Element)
 }
 
-// withMembers copies an element, with marks in the place of the resources inside.
+// withMembers returns a copy of an element in which nested resources are replaced by
+// [grammar.Member] placeholders.
 func withMembers(e *etree.Element) *etree.Element {
 	e = document.Clone(e)
 	mark(e)
@@ -137,9 +140,9 @@ func mark(e *etree.Element) []*etree.Element {
 	return inside
 }
 
-// apart makes objects of their own of the resources that stand inside of others, as XML has
-// them. What is also defined by itself counts there.
-func apart(list []grammar.Object) []grammar.Object {
+// flatten turns nested resources, as they appear in XML, into separate objects. If a resource is
+// also defined on its own, that definition wins.
+func flatten(list []grammar.Object) []grammar.Object {
 	defined := map[string]bool{}
 	for _, o := range list {
 		defined[o.ID] = defined[o.ID] || o.Kind.Name != "node"
@@ -164,37 +167,37 @@ func apart(list []grammar.Object) []grammar.Object {
 	return out
 }
 
-// Replace has the configuration consist of these objects, and of the nodes that it has.
+// Replace replaces all objects except the nodes with the listed objects.
 func (c *Config) Replace(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
 	if err := c.apply(list, true); err != nil {
 		c.root = before
-		c.forget()
+		c.invalidate()
 		return err
 	}
 	return nil
 }
 
-// Push has the configuration consist of these objects alone. What stays the same is not
-// touched, so that it goes on running; sets of options keep what is not named. Nodes that
-// are not in the list go only where that is said: they come back by themselves, without
-// their attributes.
+// Push makes the configuration consist of exactly the listed objects. Unchanged objects are not
+// touched, so they keep running, and option sets keep the values that the list does not mention.
+// Unlisted nodes are deleted only if nodes is true, because the cluster would add them again
+// without their attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before := document.Clone(c.root)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
 	if err := c.apply(list, true); err != nil {
 		return err
 	}
-	if err := c.reduce(old, apart(list)); err != nil {
+	if err := c.reduce(old, flatten(list)); err != nil {
 		c.root = before
-		c.forget()
+		c.invalidate()
 		return err
 	}
 	return nil
 }
 
-// reduce deletes those of the old objects that are not in a list.
+// reduce deletes the objects in old that are not in list.
 func (c *Config) reduce(old, list []grammar.Object) error {
 	keep := map[*etree.Element]bool{}
 	for _, o := range list {
@@ -203,7 +206,7 @@ func (c *Config) reduce(old, list []grammar.Object) error {
 		}
 	}
 	for _, o := range old {
-		now, ok := c.findLike(o) // it may have gone with another one
+		now, ok := c.findLike(o) // it may have been deleted together with another object
 		if !ok || keep[now.Element] {
 			continue
 		}
@@ -217,22 +220,22 @@ func (c *Config) reduce(old, list []grammar.Object) error {
 	return nil
 }
 
-// Exchange puts objects into the place of others, as an editor or a filter returns them:
-// what is missing is deleted. It reports whether anything changed.
+// Exchange replaces the objects in old with those in list, as returned by an editor or a filter.
+// Objects that are missing from list are deleted.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	if err := c.apply(list, false); err != nil {
 		return err
 	}
-	if err := c.reduce(old, apart(list)); err != nil {
+	if err := c.reduce(old, flatten(list)); err != nil {
 		c.root = before
-		c.forget()
+		c.invalidate()
 		return err
 	}
 	return nil
 }
 
-// Text writes objects in the language, one after the other.
+// Text formats objects in the crm language.
 func (c *Config) Text(list []grammar.Object, style grammar.Style) string {
 	ctx := c.Context()
 	if style.Refs == nil {

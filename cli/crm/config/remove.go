@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// resourceAttributes are the attributes of constraints that name a resource, with what else
-// is said of it.
+// resourceAttributes lists the constraint attributes that name a resource, each with the attributes
+// that qualify that resource.
 var resourceAttributes = []struct {
 	tag, attr string
-	more      []struct{ set, attr string } // of a set, and here
+	more      []struct{ set, attr string } // the qualifier's name on a resource set and on the constraint
 }{
 	{"rsc_location", "rsc", nil},
 	{"rsc_ticket", "rsc", []struct{ set, attr string }{{"role", "rsc-role"}}},
@@ -27,8 +27,8 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// handOver has constraints on one resource be about another one.
-func (c *Config) handOver(from, to string) {
+// transferConstraints makes the constraints on one resource refer to another.
+func (c *Config) transferConstraints(from, to string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		touched := false
 		for _, a := range resourceAttributes {
@@ -49,8 +49,9 @@ func (c *Config) handOver(from, to string) {
 	}
 }
 
-// tidy removes what a constraint says twice, and the constraint where nothing is left of
-// it. Sets of as many resources as go without sets become that.
+// tidy removes duplicate resources from a constraint, and deletes the constraint if too few remain.
+// If the remaining resources fit the simple form of the constraint, it converts the resource sets
+// to that form.
 func (c *Config) tidy(con *etree.Element) {
 	seen := map[string]bool{}
 	var refs []*etree.Element
@@ -65,7 +66,7 @@ func (c *Config) tidy(con *etree.Element) {
 		}
 		if len(set.ChildElements()) == 0 {
 			con.RemoveChild(set)
-			c.forget()
+			c.invalidate()
 		}
 	}
 	first, second, ends := "", "", 0
@@ -75,7 +76,8 @@ func (c *Config) tidy(con *etree.Element) {
 			ends++
 		}
 	}
-	hanging := first == "" && second == "" && document.Get(con, "rsc-pattern") == "" // nothing but sets
+	// the constraint names resources only in sets
+	hanging := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
 	switch {
 	case hanging && len(refs) >= ends && len(refs) > 0:
 		if len(refs) == ends && con.Tag != "rsc_location" && !parallel(refs) {
@@ -86,12 +88,13 @@ func (c *Config) tidy(con *etree.Element) {
 	}
 }
 
-// parallel reports whether resources are in one set that has no order.
+// parallel reports whether the first two references are in the same non-sequential set.
 func parallel(refs []*etree.Element) bool {
 	return len(refs) > 1 && refs[0].Parent() == refs[1].Parent() && document.Get(refs[0].Parent(), "sequential") == "false"
 }
 
-// withoutSets names the resources of a constraint in its attributes.
+// withoutSets converts a constraint from resource sets to the simple form, which names the
+// resources in attributes.
 func (c *Config) withoutSets(con *etree.Element, refs []*etree.Element) {
 	i := 0
 	for _, a := range resourceAttributes {
@@ -109,14 +112,14 @@ func (c *Config) withoutSets(con *etree.Element, refs []*etree.Element) {
 	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
 		con.RemoveChild(set)
 	}
-	c.forget()
+	c.invalidate()
 }
 
-// drop removes an object that only something else kept.
+// drop deletes an object that has lost what it referred to, and adds a note about it.
 func (c *Config) drop(e *etree.Element) {
 	o := grammar.ObjectOf(e, "")
 	e.Parent().RemoveChild(e)
-	c.forget()
+	c.invalidate()
 	c.note("hanging %s:%s deleted", o.Kind.Name, o.ID)
 }
 
@@ -124,15 +127,16 @@ func (c *Config) note(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
 }
 
-// Notes returns what changed beside what was asked for, once.
+// Notes returns and clears the messages about side effects of recent changes.
 func (c *Config) Notes() []string {
 	notes := c.notes
 	c.notes = nil
 	return notes
 }
 
-// Delete removes an object. The resources inside of it stay and take its constraints over;
-// the last resource of a group takes the group with it, a template those made of it.
+// Delete removes an object. Its member resources remain, and the first of them inherits its
+// constraints. Deleting the last member of a group deletes the group, and deleting a template
+// deletes the primitives that use it.
 func (c *Config) Delete(id string) error {
 	o, ok := c.Find(id)
 	if !ok {
@@ -156,19 +160,19 @@ func (c *Config) Delete(id string) error {
 		c.section("resources", true).AddChild(child)
 	}
 	if heir != "" {
-		c.handOver(o.ID, heir)
+		c.transferConstraints(o.ID, heir)
 	}
 	c.remove(o.Element)
 	return nil
 }
 
-// remove takes an object out, with what refers to it alone.
+// remove deletes an element, and any constraint, tag or parent that cannot exist without it.
 func (c *Config) remove(e *etree.Element) {
 	id, parent := document.ID(e), e.Parent()
 	parent.RemoveChild(e)
-	c.forget()
+	c.invalidate()
 	if grammar.IsResource(e) || e.Tag == "template" || e.Tag == "tag" {
-		c.forgo(id)
+		c.removeFromConstraints(id)
 	}
 	if e.Tag != "tag" {
 		c.untag(id)
@@ -179,8 +183,8 @@ func (c *Config) remove(e *etree.Element) {
 	}
 }
 
-// forgo takes a resource out of the constraints.
-func (c *Config) forgo(id string) {
+// removeFromConstraints removes a resource from all constraints.
+func (c *Config) removeFromConstraints(id string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		if slices.ContainsFunc(resourceAttributes, func(a struct {
 			tag, attr string
@@ -218,7 +222,7 @@ func (c *Config) untag(id string) {
 	}
 }
 
-// Erase removes all objects but the nodes, or only those.
+// Erase removes all objects except the nodes or, if nodes is true, only the nodes.
 func (c *Config) Erase(nodes bool) {
 	for _, s := range c.configuration().ChildElements() {
 		if (s.Tag == "nodes") != nodes {
@@ -232,17 +236,17 @@ func (c *Config) Erase(nodes bool) {
 			s.RemoveChild(e)
 		}
 	}
-	c.forget()
+	c.invalidate()
 }
 
-// references are the attributes that hold the id of an object, by their elements.
+// references maps each element name to its attributes that refer to an object by ID.
 var references = map[string][]string{
 	"resource_ref": {"id"}, "obj_ref": {"id"}, "role_ref": {"id"}, "role": {"id"},
 	"primitive": {"template"}, "acl_permission": {"reference"}, "read": {"ref"}, "write": {"ref"}, "deny": {"ref"},
 	"rsc_location": {"rsc"}, "rsc_ticket": {"rsc"}, "rsc_colocation": {"rsc", "with-rsc"}, "rsc_order": {"first", "then"},
 }
 
-// Rename gives an object another id, also where something refers to it.
+// Rename changes an object's ID and updates all references to it.
 func (c *Config) Rename(id, to string) error {
 	o, ok := c.Find(id)
 	switch {
@@ -264,7 +268,7 @@ func (c *Config) Rename(id, to string) error {
 		}
 	}
 	document.Set(o.Element, "id", to)
-	c.forget()
+	c.invalidate()
 	return nil
 }
 

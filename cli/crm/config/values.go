@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// Resources returns the resources with these ids. A tag stands for those that it names.
+// Resources returns the resources with the given IDs. A tag is expanded to the resources that it
+// refers to.
 func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	var out []*etree.Element
 	for _, id := range ids {
@@ -38,8 +39,8 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. Where a resource inside it has that
-// attribute too, it is removed there if the value is the same or overrule agrees.
+// SetMeta sets a meta attribute of a resource. If a nested resource sets the same attribute, that
+// setting is removed if it has the same value or if overrule returns true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -54,20 +55,21 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 	}
 }
 
-// SetNodeAttribute sets a permanent attribute of a node. A node without an entry is a
-// remote one, and gets it now.
+// SetNodeAttribute sets a permanent attribute of a node. A node that has no entry must be a remote
+// node, and an entry is created for it.
 func (c *Config) SetNodeAttribute(node, name, value string) {
 	nodes := c.section("nodes", true)
 	e := document.ChildWith(nodes, "node", "uname", node)
 	if e == nil {
 		e = document.Add(nodes, "node", "id", node, "uname", node, "type", "remote")
-		c.forget()
+		c.invalidate()
 	}
 	c.setPair(e, "instance_attributes", "nodes-"+document.ID(e), name, value)
 }
 
-// Trace has the agent of a primitive trace operations, into a folder if one is given. An
-// empty name is start, stop and all that are configured; an empty interval is any.
+// Trace enables tracing for operations of a primitive, writing to the directory dir if it is not
+// empty. An empty name selects start, stop and all configured operations. An empty interval matches
+// any interval.
 func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
 	needed := []string{name}
 	if name == "" {
@@ -91,7 +93,7 @@ func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
 	return nil
 }
 
-// Untrace undoes Trace, and removes the operations that then say nothing.
+// Untrace undoes Trace, and removes operations that are left without any settings.
 func (c *Config) Untrace(rsc *etree.Element, name, interval string) {
 	for _, op := range operations(rsc, name, interval) {
 		traced := slices.Concat(pairs(op, "instance_attributes", "trace_ra"), pairs(op, "instance_attributes", "trace_dir"))
@@ -115,7 +117,7 @@ func operations(rsc *etree.Element, name, interval string) []*etree.Element {
 	})
 }
 
-// plainSets returns the sets of an element that are its own and hold always.
+// plainSets returns the element's sets that have neither an id-ref nor a rule.
 func plainSets(e *etree.Element, tag string) []*etree.Element {
 	return slices.DeleteFunc(slices.Collect(document.Children(e, tag)), func(set *etree.Element) bool {
 		return document.ID(set) == "" || document.Child(set, "rule") != nil
@@ -132,8 +134,9 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a value wherever an element has it, else in its first plain set. A new set
-// has setID if that is free, and stands before those with rules or of others, so that it counts.
+// setPair sets a value in every plain set that already has it, or else in the element's first plain
+// set. If a set must be created, it gets the ID setID if that is free. It is placed before the sets
+// with rules or references, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
 		for _, nv := range found {
@@ -161,5 +164,5 @@ func (c *Config) dropPair(nv *etree.Element) {
 	if set.RemoveChild(nv); len(set.Child) == 0 && !c.Refs()[document.ID(set)] {
 		set.Parent().RemoveChild(set)
 	}
-	c.forget()
+	c.invalidate()
 }

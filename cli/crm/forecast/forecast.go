@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package forecast says what the cluster will do because of a change of its configuration,
-// and why resources do not run. It is pure: it asks the policy engine about documents.
+// Package forecast predicts what the cluster will do after a configuration change, and explains why
+// resources do not run. It is pure: it runs the scheduler on the documents that it is given.
 package forecast
 
 import (
@@ -24,16 +24,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Forecast is what follows from a change. What the cluster would do anyway is left out.
+// A Forecast lists the consequences of a change. It omits actions that the cluster would take
+// without the change.
 type Forecast struct {
 	Actions []string // a line for each start, stop, move, restart, promotion and fencing
-	// Disturbs reports whether an action touches a node or something that runs.
+	// Disturbs is true if an action affects a node or a running resource.
 	Disturbs  bool
 	Lost      []string // resources that will run nowhere
 	Unmanaged []string // running resources that will not be recovered any more
 }
 
-// Of compares the decisions for two documents with the same status.
+// Of compares the scheduler's decisions for two documents that have the same status.
 func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 	var f Forecast
 	if !hasStatus(after) {
@@ -44,12 +45,13 @@ func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 		return f, err
 	}
 	anyway := map[sched.Change]bool{}
-	if old, err := decide(before, now); err == nil { // the change may be the repair
+	// the old configuration may be broken, and the change may be the fix
+	if old, err := decide(before, now); err == nil {
 		for _, c := range old.Changes {
 			c.Reason = ""
 			anyway[c] = true
 		}
-		f.compare(fates(old), fates(next))
+		f.compare(outcomes(old), outcomes(next))
 	}
 	changes := slices.DeleteFunc(next.Changes, func(c sched.Change) bool {
 		c.Reason = ""
@@ -60,7 +62,7 @@ func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 	return f, nil
 }
 
-func (f *Forecast) compare(old, next map[string]fate) {
+func (f *Forecast) compare(old, next map[string]outcome) {
 	for _, id := range slices.Sorted(maps.Keys(old)) {
 		switch was, is := old[id], next[id]; {
 		case !was.active || !was.willRun:
@@ -72,11 +74,12 @@ func (f *Forecast) compare(old, next map[string]fate) {
 	}
 }
 
-// maxExplained bounds the answers of WhyStopped; each costs several decisions.
+// maxExplained limits how many resources WhyStopped explains, because each takes several scheduler
+// runs.
 const maxExplained = 3
 
-// WhyStopped explains the top-level resources with these ids that are meant to run and will
-// not, wholly or in part. Of a group it explains the first such member.
+// WhyStopped explains why the given top-level resources will be wholly or partly stopped although
+// they are enabled. For a group it explains the first stopped member.
 func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, error) {
 	if !hasStatus(root) || len(ids) == 0 {
 		return nil, nil
@@ -85,7 +88,7 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	if err != nil {
 		return nil, err
 	}
-	all := fates(r)
+	all := outcomes(r)
 	var stuck, out []string
 	for _, top := range r.Cluster.Resources {
 		members := primitives(top)
@@ -111,7 +114,8 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	return out, nil
 }
 
-// ExitReasons returns what the agents said when a resource, or another of its group, failed.
+// ExitReasons returns the exit reasons of the failed operations of a resource and of the other
+// members of its group.
 func ExitReasons(c *status.Cluster, id string) string {
 	r := c.FindResource(id, status.MatchBasename)
 	var lines []string
@@ -129,15 +133,15 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the document as it will be once the DC has answered a new
-// stonith-watchdog-timeout with have-watchdog. Until then it seems to have no way to fence.
+// Answered returns the document as it will be after the DC has set have-watchdog in response to a
+// new stonith-watchdog-timeout. Without that, the cluster would appear to have no means of fencing.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root
 	}
 	root = document.Clone(root)
 	config := document.Section(root, "crm_config")
-	const id = "forecast-watchdog" // for a document that lacks the option
+	const id = "forecast-watchdog" // add the option in case the document lacks it
 	document.Add(document.Add(config, "cluster_property_set", "id", id), "nvpair", "id", id+"-pair", "name", "have-watchdog")
 	for pair := range document.All(config, "nvpair") {
 		if document.Get(pair, "name") == "have-watchdog" {
@@ -152,7 +156,8 @@ func input(root *etree.Element, now time.Time) (sched.Input, error) {
 	if err != nil {
 		return sched.Input{}, err
 	}
-	// Not Sanitized: a new password restarts a resource like any other parameter.
+	// Sanitized is not set, because changing a password restarts a resource like any other
+	// parameter.
 	return sched.Input{CIB: up.CIB, Now: now}, nil
 }
 
@@ -164,19 +169,19 @@ func decide(root *etree.Element, now time.Time) (*sched.Result, error) {
 	return sched.Schedule(in)
 }
 
-// A fate says what holds for at least one instance of a primitive.
-type fate struct{ active, willRun, managed bool }
+// An outcome summarizes a primitive. Each field is true if it holds for at least one instance.
+type outcome struct{ active, willRun, managed bool }
 
-func fates(r *sched.Result) map[string]fate {
-	stays := map[string]bool{} // stopped, although it has a node
+func outcomes(r *sched.Result) map[string]outcome {
+	stays := map[string]bool{} // resources that end up stopped although they are assigned to a node
 	for _, c := range r.Changes {
 		stays[c.Resource] = c.Verb == "Stop" || c.Verb == "Start" && c.Blocked
 	}
-	out := map[string]fate{}
+	out := map[string]outcome{}
 	for _, top := range r.Cluster.Resources {
 		for _, p := range primitives(top) {
 			f := out[p.XMLID()]
-			out[p.XMLID()] = fate{
+			out[p.XMLID()] = outcome{
 				active:  f.active || len(p.ActiveOn) > 0,
 				willRun: f.willRun || p.NextRole > status.RoleStopped && !stays[p.ID],
 				managed: f.managed || p.Is(status.Managed),

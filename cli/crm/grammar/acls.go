@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut is a short form of an XPath in access rules. An @ stands for a name that is
-// typed behind a colon; more is the part for a second one, or for the first where path has
-// none.
+// A shortcut is an abbreviation for an XPath expression in an ACL. In path, an @ before a quote is
+// a placeholder for a name that the user types after a colon. The suffix more is appended if the
+// user gives one more name than path needs.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"
@@ -33,10 +33,11 @@ var shortcuts = []shortcut{
 	{"utilization", "//primitive[@id='@']/utilization", ""},
 }
 
-// place is the mark for a name in the patterns above; an @ of XPath is followed by a letter.
+// place is the placeholder in the patterns above. It cannot be confused with XPath's own @, which
+// is followed by a letter.
 const place = "@'"
 
-// expand returns the XPath that a short form stands for.
+// expand returns the XPath expression that a shortcut stands for.
 func expand(word string) (string, bool) {
 	parts := strings.Split(word, ":")
 	i := slices.IndexFunc(shortcuts, func(s shortcut) bool { return s.word == parts[0] })
@@ -59,7 +60,7 @@ func expand(word string) (string, bool) {
 
 func fill(pattern, name string) string { return strings.ReplaceAll(pattern, place, name+"'") }
 
-// shorten returns the short form of an XPath, where it has one.
+// shorten returns the shortcut for an XPath expression, if there is one.
 func shorten(path string) (string, bool) {
 	for _, s := range shortcuts {
 		for _, pattern := range []string{s.path, s.path + s.more} {
@@ -91,7 +92,7 @@ func shorten(path string) (string, bool) {
 
 var rights = []string{"read", "write", "deny"}
 
-// readRole takes ID {read|write|deny} [ID:] SPEC….
+// readRole parses ID {read|write|deny} [ID:] SPEC….
 func readRole(r *reader) (*etree.Element, error) {
 	id, err := r.id()
 	if err != nil {
@@ -125,8 +126,8 @@ func (r *reader) permissions(e *etree.Element) error {
 	return nil
 }
 
-// specs are the words that say what a permission is for, with the attribute that each
-// stands for, since schema 2.0 and before.
+// specs lists the keywords that select the target of a permission. Each maps to an XML attribute:
+// attr from schema 2.0 on, and old before that.
 var specs = []struct{ word, attr, old string }{
 	{"xpath", "xpath", "xpath"},
 	{"ref", "reference", "ref"},
@@ -201,7 +202,7 @@ func (w *writer) permission(p *etree.Element) {
 	w.clause(line)
 }
 
-// readTarget takes ID ROLE….
+// readTarget parses ID ROLE….
 func readTarget(r *reader) (*etree.Element, error) {
 	id, err := r.id()
 	if err != nil {
@@ -228,7 +229,7 @@ func writeTarget(w *writer, e *etree.Element) {
 	}
 }
 
-// A SchemaError is an object that the schema of the configuration does not have.
+// A SchemaError reports a kind of object that the configuration's schema does not support.
 type SchemaError struct{ Kind, Instead string }
 
 // Error implements error.
@@ -236,7 +237,7 @@ func (e *SchemaError) Error() string {
 	return e.Kind + " is not supported by the schema of this configuration; use " + e.Instead
 }
 
-// readUser takes ID {role:ROLE… | read|write|deny SPEC…}, which schemas before 2.0 have.
+// readUser parses ID {role:ROLE… | read|write|deny SPEC…}, which only schemas before 2.0 support.
 func readUser(r *reader) (*etree.Element, error) {
 	if !r.ctx.OldACL {
 		return nil, &SchemaError{"user", "role and acl_target"}

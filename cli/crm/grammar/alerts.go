@@ -16,10 +16,10 @@ import (
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// selections are what an alert may be told of.
+// selections are the kinds of events that an alert can select.
 var selections = []string{"nodes", "fencing", "resources", "attributes"}
 
-// readAlert takes ID PATH [attributes SET] [meta SET] [select KIND…] [to RECIPIENT …]….
+// readAlert parses ID PATH [attributes SET] [meta SET] [select KIND…] [to RECIPIENT …]….
 func readAlert(r *reader) (*etree.Element, error) {
 	id, err := r.id()
 	if err != nil {
@@ -53,8 +53,8 @@ func readAlert(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// selection takes what an alert is told of. The word attributes with a brace behind it is
-// one of that; else it begins the attributes of the alert.
+// selection parses the events that an alert selects. The word "attributes" is an event kind only if
+// a brace follows it. Otherwise it starts the alert's own attributes.
 func (r *reader) selection(e *etree.Element) error {
 	begun := r.at
 	for slices.Contains(selections, strings.ToLower(r.word())) {
@@ -80,7 +80,7 @@ func (r *reader) selection(e *etree.Element) error {
 	return nil
 }
 
-// recipient takes VALUE [attributes SET] [meta SET], which braces may enclose.
+// recipient parses VALUE [attributes SET] [meta SET], optionally enclosed in braces.
 func (r *reader) recipient(e *etree.Element) error {
 	braces := r.is("{")
 	if !r.more() {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// constraint takes the id of a constraint.
+// constraint parses the id of a constraint.
 func (r *reader) constraint(tag string) (*etree.Element, error) {
 	id, err := r.id()
 	if err != nil {
@@ -22,7 +22,7 @@ func (r *reader) constraint(tag string) (*etree.Element, error) {
 	return document.New(tag, "id", id), nil
 }
 
-// readLocation takes ID RESOURCES [role=R] [resource-discovery=D] {SCORE: NODE | rule …}.
+// readLocation parses ID RESOURCES [role=R] [resource-discovery=D] {SCORE: NODE | rule …}.
 func readLocation(r *reader) (*etree.Element, error) {
 	e, err := r.constraint("rsc_location")
 	if err != nil {
@@ -55,7 +55,7 @@ func readLocation(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// where takes SCORE: NODE or rules.
+// where parses SCORE: NODE or rules.
 func (r *reader) where(e *etree.Element) error {
 	if strings.EqualFold(r.word(), "rule") {
 		return r.rules(e)
@@ -104,7 +104,7 @@ func writeLocation(w *writer, e *etree.Element) {
 	}
 }
 
-// readColocation takes ID SCORE: RESOURCE[:ROLE] WITH[:ROLE] [node-attribute=A].
+// readColocation parses ID SCORE: RESOURCE[:ROLE] WITH[:ROLE] [node-attribute=A].
 func readColocation(r *reader) (*etree.Element, error) {
 	e, err := r.constraint("rsc_colocation")
 	if err != nil {
@@ -122,10 +122,10 @@ func writeColocation(w *writer, e *etree.Element) {
 	w.head(e, append([]string{"colocation", document.ID(e), scoreText(e)}, w.resources(e, colocated)...))
 }
 
-// orderKinds are the kinds of orderings.
+// orderKinds are the values of an ordering constraint's kind attribute.
 var orderKinds = []string{"Mandatory", "Optional", "Serialize"}
 
-// readOrder takes ID [KIND:|SCORE:] FIRST[:ACTION] THEN[:ACTION] [symmetrical=BOOL].
+// readOrder parses ID [KIND:|SCORE:] FIRST[:ACTION] THEN[:ACTION] [symmetrical=BOOL].
 func readOrder(r *reader) (*etree.Element, error) {
 	e, err := r.constraint("rsc_order")
 	if err != nil {
@@ -160,7 +160,7 @@ func writeOrder(w *writer, e *etree.Element) {
 	w.head(e, append(head, w.resources(e, ordered)...))
 }
 
-// readTicket takes ID TICKET: RESOURCE[:ROLE]… [loss-policy=POLICY].
+// readTicket parses ID TICKET: RESOURCE[:ROLE]… [loss-policy=POLICY].
 func readTicket(r *reader) (*etree.Element, error) {
 	e, err := r.constraint("rsc_ticket")
 	if err != nil {
@@ -179,7 +179,7 @@ func writeTicket(w *writer, e *etree.Element) {
 	w.head(e, append([]string{"rsc_ticket", document.ID(e), document.Get(e, "ticket") + ":"}, w.resources(e, ticketed)...))
 }
 
-// readTag takes ID[:] OBJECT….
+// readTag parses ID[:] OBJECT….
 func readTag(r *reader) (*etree.Element, error) {
 	id, err := r.id()
 	if err != nil {

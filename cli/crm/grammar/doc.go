@@ -1,16 +1,16 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package grammar is the language of the crm shell's configure level: how each kind
-// of object of the configuration is typed, and the XML that it stands for.
+// Package grammar implements the configuration language of the crm shell. It converts each kind of
+// configuration object between text and XML.
 //
-// One table, kinds, has a row for each kind. Parse goes from words to an element and
-// Text from an element to words; what the language cannot say comes out as raw XML,
-// which Parse reads too. So nothing of a configuration is lost on the way through an
-// editor: Text reads back what it has written and compares.
+// The table kinds has one entry for each kind of object. [Parse] converts words to an element, and
+// [Text] converts an element to words. Text parses its own output and compares the result with the
+// original. If the language cannot express the object, Text emits raw XML, which Parse also
+// accepts. Nothing is therefore lost when a configuration passes through an editor.
 //
-// Elements come without the ids that the shell makes. Name adds them, with those of
-// the object as it was before, where there is one.
+// Parsed elements lack generated IDs. [Name] adds them, reusing the IDs of the previous version of
+// the object if there is one.
 //
-// The package is pure: it knows no cluster, no disk and no terminal.
+// The package is pure and does no I/O.
 package grammar

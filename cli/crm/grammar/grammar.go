@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// A Context is what the meaning of words depends on beside the words.
+// A Context holds the facts about a configuration that affect how words are interpreted.
 type Context struct {
-	// Provider returns the provider of an OCF agent that is named by its type alone;
-	// nil is heartbeat for all.
+	// Provider returns the provider of an OCF agent for which only the type is given. If Provider
+	// is nil, the provider is heartbeat.
 	Provider func(typ string) string
-	// Nodes are the names of the cluster's nodes, for topologies that are the same for
-	// all of them.
+	// Nodes holds the names of the cluster's nodes. It is needed for fencing topologies that apply
+	// to all nodes.
 	Nodes []string
-	// OldACL: the schema is one of before 2.0, whose access rules look different.
+	// OldACL is true if the schema is older than 2.0 and therefore uses the old ACL syntax.
 	OldACL bool
 }
 
@@ -32,12 +32,12 @@ type Object struct {
 	Element *etree.Element
 }
 
-// An Error is a command that is not in the language.
+// An Error is a syntax error in a command.
 type Error struct {
 	Kind   string
 	Reason string
 	Words  []string // the whole command
-	At     int      // the index of the word at which it went wrong; their number for the end
+	At     int      // the index of the offending word, or len(Words) if a word is missing
 }
 
 // Error implements error.
@@ -58,8 +58,8 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Split cuts a command into words. XML is one word, quoted or not, so that what Text
-// writes as XML can be read.
+// Split splits a command into words. The XML after the keyword xml is one word even without quotes,
+// so that the output of Text can be parsed again.
 func Split(text string) ([]string, error) {
 	if rest, ok := strings.CutPrefix(text, "xml"); ok && strings.HasPrefix(strings.TrimSpace(rest), "<") {
 		return []string{"xml", strings.TrimSpace(rest)}, nil
@@ -67,15 +67,15 @@ func Split(text string) ([]string, error) {
 	return words.Split(text)
 }
 
-// noXML reports whether a document cannot have a character.
-func noXML(r rune) bool {
+// invalidInXML reports whether a character is not allowed in an XML document.
+func invalidInXML(r rune) bool {
 	return r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xFFFE || r == 0xFFFF
 }
 
-// Parse reads the definition of an object; the first word is its kind, or xml.
+// Parse parses the definition of an object. The first word is the object's kind, or xml.
 func Parse(ctx *Context, list []string) (Object, error) {
 	for _, w := range list {
-		if !utf8.ValidString(w) || strings.ContainsFunc(w, noXML) {
+		if !utf8.ValidString(w) || strings.ContainsFunc(w, invalidInXML) {
 			return Object{}, &ValueError{"XML cannot hold the characters of " + quote.Line(w)}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// seeds are commands of all kinds, right and wrong.
+// seeds holds valid and invalid commands of every kind.
 var seeds = []string{
 	"node 1: alpha:remote attributes a=b rule #uname eq x",
 	"primitive p ocf:x:Y params $id=s 5: rule date in start=1 weeks=2 a=b $n:c=d @n:e op monitor interval=1 x=2 op_meta z=1",
@@ -23,8 +23,8 @@ var seeds = []string{
 	"alert a", "order o a )", "location l a rule", "node :", "xml <a", "group", `primitive "" ""`, "role r read :", "tag : :", "node 0\x84", "tag a \x01b",
 }
 
-// FuzzParse: whatever is typed is an object or an error, and an object's text reads back as
-// the same object.
+// FuzzParse checks that any input yields an object or an error, and that formatting an object and
+// parsing it again gives the same object.
 func FuzzParse(f *testing.F) {
 	for _, s := range seeds {
 		f.Add(s)

@@ -12,129 +12,129 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Kind is one kind of object: how it is typed, and where it lies in the configuration.
+// A Kind describes one kind of object: its syntax and its place in the configuration.
 type Kind struct {
 	Name    string
 	Aliases []string
-	Usage   string // what stands behind the name
-	Short   string // one line for people
-	Section string // the element of the configuration that holds it, "" for itself
-	// Rank orders the kinds where objects are listed; those of equal rank are mixed.
+	Usage   string // the syntax of the arguments
+	Short   string // a one-line description for the help
+	Section string // the section that contains it, or "" if it is a section itself
+	// Rank is the sort key of the kind in listings. Kinds of equal rank are interleaved.
 	Rank int
 
-	least int      // number of words that it needs
-	tags  []string // of its elements
-	ends  []string // words that end a set of names and values
+	least int      // the minimum number of arguments
+	tags  []string // the names of its XML elements
+	ends  []string // the keywords that end a list of name-value pairs
 	read  func(*reader) (*etree.Element, error)
 	write func(*writer, *etree.Element)
 }
 
-// resourceWords end a set inside of a resource.
+// resourceWords are the keywords that end an attribute set in a resource definition.
 var resourceWords = []string{"params", "meta", "utilization", "operations", "op", "op_params", "op_meta"}
 
-// kinds is the table of the language, in the order in which objects are shown.
+// kinds defines the language. Its order is the order in which objects are shown.
 var kinds = []*Kind{
 	{
-		Name: "node", Section: "nodes", Short: "a node of the cluster with its attributes",
+		Name: "node", Section: "nodes", Short: "define a cluster node and its attributes",
 		Usage: "[ID:] NAME[:TYPE] [attributes NAME=VALUE…] [utilization NAME=VALUE…]",
 		least: 1, tags: []string{"node"}, ends: []string{"attributes", "utilization"}, read: readNode, write: writeNode,
 	},
 	{
-		Name: "rsc_template", Section: "resources", Rank: 1, Short: "what several primitives have in common",
+		Name: "rsc_template", Section: "resources", Rank: 1, Short: "define settings that several primitives share",
 		Usage: "ID [CLASS:[PROVIDER:]]TYPE [params …] [meta …] [utilization …] [op NAME …]…",
 		least: 2, tags: []string{"template"}, ends: resourceWords, read: readPrimitive, write: writePrimitive,
 	},
 	{
-		Name: "primitive", Aliases: []string{"resource"}, Section: "resources", Rank: 2, Short: "a resource",
+		Name: "primitive", Aliases: []string{"resource"}, Section: "resources", Rank: 2, Short: "define a resource",
 		Usage: "ID {[CLASS:[PROVIDER:]]TYPE|@TEMPLATE} [params NAME=VALUE…] [meta …] [utilization …] [op NAME ATTRIBUTE=VALUE…]…",
 		least: 2, tags: []string{"primitive"}, ends: resourceWords, read: readPrimitive, write: writePrimitive,
 	},
 	{
-		Name: "bundle", Section: "resources", Rank: 3, Short: "containers with a resource inside",
+		Name: "bundle", Section: "resources", Rank: 3, Short: "define containers that run a resource",
 		Usage: "ID {docker|podman} image=IMAGE [NAME=VALUE…] [network …] [storage storage-mapping …] [primitive RESOURCE] [meta …]",
 		least: 2, tags: []string{"bundle"}, ends: []string{"params", "meta", "network", "storage", "primitive"}, read: readBundle, write: writeBundle,
 	},
 	{
-		Name: "group", Section: "resources", Rank: 4, Short: "resources that run together and start in their order",
+		Name: "group", Section: "resources", Rank: 4, Short: "define resources that run together and start in order",
 		Usage: "ID RESOURCE… [params …] [meta …]",
 		least: 2, tags: []string{"group"}, ends: resourceWords[:2], read: readCollection, write: writeCollection,
 	},
 	{
-		Name: "ms", Aliases: []string{"master"}, Section: "resources", Rank: 5, Short: "a promotable clone in its older form",
+		Name: "ms", Aliases: []string{"master"}, Section: "resources", Rank: 5, Short: "define a promotable clone (deprecated form)",
 		Usage: "ID RESOURCE [params …] [meta …]",
 		least: 2, tags: []string{"master"}, ends: resourceWords[:2], read: readCollection, write: writeCollection,
 	},
 	{
-		Name: "clone", Section: "resources", Rank: 6, Short: "a resource that runs on several nodes",
+		Name: "clone", Section: "resources", Rank: 6, Short: "run a resource on several nodes",
 		Usage: "ID RESOURCE [params …] [meta …]",
 		least: 2, tags: []string{"clone"}, ends: resourceWords[:2], read: readCollection, write: writeCollection,
 	},
 	{
-		Name: "tag", Section: "tags", Rank: 7, Short: "a name for several objects", Usage: "ID OBJECT…",
+		Name: "tag", Section: "tags", Rank: 7, Short: "define a name for a set of objects", Usage: "ID OBJECT…",
 		least: 2, tags: []string{"tag"}, read: readTag, write: writeTag,
 	},
 	{
-		Name: "location", Section: "constraints", Rank: 8, Short: "where a resource may run, or should",
+		Name: "location", Section: "constraints", Rank: 8, Short: "constrain the nodes on which a resource runs",
 		Usage: "ID {RESOURCE|/PATTERN/|{ RESOURCE… }} [role=ROLE] [resource-discovery=HOW] {SCORE: NODE|rule [SCORE:] EXPRESSION…}",
 		least: 2, tags: []string{"rsc_location"}, read: readLocation, write: writeLocation,
 	},
 	{
-		Name: "colocation", Aliases: []string{"collocation"}, Section: "constraints", Rank: 8, Short: "what runs on the same node, or on another one",
+		Name: "colocation", Aliases: []string{"collocation"}, Section: "constraints", Rank: 8, Short: "keep resources on the same node, or apart",
 		Usage: "ID SCORE: RESOURCE[:ROLE] WITH[:ROLE]… [node-attribute=NAME]",
 		least: 2, tags: []string{"rsc_colocation"}, read: readColocation, write: writeColocation,
 	},
 	{
-		Name: "order", Section: "constraints", Rank: 8, Short: "what is done before something else",
+		Name: "order", Section: "constraints", Rank: 8, Short: "constrain the order in which resources start and stop",
 		Usage: "ID [Mandatory:|Optional:|Serialize:] FIRST[:ACTION] THEN[:ACTION]… [symmetrical=BOOL]",
 		least: 2, tags: []string{"rsc_order"}, read: readOrder, write: writeOrder,
 	},
 	{
-		Name: "rsc_ticket", Section: "constraints", Rank: 9, Short: "what runs only where the site has a ticket",
+		Name: "rsc_ticket", Section: "constraints", Rank: 9, Short: "run resources only at the site that holds a ticket",
 		Usage: "ID TICKET: RESOURCE[:ROLE]… [loss-policy=stop|demote|fence|freeze]",
 		least: 2, tags: []string{"rsc_ticket"}, read: readTicket, write: writeTicket,
 	},
 	{
-		Name: FencingTopology, Rank: 9, Short: "which devices fence which node, in which order",
+		Name: FencingTopology, Rank: 9, Short: "define which devices fence each node, and in which order",
 		Usage: "[{NODE:|attr:NAME=VALUE|pattern:REGEX}] DEVICE[,DEVICE…]…",
 		tags:  []string{"fencing-topology"}, read: readTopology, write: writeTopology,
 	},
 	{
-		Name: "property", Section: "crm_config", Rank: 10, Short: "options of the cluster", Usage: "[SET:] [rule …] NAME=VALUE…",
+		Name: "property", Section: "crm_config", Rank: 10, Short: "set cluster properties", Usage: "[SET:] [rule …] NAME=VALUE…",
 		least: 1, tags: []string{"cluster_property_set"}, read: readProperties, write: writeProperties,
 	},
 	{
-		Name: "rsc_defaults", Section: "rsc_defaults", Rank: 11, Short: "meta attributes of all resources", Usage: "[SET:] [rule …] NAME=VALUE…",
+		Name: "rsc_defaults", Section: "rsc_defaults", Rank: 11, Short: "set default meta attributes for resources", Usage: "[SET:] [rule …] NAME=VALUE…",
 		least: 1, tags: []string{"meta_attributes"}, read: readProperties, write: writeProperties,
 	},
 	{
-		Name: "op_defaults", Section: "op_defaults", Rank: 12, Short: "attributes of all operations", Usage: "[SET:] [rule …] NAME=VALUE…",
+		Name: "op_defaults", Section: "op_defaults", Rank: 12, Short: "set default attributes for operations", Usage: "[SET:] [rule …] NAME=VALUE…",
 		least: 1, tags: []string{"meta_attributes"}, read: readProperties, write: writeProperties,
 	},
 	{
-		Name: "role", Section: "acls", Rank: 13, Short: "rights on parts of the configuration",
+		Name: "role", Section: "acls", Rank: 13, Short: "define permissions on parts of the configuration",
 		Usage: "ID {read|write|deny} {xpath:PATH|ref:ID|type:ELEMENT|cib|node|property|meta:ID…}…",
 		least: 2, tags: []string{"acl_role"}, read: readRole, write: writeRole,
 	},
 	{
-		Name: "acl_target", Section: "acls", Rank: 14, Short: "the roles of a user", Usage: "USER ROLE…",
+		Name: "acl_target", Section: "acls", Rank: 14, Short: "assign roles to a user", Usage: "USER ROLE…",
 		least: 2, tags: []string{"acl_target"}, read: readTarget, write: writeTarget,
 	},
 	{
-		Name: "acl_group", Section: "acls", Rank: 14, Short: "the roles of a group of users", Usage: "GROUP ROLE…",
+		Name: "acl_group", Section: "acls", Rank: 14, Short: "assign roles to a group of users", Usage: "GROUP ROLE…",
 		least: 2, tags: []string{"acl_group"}, read: readTarget, write: writeTarget,
 	},
 	{
-		Name: "user", Section: "acls", Rank: 14, Short: "the rights of a user, for schemas before 2.0", Usage: "USER {role:ROLE…|read|write|deny …}",
+		Name: "user", Section: "acls", Rank: 14, Short: "define the permissions of a user (schemas before 2.0)", Usage: "USER {role:ROLE…|read|write|deny …}",
 		least: 2, tags: []string{"acl_user"}, read: readUser, write: writeUser,
 	},
 	{
-		Name: "alert", Section: "alerts", Rank: 15, Short: "a program that is told what happens",
+		Name: "alert", Section: "alerts", Rank: 15, Short: "define a program to notify of cluster events",
 		Usage: "ID PATH [attributes …] [meta …] [select {nodes|fencing|resources|attributes { NAME… }}…] [to RECIPIENT]…",
 		least: 2, tags: []string{"alert"}, ends: []string{"attributes", "meta", "select", "to", "}"}, read: readAlert, write: writeAlert,
 	},
 }
 
-// Lookup finds a kind by its name, in any case, or by another name that it has.
+// Lookup finds a kind by its name or alias, ignoring case.
 func Lookup(name string) (*Kind, bool) {
 	i := slices.IndexFunc(kinds, func(k *Kind) bool {
 		same := func(n string) bool { return strings.EqualFold(n, name) }
@@ -158,8 +158,9 @@ func Names() []string {
 	return out
 }
 
-// ObjectOf returns the object that an element is; its kind is nil where it is none. The
-// section tells defaults of resources from those of operations; "" is what is above.
+// ObjectOf returns the object that an element represents. Its Kind is nil if the element is not an
+// object. The section distinguishes resource defaults from operation defaults, and defaults to the
+// name of the element's parent.
 func ObjectOf(e *etree.Element, section string) Object {
 	if section == "" && e.Parent() != nil {
 		section = e.Parent().Tag

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Name gives an id to what needs one and has none: the one that the same part of the
-// object had before, if old is not nil, else one made of the names above it. Taken
-// reports whether an id is in use; the ids that are given are for the caller to remember,
-// who sees each by a call of give.
+// Name assigns an ID to every part of e that needs one and has none. It reuses the ID of the
+// corresponding part of old, if old is not nil, and otherwise derives one from the enclosing
+// elements. The callback taken reports whether an ID is in use, and give is called with each
+// assigned ID so that the caller can record it.
 func Name(e, old *etree.Element, taken func(string) bool, give func(string)) {
 	n := namer{taken: taken, give: give}
 	owner := document.ID(e)
@@ -34,7 +34,7 @@ type namer struct {
 	give  func(string)
 }
 
-// children names what is inside an element; owner is what its ids begin with.
+// children assigns IDs to the descendants of an element, using owner as the prefix.
 func (n *namer) children(e, old *etree.Element, owner string) {
 	before := olds{}
 	if old != nil {
@@ -71,7 +71,8 @@ func (n *namer) name(e, was *etree.Element, base string) {
 	n.give(id)
 }
 
-// idBase returns what the id of an element begins with, and whether it needs one.
+// idBase returns the base of an element's generated ID, and reports whether the element needs an
+// ID.
 func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	switch e.Tag {
 	case "instance_attributes", "meta_attributes", "utilization", "rule", "duration", "date_spec",
@@ -84,12 +85,12 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	case "op":
 		return owner + "-" + document.Get(e, "name") + "-" + document.Get(e, "interval"), true
 	case "resource_set", "acl_permission", "attribute", "fencing-level":
-		return owner, true // it is taken, so that these are numbered
+		return owner, true // the owner's ID is already taken, so these get a numeric suffix
 	}
 	return "", false
 }
 
-// olds are the parts of an element as it was before, by what tells them apart.
+// olds holds the children of the previous version of an element, indexed by partKey.
 type olds map[string][]*etree.Element
 
 func oldsOf(e *etree.Element) olds {
@@ -100,7 +101,7 @@ func oldsOf(e *etree.Element) olds {
 	return out
 }
 
-// take returns the part that an element was before, each once.
+// take removes and returns the previous version of an element, or nil if there is none.
 func (o olds) take(e *etree.Element) *etree.Element {
 	key := partKey(e)
 	if len(o[key]) == 0 {

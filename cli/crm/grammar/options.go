@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// defaultSets are the ids of the sets that options go to where none is named.
+// defaultSets holds the ID of the set that receives options if the user does not name a set.
 var defaultSets = map[string]string{"property": "cib-bootstrap-options", "rsc_defaults": "rsc-options", "op_defaults": "op-options"}
 
-// readProperties takes [$id=SET|SET:] [rule …] NAME=VALUE….
+// readProperties parses [$id=SET|SET:] [rule …] NAME=VALUE….
 func readProperties(r *reader) (*etree.Element, error) {
 	e := document.New("meta_attributes")
 	if r.kind.Name == "property" {
@@ -57,10 +57,11 @@ func writeProperties(w *writer, e *etree.Element) {
 	}
 }
 
-// FencingTopology is the kind, and the id, of the one object that has all levels of fencing.
+// FencingTopology is both the kind and the ID of the single object that holds all fencing levels.
 const FencingTopology = "fencing_topology"
 
-// A target is what a level of fencing is for: the attributes that say so, and how that is typed.
+// A target identifies the nodes that a fencing level applies to. It holds the XML attribute, its
+// value, and the form in which the user types it.
 type target struct{ attr, value, name string }
 
 func targetOf(level *etree.Element) target {
@@ -73,8 +74,8 @@ func targetOf(level *etree.Element) target {
 	return target{"target", document.Get(level, "target"), document.Get(level, "target") + ":"}
 }
 
-// readTopology takes DEVICES… for all nodes, or TARGET DEVICES…. Each word is a level;
-// devices that a comma parts are used together.
+// readTopology parses DEVICES… for all nodes, or TARGET DEVICES…. Each word is one level, and
+// comma-separated devices belong to the same level.
 func readTopology(r *reader) (*etree.Element, error) {
 	e := document.New("fencing-topology")
 	var at []string // the attributes of the target
@@ -137,7 +138,7 @@ func writeTopology(w *writer, e *etree.Element) {
 	}
 }
 
-// same reports whether each node has the same levels, and nothing else has any.
+// same reports whether every node has the same levels and there are no other targets.
 func same(order []target, levels map[target][]string, nodes []string) bool {
 	if len(order) == 0 || len(order) != len(nodes) {
 		return false

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A Part is a kind of word in the text of an object.
+// A Part is a syntactic category of word, used for highlighting.
 type Part int
 
-// The parts, in the order of crmsh's colorscheme.
+// These are the parts, in the order of crmsh's colorscheme option.
 const (
 	Keyword Part = iota
 	Identifier

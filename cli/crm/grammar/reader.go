@@ -15,18 +15,18 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A reader goes through the words of one command.
+// A reader parses the words of one command.
 type reader struct {
 	ctx   *Context
 	kind  *Kind
-	all   []string // with the kind's name
+	all   []string // the whole command, including the name of the kind
 	words []string
 	at    int
 }
 
 func (r *reader) more() bool { return r.at < len(r.words) }
 
-// word returns the next word without taking it, "" at the end.
+// word returns the next word without consuming it, or "" at the end.
 func (r *reader) word() string {
 	if r.more() {
 		return r.words[r.at]
@@ -40,7 +40,7 @@ func (r *reader) take() string {
 	return w
 }
 
-// is reports whether the next word is a keyword, and takes it then.
+// is consumes the next word if it is the given keyword, and reports whether it did.
 func (r *reader) is(keyword string) bool {
 	if r.more() && strings.EqualFold(r.word(), keyword) {
 		r.at++
@@ -49,12 +49,12 @@ func (r *reader) is(keyword string) bool {
 	return false
 }
 
-// fail says what is wrong with the next word.
+// fail returns a syntax error at the next word.
 func (r *reader) fail(format string, args ...any) error {
 	return &Error{Kind: r.kind.Name, Reason: fmt.Sprintf(format, args...), Words: r.all, At: r.at + 1}
 }
 
-// name takes a word that is a name: anything but an assignment.
+// name consumes a name, which is any word that is not an assignment.
 func (r *reader) name(what string) (string, error) {
 	if w := r.word(); w == "" || strings.Contains(w, "=") {
 		return "", r.fail("expected %s", what)
@@ -62,7 +62,7 @@ func (r *reader) name(what string) (string, error) {
 	return r.take(), nil
 }
 
-// id takes the id of the object, which may be written id=ID.
+// id parses the id of the object, which may be written id=ID.
 func (r *reader) id() (string, error) {
 	if id, ok := strings.CutPrefix(r.word(), "id="); ok && id != "" {
 		r.at++
@@ -71,7 +71,7 @@ func (r *reader) id() (string, error) {
 	return r.name("an id")
 }
 
-// variable takes $NAME=VALUE, or NAME=VALUE where bare is set.
+// variable consumes $NAME=VALUE. If bare is true, the dollar sign is optional.
 func (r *reader) variable(name string, bare bool) (string, bool) {
 	w := r.word()
 	if rest, ok := strings.CutPrefix(w, "$"); ok {
@@ -87,7 +87,7 @@ func (r *reader) variable(name string, bare bool) (string, bool) {
 	return value, true
 }
 
-// description takes the description of the object, which stands behind its head.
+// description consumes the optional description that follows the head of an object.
 func (r *reader) description(e *etree.Element) {
 	if text, ok := strings.CutPrefix(r.word(), "description="); ok {
 		r.at++
@@ -95,8 +95,8 @@ func (r *reader) description(e *etree.Element) {
 	}
 }
 
-// attributes takes assignments and makes attributes of them; known, where it is not
-// nil, has the names that are allowed.
+// attributes consumes assignments and sets them as attributes of e. If known is not nil, only the
+// names in it are allowed.
 func (r *reader) attributes(e *etree.Element, known []string) error {
 	for r.more() {
 		name, value, ok := strings.Cut(r.word(), "=")
@@ -112,7 +112,7 @@ func (r *reader) attributes(e *etree.Element, known []string) error {
 	return nil
 }
 
-// hint is a hint at the word that was meant, to be put behind a complaint.
+// hint returns a suggestion to append to an error message, or "" if no known word is similar.
 func hint(name string, known []string) string {
 	if w := nearest.Word(name, known); w != "" {
 		return ", did you mean " + w + "?"
@@ -127,8 +127,8 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %s", n, what)
 }
 
-// score reads a score as it is typed: a number, an infinity in several spellings, or one
-// of the words that stand for one. Where it is none, ok is false.
+// score parses a score: a number, a spelling of infinity, or the word mandatory or advisory. It
+// reports whether the word is a score.
 func score(word string) (text string, ok bool) {
 	sign, rest := "", word
 	if word != "" && (word[0] == '+' || word[0] == '-') {
@@ -146,8 +146,9 @@ func score(word string) (text string, ok bool) {
 	return word, digits
 }
 
-// takeScore takes SCORE: and sets score, or score-attribute for the name of a node's
-// attribute; what of both is allowed, the schema says.
+// takeScore consumes "SCORE:" and sets the score attribute. If the word is not a score, it is taken
+// as the name of a node attribute and sets score-attribute instead. The schema decides later
+// whether that is allowed.
 func (r *reader) takeScore(e *etree.Element) bool {
 	w, ok := strings.CutSuffix(r.word(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {
@@ -162,7 +163,7 @@ func (r *reader) takeScore(e *etree.Element) bool {
 	return true
 }
 
-// takeNumber takes SCORE: where the value of an attribute cannot stand for it.
+// takeNumber is like takeScore, but it rejects the name of a node attribute.
 func (r *reader) takeNumber(e *etree.Element) (bool, error) {
 	if !r.takeScore(e) {
 		return false, nil
@@ -173,8 +174,8 @@ func (r *reader) takeNumber(e *etree.Element) (bool, error) {
 	return true, nil
 }
 
-// scoreText writes the score of an element as it is typed, with the colon; it is ""
-// where there is none.
+// scoreText formats an element's score with its trailing colon, or returns "" if the element has no
+// score.
 func scoreText(e *etree.Element) string {
 	if s, ok := document.Lookup(e, "score"); ok {
 		return strings.Replace(s, "INFINITY", "inf", 1) + ":"

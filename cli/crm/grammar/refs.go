@@ -13,18 +13,19 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// plainSet stands before resources that make a set although two plain ones would not.
+// plainSet is a keyword that forces resource sets for a constraint that would otherwise use the
+// simple form.
 const plainSet = "_rsc_set_"
 
-// refs is how a kind of constraint names resources: what may stand behind a resource's
-// name, and the attributes where no sets are needed.
+// refs describes how a kind of constraint refers to resources: which suffixes a resource name may
+// have, and which attributes the simple form uses.
 type refs struct {
-	suffix string   // the attribute of a set: role or action
-	values []string // of the suffix
-	simple []string // the attributes with the resources: rsc, with-rsc
+	suffix string   // the resource set attribute that the suffix sets: role or action
+	values []string // the allowed suffixes
+	simple []string // the attributes that name resources in the simple form, such as rsc and with-rsc
 	tail   func(attr, suffix string) string
-	// options are the attributes of the constraint that may stand among the resources,
-	// with the values that they take; nil is any.
+	// options maps each constraint attribute that may appear among the resources to its allowed
+	// values. A nil list allows any value.
 	options map[string][]string
 }
 
@@ -64,20 +65,19 @@ func orderTail(attr, suffix string) string {
 
 func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
-// A refReader gathers resources and the sets that they make.
+// A refReader parses the resources of a constraint and groups them into sets.
 type refReader struct {
 	*reader
 	refs
 	constraint *etree.Element
 	sets       []*etree.Element
 	open       string // the bracket that is open
-	sealed     bool   // the next resource begins a set
-	forced     bool   // there are sets, whatever the number of resources
+	sealed     bool   // the next resource starts a new set
+	forced     bool   // use resource sets regardless of the number of resources
 	n          int
 }
 
-// resources takes the resources of a constraint up to the end, or to the word that ends
-// them.
+// resources parses the resources of a constraint, up to the word end or the end of the command.
 func (r *reader) resources(constraint *etree.Element, as refs, end string) error {
 	s := refReader{reader: r, refs: as, constraint: constraint, sealed: true, forced: as.simple == nil}
 	for r.more() && (end == "" || r.word() != end) {
@@ -107,7 +107,7 @@ func (s *refReader) usage() string {
 	return strings.TrimSpace(strings.Repeat(one+" ", max(1, len(s.simple)))) + ", or sets of resources"
 }
 
-// brackets parts the brackets that touch a word from it.
+// brackets splits leading and trailing brackets off a word.
 func brackets(word string) []string {
 	var before, after []string
 	for word != "" && strings.ContainsRune("([", rune(word[0])) {
@@ -152,7 +152,7 @@ func (s *refReader) token(w string) error {
 	return s.resource(w)
 }
 
-// option takes NAME=VALUE, which belongs to the constraint or to the set that it stands in.
+// option handles NAME=VALUE, which applies either to the constraint or to the current set.
 func (s *refReader) option(name, value string) error {
 	truth := truths[strings.ToLower(value)]
 	if allowed, ok := s.options[name]; ok {
@@ -177,7 +177,7 @@ func (s *refReader) option(name, value string) error {
 	}
 	s.forced = true
 	set := s.sets[len(s.sets)-1]
-	if truth == "true" { // as it is without
+	if truth == "true" { // true is the default
 		document.Unset(set, name)
 	} else {
 		document.Set(set, name, truth)
@@ -186,11 +186,11 @@ func (s *refReader) option(name, value string) error {
 }
 
 func (s *refReader) resource(w string) error {
-	id, suffix, parted := strings.Cut(w, ":")
-	if id == "" || parted && suffix == "" || strings.Contains(suffix, ":") {
+	id, suffix, hasSuffix := strings.Cut(w, ":")
+	if id == "" || hasSuffix && suffix == "" || strings.Contains(suffix, ":") {
 		return s.fail("expected RESOURCE[:%s]", strings.ToUpper(s.suffix))
 	}
-	if parted && !isNumber(suffix) {
+	if hasSuffix && !isNumber(suffix) {
 		i := slices.IndexFunc(s.values, func(k string) bool { return strings.EqualFold(k, suffix) })
 		if i < 0 {
 			return s.fail("invalid %s '%s' for %s, expected one of %s", s.suffix, suffix, id, strings.Join(s.values, ", "))
@@ -220,7 +220,7 @@ func (s *refReader) begin() {
 	s.sets, s.sealed = append(s.sets, set), false
 }
 
-// plain writes the resources as attributes of the constraint.
+// plain stores the resources in the simple form, as attributes of the constraint.
 func (s *refReader) plain() error {
 	i := 0
 	for _, set := range s.sets {
@@ -294,7 +294,7 @@ func (w *writer) resourceSets(e *etree.Element, as refs) []string {
 	return out
 }
 
-// Mentions lists the ids of resources that a constraint, a tag or a resource names.
+// Mentions lists the IDs that a constraint, a tag or a resource refers to.
 func Mentions(o Object) []string {
 	var out []string
 	for _, attr := range []string{"rsc", "with-rsc", "first", "then", "template"} {

@@ -13,12 +13,12 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// Member is the tag of an element that stands for a resource inside of another one. Whoever
-// puts the object into a configuration puts the resource in its place.
+// Member is the tag of a placeholder element for a nested resource. The code that adds the object
+// to a configuration replaces the placeholder with the resource.
 const Member = "member"
 
-// operationAttributes are the attributes that an operation has of its own; others go
-// to the agent.
+// operationAttributes are the attributes of an op element. Any other name is a parameter for the
+// agent.
 var operationAttributes = []string{
 	"id", "description", "interval", "timeout", "start-delay", "interval-origin", "enabled", "record-pending", "role", "on-fail",
 }
@@ -57,7 +57,7 @@ func writeNode(w *writer, e *etree.Element) {
 		head = append(head, w.prefix(id))
 	}
 	typ := document.Get(e, "type")
-	if typ == "normal" { // as older schemas call a member
+	if typ == "normal" { // older schemas call a member "normal"
 		typ = ""
 	}
 	head = append(head, withSuffix(name, typ))
@@ -108,13 +108,13 @@ func readPrimitive(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// A ValueError is a value that is well formed and cannot be.
+// A ValueError reports a value that is syntactically correct but not allowed.
 type ValueError struct{ Text string }
 
 // Error implements error.
 func (e *ValueError) Error() string { return e.Text }
 
-// agent takes [CLASS:[PROVIDER:]]TYPE.
+// agent parses [CLASS:[PROVIDER:]]TYPE.
 func (r *reader) agent(e *etree.Element) error {
 	spec, err := r.name("an agent")
 	if err != nil {
@@ -146,7 +146,7 @@ func (r *reader) agent(e *etree.Element) error {
 	return nil
 }
 
-// operations takes operations $id=ID and op clauses.
+// operations parses operations $id=ID and op clauses.
 func (r *reader) operations(e *etree.Element) error {
 	for {
 		switch {
@@ -175,14 +175,14 @@ func (r *reader) operations(e *etree.Element) error {
 	}
 }
 
-// operation takes NAME ATTRIBUTE=VALUE… [op_params SET] [op_meta SET].
+// operation parses NAME ATTRIBUTE=VALUE… [op_params SET] [op_meta SET].
 func (r *reader) operation(ops *etree.Element) error {
 	name, err := r.name("the name of an operation")
 	if err != nil {
 		return err
 	}
 	op := document.Add(ops, "op", "name", name)
-	var own *etree.Element // parameters of the agent among the attributes
+	var own *etree.Element // the set for agent parameters that are given among the attributes
 	for r.more() && !r.keyword() {
 		name, value, ok := strings.Cut(r.word(), "=")
 		switch {
@@ -223,7 +223,7 @@ func writePrimitive(w *writer, e *etree.Element) {
 			continue
 		}
 		if ref := document.Get(c, "id-ref"); ref != "" {
-			w.clause([]string{"operations", "", "$id-ref=" + words.Quote(ref)}) // the blank is in the classic text
+			w.clause([]string{"operations", "", "$id-ref=" + words.Quote(ref)}) // crmsh prints an extra space here
 		} else if id := document.ID(c); id != "" {
 			w.clause([]string{"operations", "$id=" + words.Quote(id)})
 		}
@@ -236,7 +236,7 @@ func writePrimitive(w *writer, e *etree.Element) {
 	}
 }
 
-// readCollection takes groups and clones: ID RESOURCE… [params SET] [meta SET].
+// readCollection parses groups and clones: ID RESOURCE… [params SET] [meta SET].
 func readCollection(r *reader) (*etree.Element, error) {
 	e := document.New(map[string]string{"group": "group", "clone": "clone", "ms": "master"}[r.kind.Name])
 	id, err := r.id()
@@ -280,7 +280,7 @@ func writeCollection(w *writer, e *etree.Element) {
 	}
 }
 
-// IsResource reports whether an element is a resource, or stands for one.
+// IsResource reports whether an element is a resource or a placeholder for one.
 func IsResource(e *etree.Element) bool {
 	switch e.Tag {
 	case "primitive", "group", "clone", "master", "bundle", Member:
@@ -289,7 +289,7 @@ func IsResource(e *etree.Element) bool {
 	return false
 }
 
-// containers are the programs that bundles may be run with.
+// containers are the container runtimes that bundles support.
 var containers = []string{"docker", "podman"}
 
 func readBundle(r *reader) (*etree.Element, error) {
@@ -333,7 +333,7 @@ func readBundle(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// mappings takes the attributes of a part of a bundle and its mappings.
+// mappings parses the attributes and mappings of a bundle's network or storage section.
 func (r *reader) mappings(e *etree.Element, tag string) error {
 	if err := r.attributes(e, nil); err != nil {
 		return err

@@ -14,19 +14,20 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// comparisons are the operations of expressions; a type may stand before them.
+// comparisons are the operators of attribute expressions. One of the types may precede an operator.
 var (
 	comparisons = []string{"lt", "gt", "lte", "gte", "eq", "ne"}
 	types       = []string{"string", "integer", "number", "version"}
-	// dateWords are the operations of date expressions with their short forms.
+	// dateWords maps the operators of date expressions, and their abbreviations, to their XML
+	// names.
 	dateWords = map[string]string{"lt": "lt", "gt": "gt", "in": "in_range", "in_range": "in_range", "spec": "date_spec", "date_spec": "date_spec"}
 	// dateFields are the fields of durations and of date specifications.
 	dateFields = []string{"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months", "weeks", "years", "weekyears", "moon", "days"}
-	// sources are the places that a value may be looked up in.
+	// sources matches a value with an explicit value-source, such as param{name}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )
 
-// rules takes rules as long as there are any.
+// rules parses zero or more rules.
 func (r *reader) rules(parent *etree.Element) error {
 	for r.is("rule") {
 		if err := r.rule(parent); err != nil {
@@ -36,7 +37,7 @@ func (r *reader) rules(parent *etree.Element) error {
 	return nil
 }
 
-// rule takes [$id=ID|$id-ref=ID] [$role=R] [SCORE:] EXPRESSION {and|or EXPRESSION}….
+// rule parses [$id=ID|$id-ref=ID] [$role=R] [SCORE:] EXPRESSION {and|or EXPRESSION}….
 func (r *reader) rule(parent *etree.Element) error {
 	e := document.Add(parent, "rule")
 	if ref, ok := r.variable("id-ref", false); ok {
@@ -52,7 +53,7 @@ func (r *reader) rule(parent *etree.Element) error {
 	if !r.takeScore(e) {
 		document.Set(e, "score", "INFINITY")
 	}
-	joint := ""
+	boolOp := ""
 	for {
 		if err := r.expression(e); err != nil {
 			return err
@@ -62,13 +63,13 @@ func (r *reader) rule(parent *etree.Element) error {
 			break
 		}
 		r.at++
-		if joint != "" && joint != op {
+		if boolOp != "" && boolOp != op {
 			return r.fail("and and or cannot be mixed in one rule; nested rules are written as xml")
 		}
-		joint = op
+		boolOp = op
 	}
-	if joint == "or" {
-		document.Set(e, "boolean-op", joint)
+	if boolOp == "or" {
+		document.Set(e, "boolean-op", boolOp)
 	}
 	return nil
 }
@@ -114,7 +115,7 @@ func (r *reader) expression(rule *etree.Element) error {
 	return nil
 }
 
-// date takes what stands behind the word date.
+// date parses the rest of a date expression, after the keyword date.
 func (r *reader) date(rule *etree.Element) error {
 	op, ok := dateWords[strings.ToLower(r.word())]
 	if !ok {
@@ -157,7 +158,7 @@ func (r *reader) date(rule *etree.Element) error {
 	return nil
 }
 
-// fields takes assignments to names that are known, and returns how many.
+// fields consumes assignments to known names and returns their number.
 func (r *reader) fields(e *etree.Element, known []string) int {
 	n := 0
 	for r.more() {
@@ -187,13 +188,13 @@ func (w *writer) rule(e *etree.Element) []string {
 	if s := scoreText(e); s != "inf:" && s != "" {
 		line = append(line, s)
 	}
-	joint := document.Get(e, "boolean-op")
-	if joint == "" {
-		joint = "and"
+	boolOp := document.Get(e, "boolean-op")
+	if boolOp == "" {
+		boolOp = "and"
 	}
 	for i, x := range e.ChildElements() {
 		if i > 0 {
-			line = append(line, joint)
+			line = append(line, boolOp)
 		}
 		switch x.Tag {
 		case "expression":
@@ -201,7 +202,7 @@ func (w *writer) rule(e *etree.Element) []string {
 		case "date_expression":
 			line = append(line, dateText(x)...)
 		default:
-			w.unsayable = true
+			w.needsXML = true
 		}
 	}
 	return line
@@ -242,7 +243,7 @@ func dateText(e *etree.Element) []string {
 	return line
 }
 
-// assignments writes the attributes of an element as NAME=VALUE, but for some.
+// assignments formats the attributes of an element as NAME=VALUE, except those listed in without.
 func assignments(e *etree.Element, without ...string) []string {
 	var out []string
 	for _, a := range e.Attr {

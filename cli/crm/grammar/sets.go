@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A clause is a set of names and values with the word that begins it.
+// A clause maps a keyword, such as params, to the XML tag of the attribute set that it introduces.
 type clause struct{ word, tag string }
 
 var (
@@ -28,8 +28,8 @@ func (r *reader) keyword() bool {
 	return slices.ContainsFunc(r.kind.ends, func(k string) bool { return strings.EqualFold(r.word(), k) })
 }
 
-// sets takes clauses as long as there are any. The word of the first one may be left
-// out where something but a keyword follows.
+// sets parses zero or more attribute sets. If implicit is true, the keyword of the first kind of
+// set may be omitted.
 func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error {
 	if implicit && r.more() && !r.keyword() {
 		if err := r.set(parent, list[0].tag); err != nil {
@@ -50,7 +50,7 @@ func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error
 	return nil
 }
 
-// set takes one set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or $id-ref=ID.
+// set parses one set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or $id-ref=ID.
 func (r *reader) set(parent *etree.Element, tag string) error {
 	e := document.Add(parent, tag)
 	if ref, ok := r.variable("id-ref", false); ok {
@@ -72,8 +72,8 @@ func (r *reader) set(parent *etree.Element, tag string) error {
 	return nil
 }
 
-// pair takes NAME=VALUE or NAME, $ID:NAME=VALUE to give the pair an id, or @ID[:NAME]
-// for a pair that stands elsewhere.
+// pair parses NAME=VALUE, a bare NAME, $ID:NAME=VALUE for a pair with an explicit ID, or @ID[:NAME]
+// for a reference to another pair.
 func (r *reader) pair(set *etree.Element) error {
 	w := r.word()
 	if ref, ok := strings.CutPrefix(w, "@"); ok && ref != "" && !strings.Contains(ref, "=") {
@@ -106,7 +106,7 @@ func (r *reader) pair(set *etree.Element) error {
 	return nil
 }
 
-// set writes a set behind the word that begins it.
+// set formats an attribute set, preceded by its keyword.
 func (w *writer) set(word string, e *etree.Element) {
 	line := []string{word}
 	if ref := document.Get(e, "id-ref"); ref != "" {
@@ -150,7 +150,8 @@ func (w *writer) pair(nv *etree.Element) string {
 	return id + name + "=" + words.Quote(value)
 }
 
-// sets writes a child of an object if it is one of the clauses.
+// sets formats a child element if it is one of the listed kinds of attribute set, and reports
+// whether it was.
 func (w *writer) sets(e *etree.Element, list []clause) bool {
 	for _, c := range list {
 		if e.Tag == c.tag {

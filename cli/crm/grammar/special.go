@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Monitor is a recurring operation for a resource that exists.
+// A Monitor is a recurring operation to add to an existing resource.
 type Monitor struct {
 	Resource string
 	Op       *etree.Element
 }
 
-// MonitorUsage is what stands behind monitor.
+// MonitorUsage describes the arguments of the monitor command.
 const MonitorUsage = "RESOURCE[:ROLE] INTERVAL[:TIMEOUT]"
 
 // ParseMonitor reads monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT].
@@ -47,7 +47,7 @@ func ParseMonitor(list []string) (Monitor, error) {
 	return Monitor{rsc, op}, nil
 }
 
-// XMLUsage is what stands behind xml.
+// XMLUsage describes the arguments of the xml command.
 const XMLUsage = "<ELEMENT …>"
 
 // parseXML reads xml <ELEMENT …>.

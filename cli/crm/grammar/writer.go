@@ -14,33 +14,33 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// hidden stands for a value that is not shown.
+// hidden is shown in place of a sensitive value.
 const hidden = "******"
 
-// A Style says how objects are written.
+// A Style controls how objects are formatted.
 type Style struct {
-	// Hide reports whether the value of a name is not for everybody's eyes.
+	// Hide reports whether the value of the named attribute is sensitive and must be hidden.
 	Hide func(name string) bool
-	// Refs are the ids that something in the configuration refers to.
+	// Refs is the set of IDs that are the target of an id-ref in the configuration.
 	Refs map[string]bool
-	// IDs also writes the ids of sets and pairs that something refers to. The classic text
-	// leaves them out, and loses the reference where it is read elsewhere.
+	// IDs includes the IDs of sets and pairs that are the target of an id-ref. crmsh omits them,
+	// which breaks those references when the text is loaded elsewhere.
 	IDs bool
-	// OneLine leaves out the line ends between clauses.
+	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
-	// Paint, where it is set, returns how a word is shown.
+	// Paint, if not nil, highlights a word.
 	Paint func(Part, string) string
 }
 
-// A writer gathers the clauses of an object.
+// A writer collects the formatted clauses of an object.
 type writer struct {
-	ctx       *Context
-	kind      *Kind
-	hide      func(string) bool
-	refs      map[string]bool
-	ids       bool
-	clauses   []string
-	unsayable bool
+	ctx      *Context
+	kind     *Kind
+	hide     func(string) bool
+	refs     map[string]bool
+	ids      bool
+	clauses  []string
+	needsXML bool
 }
 
 func (w *writer) clause(list []string) { w.clauses = append(w.clauses, strings.Join(list, " ")) }
@@ -53,14 +53,14 @@ func (w *writer) head(e *etree.Element, list []string) {
 	}
 }
 
-// prefix writes an id that stands before others, as in ID: NAME. Other readers of the
-// language take only simple ones there.
+// prefix formats an ID that is used as a prefix, as in "ID: NAME". Other parsers of the language
+// accept only simple IDs there, so any other ID forces XML output.
 func (w *writer) prefix(id string) string {
-	w.unsayable = w.unsayable || !words.Plain(id) || strings.Contains(id, ".")
+	w.needsXML = w.needsXML || !words.Plain(id) || strings.Contains(id, ".")
 	return id + ":"
 }
 
-// Text writes an object as text that Parse reads, without a line end at the end.
+// Text formats an object as text that Parse accepts, without a trailing newline.
 func Text(ctx *Context, o Object, style Style) string {
 	var lines []string
 	for _, c := range o.Element.Child {
@@ -72,7 +72,7 @@ func Text(ctx *Context, o Object, style Style) string {
 	if o.Kind != nil {
 		o.Kind.write(&w, o.Element)
 	}
-	if o.Kind == nil || w.unsayable || !w.readsBack(o) {
+	if o.Kind == nil || w.needsXML || !w.readsBack(o) {
 		return strings.Join(append(lines, rawText(o.Element, style)), "\n")
 	}
 	if style.Hide != nil {
@@ -82,26 +82,26 @@ func Text(ctx *Context, o Object, style Style) string {
 	if style.Paint != nil {
 		w.clauses = painted(o, w.clauses, style.Paint)
 	}
-	parting := " \\\n\t"
+	separator := " \\\n\t"
 	if style.OneLine {
-		parting = " "
+		separator = " "
 	}
-	return strings.Join(append(lines, strings.Join(w.clauses, parting)), "\n")
+	return strings.Join(append(lines, strings.Join(w.clauses, separator)), "\n")
 }
 
-// readsBack reports whether the clauses say all that the object is.
+// readsBack reports whether parsing the clauses reproduces the object.
 func (w *writer) readsBack(o Object) bool {
 	list, err := words.Split(strings.Join(w.clauses, " "))
 	if err != nil {
 		return false
 	}
 	ctx := *w.ctx
-	ctx.Provider = nil // a name without one has been written for heartbeat
+	ctx.Provider = nil // the writer omits the provider only if it is heartbeat
 	again, err := Parse(&ctx, list)
 	return err == nil && Alike(o.Element, again.Element)
 }
 
-// defaults are attributes that say what holds without them.
+// defaults lists the default attribute values for each element, as alternating names and values.
 var defaults = map[string][]string{
 	"rule":         {"boolean-op", "and"},
 	"resource_set": {"sequential", "true", "require-all", "true"},
@@ -119,8 +119,9 @@ func isDefault(tag string, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether an object is what was read from a text. The text leaves out most
-// ids, and where the members of a group stand between its sets.
+// Alike reports whether e is equivalent to read, an element parsed from text. It ignores what the
+// text does not record: most IDs, and the position of a group's members relative to its attribute
+// sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {
@@ -144,8 +145,9 @@ func Alike(e, read *etree.Element) bool {
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// parts returns the resources inside of an element and its other children. A comment
-// further inside has no place in the text.
+// parts splits an element's children into nested resources and others. A comment below the top
+// level of an object cannot be expressed in text, so it is returned as a dummy element that never
+// matches.
 func parts(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {
@@ -161,13 +163,13 @@ func parts(e *etree.Element) (members, others []*etree.Element) {
 			}
 		}
 	}
-	if e.Parent() != nil && ObjectOf(e, "").Kind == nil { // where the rule of a set stands does not matter
+	if e.Parent() != nil && ObjectOf(e, "").Kind == nil { // the position of a rule within its set does not matter
 		slices.SortStableFunc(others, func(a, b *etree.Element) int { return cmp.Compare(rules(a), rules(b)) })
 	}
 	return members, others
 }
 
-// rules is 0 for a rule and 1 for others.
+// rules returns a sort key that puts rules before other elements.
 func rules(e *etree.Element) int {
 	if e.Tag == "rule" {
 		return 0
@@ -175,10 +177,11 @@ func rules(e *etree.Element) int {
 	return 1
 }
 
-// rawText writes an object as XML in the language.
+// rawText formats an object as an xml command.
 func rawText(e *etree.Element, style Style) string {
 	shown := Shown(e, style.Hide)
-	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" { // else it is read as one of rsc_defaults
+	// without the wrapper it would be parsed as rsc_defaults
+	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" {
 		above := document.New("op_defaults")
 		above.AddChild(shown)
 		shown = above
@@ -190,8 +193,8 @@ func rawText(e *etree.Element, style Style) string {
 	return "xml " + strings.ReplaceAll(text, "\n", " \\\n")
 }
 
-// Shown copies an element for people's eyes: without the values that are to be hidden, and
-// without attributes that say what holds without them.
+// Shown returns a copy of an element for display. Sensitive values are hidden, and attributes that
+// have their default value are omitted.
 func Shown(e *etree.Element, hide func(string) bool) *etree.Element {
 	e = document.Clone(e)
 	for x := range document.All(e, "") {

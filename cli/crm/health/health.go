@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Script prints the facts of a node, one in a line, each behind its name.
+// Script is a shell script that prints facts about a node, one "NAME VALUE" pair per line.
 const Script = `cd "$QUORATE_ROOT/"
 echo clock $(date +%s)
 echo release $(quorate crm --version)
@@ -24,11 +24,12 @@ echo disk $(df --output=pcent var/lib/pacemaker | tr -cd 0-9)
 echo links $(corosync-cfgtool -s | grep -c disconnected)`
 
 const (
-	maxSkew  = 2 * time.Second // Script's clock has whole seconds
+	maxSkew  = 2 * time.Second // Script reports the time in whole seconds
 	fullDisk = 95              // percent
 )
 
-// An Answer is what [Script] printed on a node, and when by the caller's clock.
+// An Answer holds the output of [Script] on a node, and the times of the request and the reply by
+// the caller's clock.
 type Answer struct {
 	Node, Text      string
 	Err             error
@@ -44,13 +45,13 @@ func (a Answer) fact(name string) string {
 	return ""
 }
 
-// number returns a fact that is a number, 0 if it is missing.
+// number returns a numeric fact, or 0 if it is missing.
 func (a Answer) number(name string) int64 {
 	n, _ := strconv.ParseInt(a.fact(name), 10, 64)
 	return n
 }
 
-// Findings are sentences that say what is wrong and what to do.
+// Findings holds messages that say what is wrong and how to fix it.
 type Findings struct{ Errors, Warnings []string }
 
 func (f *Findings) fail(format string, args ...any) {
@@ -61,7 +62,7 @@ func (f *Findings) warn(format string, args ...any) {
 	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
 
-// OfMachines judges each node, and compares it with the first that answered.
+// OfMachines checks each node and compares it with the first node that answered.
 func OfMachines(answers []Answer) Findings {
 	var f Findings
 	var first *Answer
@@ -81,16 +82,16 @@ func OfMachines(answers []Answer) Findings {
 
 func (f *Findings) addMachine(a Answer) {
 	if stopped := a.fact("stopped"); stopped != "" {
-		f.fail("%s: not running: %s; crm cluster start %[1]s", a.Node, stopped)
+		f.fail("%s: not running: %s; run 'crm cluster start %[1]s'", a.Node, stopped)
 	}
 	if n := a.number("links"); n > 0 {
-		f.fail("%s: links down: %d; see crm corosync status there", a.Node, n)
+		f.fail("%s: links down: %d; run 'crm corosync status' on that node", a.Node, n)
 	}
 	if used := a.number("disk"); used >= fullDisk {
 		f.fail("%s: the disk of /var/lib/pacemaker is %d%% full; make room for the CIB", a.Node, used)
 	}
 	if !strings.Contains(a.fact("boot"), "enabled") {
-		f.warn("%s: the cluster does not start at boot; crm cluster enable %[1]s", a.Node)
+		f.warn("%s: the cluster does not start at boot; run 'crm cluster enable %[1]s'", a.Node)
 	}
 	clock := time.Unix(a.number("clock"), 0)
 	if skew := max(a.Asked.Sub(clock), clock.Sub(a.Answered)); skew > maxSkew {
@@ -100,7 +101,8 @@ func (f *Findings) addMachine(a Answer) {
 
 func (f *Findings) addDifferences(first, a Answer) {
 	if a.fact("authkey") != first.fact("authkey") {
-		f.fail("%s: the authkey differs from that of %s; crm cluster copy /etc/corosync/authkey where it is right", a.Node, first.Node)
+		f.fail("%s: the authkey differs from that of %s; run 'crm cluster copy /etc/corosync/authkey' on a node "+
+			"that has the correct key", a.Node, first.Node)
 	}
 	if a.fact("corosync.conf") != first.fact("corosync.conf") {
 		f.warn("%s: corosync.conf differs from that of %s; see crm corosync diff", a.Node, first.Node)
@@ -110,7 +112,7 @@ func (f *Findings) addDifferences(first, a Answer) {
 	}
 }
 
-// AddCluster judges the state of the cluster.
+// AddCluster adds findings about the cluster status.
 func (f *Findings) AddCluster(c *status.Cluster) {
 	if !c.Quorate {
 		f.fail("there is no quorum; see crm corosync status quorum")
@@ -122,7 +124,7 @@ func (f *Findings) AddCluster(c *status.Cluster) {
 		case !n.Online:
 			f.fail("%s is offline; see crm history node %[1]s", n.Name)
 		case n.Standby || n.Maintenance:
-			f.warn("%s is in standby or maintenance, and takes nothing over", n.Name)
+			f.warn("%s is in standby or maintenance, so it cannot take over resources", n.Name)
 		}
 	}
 	f.Errors = append(f.Errors, c.Errors...)

@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestEachFaultIsOneFinding(t *testing.T) {
+func TestEachProblemProducesOneFinding(t *testing.T) {
 	const well = "clock 1000\nrelease 1\ncorosync.conf a\nauthkey k\nstopped\nboot enabled disabled\ndisk 40\nlinks 0\n"
 	answer := func(node, text string) Answer {
 		return Answer{Node: node, Text: text, Asked: time.Unix(1000, 0), Answered: time.Unix(1010, 0)}
 	}
 	for fact, want := range map[string]struct{ err, warning string }{
-		"clock 1009":             {}, // a slow connection is no wrong clock
+		"clock 1009":             {}, // a slow connection must not be reported as clock skew
 		"clock 940":              {warning: "1m0s off"},
 		"release 2":              {warning: "upgrade"},
 		"corosync.conf b":        {warning: "corosync.conf differs"},
@@ -34,7 +34,7 @@ func TestEachFaultIsOneFinding(t *testing.T) {
 	}
 }
 
-func TestStateOfTheCluster(t *testing.T) {
+func TestAddClusterReportsOfflineNodesAndMissingFencing(t *testing.T) {
 	var f Findings
 	f.AddCluster(&status.Cluster{Quorate: true, Nodes: []*status.Node{{Name: "a", Online: true}, {Name: "b"}}})
 	if !only(f.Errors, "b is offline") || !only(f.Warnings, "no fencing") {

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package prefs holds the options of the crm shell and reads and writes them as crm.conf,
-// a file that crmsh may use too. It is pure.
+// Package prefs defines the options of the crm shell, and parses and formats crm.conf, a file that
+// may be shared with crmsh. It does no I/O.
 package prefs
 
 import (
@@ -15,14 +15,14 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// An Option is one row of the table.
+// An Option describes one option of the shell.
 type Option struct {
 	Name    string
 	Key     string // SECTION.NAME in crm.conf
 	Default string
-	Values  []string // nil where it takes any text
+	Values  []string // the allowed values, or nil if any text is allowed
 	Text    string
-	// Idle says why the option has no effect; "" where it works.
+	// Idle explains why the option has no effect. It is empty for options that work.
 	Idle string
 }
 
@@ -31,22 +31,24 @@ var yesNo = []string{"yes", "no"}
 // All lists the options.
 func All() []Option {
 	return []Option{
-		{Name: "editor", Key: "core.editor", Text: "the program for edit; without it, $EDITOR, $VISUAL or vi"},
-		{Name: "pager", Key: "core.pager", Text: "the program that shows long output at the prompt; without it, $PAGER or none"},
-		{Name: "user", Key: "core.user", Text: "the user whose access rules apply to the CIB; for root"},
-		{Name: "output", Key: "color.style", Default: "color", Values: []string{"plain", "color", "color-always", "uppercase"}, Text: "how show marks keywords; color is for terminals only"},
+		{Name: "editor", Key: "core.editor", Text: "the editor to run; the default is $EDITOR, $VISUAL or vi"},
+		{Name: "pager", Key: "core.pager", Text: "the pager for long output at the prompt; the default is $PAGER or none"},
+		{Name: "user", Key: "core.user", Text: "the user whose ACLs apply to CIB access; only root can use this"},
+		{Name: "output", Key: "color.style", Default: "color", Values: []string{"plain", "color", "color-always", "uppercase"}, Text: "how show highlights keywords; color applies only to terminals"},
 		{Name: "colorscheme", Key: "color.scheme", Default: "yellow,normal,cyan,red,green,magenta", Text: "colors of keywords, ids, names, values, references and scores"},
-		{Name: "check-frequency", Key: "core.check_frequency", Default: "always", Values: []string{"always", "on-verify", "never"}, Text: "when parameters are checked: also as they are typed, by verify and commit, or never"},
+		{Name: "check-frequency", Key: "core.check_frequency", Default: "always", Values: []string{"always", "on-verify", "never"}, Text: "when to check parameters: as " +
+			"they are typed too, only on verify and commit, or never"},
 		{Name: "check-mode", Key: "core.check_mode", Default: "strict", Values: []string{"strict", "relaxed"}, Text: "whether unknown agents and parameters are errors or warnings"},
 		{Name: "sort-elements", Key: "core.sort_elements", Default: "yes", Values: yesNo, Text: "whether show sorts the objects of a kind by id"},
-		{Name: "wait", Key: "core.wait", Default: "no", Values: yesNo, Text: "wait after each change until the cluster has done it"},
-		{Name: "wait-timeout", Key: "core.wait_timeout", Default: "1h", Text: "how long to wait at most"},
+		{Name: "wait", Key: "core.wait", Default: "no", Values: yesNo, Text: "wait after each change until the cluster has applied it"},
+		{Name: "wait-timeout", Key: "core.wait_timeout", Default: "1h", Text: "the maximum time to wait"},
 		{Name: "force", Key: "core.force", Default: "no", Values: yesNo, Text: "answer all questions with yes"},
-		{Name: "debug", Key: "core.debug", Default: "no", Values: yesNo, Text: "name the tools that commands call, on standard error"},
-		{Name: "manage-children", Key: "core.manage_children", Default: "ask", Values: []string{"ask", "always", "never"}, Text: "whether start, stop and manage of a group overrule its members; ask is always in scripts"},
-		{Name: "obscure-pattern", Key: "core.obscure_pattern", Default: "passw*", Text: "names whose values are not shown, parted by |"},
-		{Name: "skill-level", Key: "core.skill_level", Default: "expert", Values: []string{"operator", "administrator", "expert"}, Text: "accepted for crmsh's sake", Idle: "access rules in the CIB limit what a user may do"},
-		{Name: "add-quotes", Key: "core.add_quotes", Default: "yes", Values: yesNo, Text: "accepted for crmsh's sake", Idle: "words of the command line are never split again"},
+		{Name: "debug", Key: "core.debug", Default: "no", Values: yesNo, Text: "print the tools that commands run to standard error"},
+		{Name: "manage-children", Key: "core.manage_children", Default: "ask", Values: []string{"ask", "always", "never"}, Text: "whether start, stop and " +
+			"manage on a group override its members' settings; in scripts, ask means always"},
+		{Name: "obscure-pattern", Key: "core.obscure_pattern", Default: "passw*", Text: "patterns for the names whose values are hidden, separated by |"},
+		{Name: "skill-level", Key: "core.skill_level", Default: "expert", Values: []string{"operator", "administrator", "expert"}, Text: "accepted for compatibility with crmsh", Idle: "access rules in the CIB limit what a user may do"},
+		{Name: "add-quotes", Key: "core.add_quotes", Default: "yes", Values: yesNo, Text: "accepted for compatibility with crmsh", Idle: "command-line arguments are never split again"},
 	}
 }
 
@@ -69,7 +71,7 @@ func Lookup(name string) (Option, bool) {
 	return Option{}, false
 }
 
-// Parse checks a value and returns it in its usual spelling.
+// Parse validates a value and returns its canonical spelling.
 func (o Option) Parse(text string) (string, error) {
 	if on, ok := value.Bool(text); ok && slices.Equal(o.Values, yesNo) {
 		text = map[bool]string{true: "yes", false: "no"}[on]
@@ -80,7 +82,7 @@ func (o Option) Parse(text string) (string, error) {
 	case o.Name == "wait-timeout" && d <= 0:
 		return "", fmt.Errorf("%s: expected a time such as 90s, not %q", o.Name, text)
 	case o.Name == "colorscheme" && Colors(text) == nil:
-		return "", fmt.Errorf("%s: expected six of %s, parted by commas", o.Name, strings.Join(slices.Sorted(maps.Keys(ansi)), ", "))
+		return "", fmt.Errorf("%s: expected six of %s, separated by commas", o.Name, strings.Join(slices.Sorted(maps.Keys(ansi)), ", "))
 	case strings.Contains(text, "\n"):
 		return "", fmt.Errorf("%s: expected one line", o.Name)
 	}
@@ -89,7 +91,7 @@ func (o Option) Parse(text string) (string, error) {
 
 var ansi = map[string]int{"black": 30, "red": 31, "green": 32, "yellow": 33, "blue": 34, "magenta": 35, "cyan": 36, "white": 37, "normal": 39}
 
-// Colors returns the terminal's codes for a colorscheme, nil where it is none.
+// Colors returns the ANSI color codes of a color scheme, or nil if the scheme is invalid.
 func Colors(scheme string) []int {
 	var out []int
 	for name := range strings.SplitSeq(scheme, ",") {
@@ -110,7 +112,8 @@ func (v Values) Get(name string) string {
 	return cmp.Or(v[name], o.Default)
 }
 
-// Read takes the options of a crm.conf. Keys and values that only crmsh knows are skipped.
+// Read sets options from the text of a crm.conf. It skips keys and values that only crmsh
+// understands.
 func (v Values) Read(text string) {
 	eachLine(text, func(_, key, text string) {
 		if o, ok := Lookup(key); ok {
@@ -121,7 +124,8 @@ func (v Values) Read(text string) {
 	})
 }
 
-// Write returns a crm.conf with these options and all other lines of the old one.
+// Write returns the text of a crm.conf that contains these options and keeps all unrelated lines of
+// old.
 func (v Values) Write(old string) string {
 	var lines []string
 	eachLine(old, func(line, key, _ string) {

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package recipe turns a few parameters into the configuration of a usual service, as text
-// of the configure language. It does no I/O and knows no cluster.
+// Package recipe generates the configuration of a common service from a few parameters, as text in
+// the crm language. It does no I/O.
 //
-// A parameter of a part of the service has the part's name before it, as in virtual-ip:ip.
-// The short name will do; it means the first parameter that has it.
+// The parameters of an auxiliary resource are prefixed with that part's name, as in virtual-ip:ip.
+// Without the prefix, a name refers to the first parameter that matches.
 package recipe

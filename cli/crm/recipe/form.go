@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Form returns a text to fill in: the recipe's name, then a line NAME=VALUE for each
-// parameter, with the values that are known.
+// Form returns a form for the user to fill in. It contains the recipe's name and a NAME=VALUE line
+// for each parameter, prefilled from values.
 func (r Recipe) Form(values map[string]string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n# The nodes need %s.\nservice=%s\n", r.Short, r.Needs, r.Name)
@@ -24,7 +24,7 @@ func (r Recipe) Form(values map[string]string) string {
 	return b.String()
 }
 
-// RenderForm returns the configuration that a filled-in form stands for.
+// RenderForm returns the configuration that a completed form describes.
 func RenderForm(text string) (string, error) {
 	var lines []string
 	for line := range strings.Lines(text) {

@@ -17,33 +17,34 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// A Recipe makes one kind of service.
+// A Recipe describes how to configure one kind of service.
 type Recipe struct {
 	Name, Short string
-	Needs       string // what has to be on the nodes beforehand
-	parts       []part // the service itself, then those that help it
-	// tie writes the groups, clones and constraints; nil for a single resource.
+	Needs       string // what must be set up on the nodes beforehand
+	parts       []part // the service itself, followed by its auxiliary resources
+	// tie writes the groups, clones and constraints that connect the parts. It is nil for a single
+	// resource.
 	tie func(*builder)
 }
 
 // A part is one primitive.
 type part struct {
-	name     string // before its parameters; "" for the service itself
-	suffix   string // of its id, behind the service's
+	name     string // the prefix of its parameters; "" for the service itself
+	suffix   string // appended to the service's ID to form this part's ID
 	optional bool   // it is left out unless one of its parameters is given
 	agent    string
 	params   []Param
-	derived  func(*builder) []string // more parameters, as name=value
+	derived  func(*builder) []string // computes additional parameters, as name=value
 	ops      string
 }
 
-// A Param is something that a recipe asks for.
+// A Param is a parameter of a recipe.
 type Param struct {
 	Name, Short, Default string
 	Required             bool
 }
 
-// Find returns the recipe of a name.
+// Find returns the recipe with the given name.
 func Find(name string) (Recipe, error) {
 	var names []string
 	for _, r := range All() {
@@ -84,7 +85,7 @@ func (r Recipe) Params() []Param {
 	return list
 }
 
-// Values reads words NAME=VALUE, and returns the values by the parameters' full names.
+// Values parses NAME=VALUE arguments and returns the values, keyed by the parameters' full names.
 func (r Recipe) Values(args []string) (map[string]string, error) {
 	var names []string
 	for _, p := range r.Params() {
@@ -106,7 +107,7 @@ func (r Recipe) Values(args []string) (map[string]string, error) {
 	return values, nil
 }
 
-// Render returns the configuration that a recipe makes of words NAME=VALUE.
+// Render returns the configuration that the named recipe generates from NAME=VALUE arguments.
 func Render(name string, args []string) (string, error) {
 	r, err := Find(name)
 	if err != nil {
@@ -133,7 +134,7 @@ func Render(name string, args []string) (string, error) {
 
 type builder struct {
 	values map[string]string
-	ids    map[string]string // of the parts that are made, by their names
+	ids    map[string]string // the IDs of the parts generated so far, by part name
 	text   strings.Builder
 }
 
@@ -179,7 +180,7 @@ func check(p part, param Param, value string) error {
 	return nil
 }
 
-// grouped returns a tie that starts the named parts in their order, on one node.
+// grouped returns a tie function that puts the named parts into a group, in order.
 func grouped(parts ...string) func(*builder) {
 	return func(b *builder) {
 		var members []string
@@ -192,7 +193,8 @@ func grouped(parts ...string) func(*builder) {
 	}
 }
 
-// promoted returns a tie that clones the service and has a part follow its promoted instance.
+// promoted returns a tie function that makes the service a promotable clone and colocates the part
+// follower with its promoted instance.
 func promoted(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
@@ -203,7 +205,8 @@ func promoted(meta, follower string) func(*builder) {
 	}
 }
 
-// cloned returns a tie that runs the service everywhere, and a part where it works.
+// cloned returns a tie function that clones the service and colocates the part follower with a
+// running instance.
 func cloned(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// Names of the parts that several services have.
+// These are the names of the parts that several services share.
 const (
 	itself = ""
 	vip    = "virtual-ip"
@@ -34,7 +34,8 @@ func All() []Recipe {
 			parts: []part{webServer("nginx", "/etc/nginx/nginx.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
 		},
 		{
-			// The address comes last, so that no client meets a server without its export.
+			// The address starts last, so that clients cannot reach the server before the export
+			// exists.
 			Name: "nfsserver", Short: "an NFS server with an export and its address", Needs: "the kernel's NFS server, its own unit disabled; " + shared,
 			parts: []part{nfsServer(), nfsExport().as(export, "export"), ip, disk.ifAsked()}, tie: grouped(fs, itself, export, vip),
 		},
@@ -52,7 +53,8 @@ func All() []Recipe {
 			Name: "mariadb", Short: "a replicated database with an address on the promoted node",
 			Needs: "MariaDB and bc, its own unit disabled; the same data, log_bin, a server_id of its own and the user for replication on each node",
 			parts: []part{mariadb(), ip}, tie: func(b *builder) {
-				// The agent elects once clone-max nodes have told how much they have.
+				// The agent elects a primary once clone-max nodes have reported their replication
+				// position.
 				promoted(fmt.Sprint("promoted-max=1 clone-max=", len(strings.Fields(b.values["node_list"]))), vip)(b)
 			},
 		},
@@ -81,12 +83,13 @@ func (p part) ifAsked() part {
 	return p
 }
 
-// ops returns the usual operations with timeouts in seconds.
+// ops returns start, stop and monitor operations with the given timeouts in seconds.
 func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps follows ops for a resource that is promoted. The two monitors must differ in their intervals.
+// roleOps is appended to the result of ops for a promotable resource. The two monitors must have
+// different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {
@@ -187,7 +190,8 @@ func iscsiDisk() part {
 			{Name: "lun", Short: "its number at the target", Default: "1"},
 		},
 		derived: func(b *builder) []string {
-			// An initiator does not repeat writes that were lost in a dead node's cache.
+			// Bypass the cache, because an initiator does not resend writes that were lost in a
+			// failed node's cache.
 			return []string{"implementation=tgt", "tgt_bsoflags=direct", "target_iqn=" + words.Quote(b.values["iqn"])}
 		},
 	}

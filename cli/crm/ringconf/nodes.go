@@ -15,7 +15,7 @@ import (
 
 // A Node is an entry of the node list.
 type Node struct {
-	Name  string   // the first address where the file has no name
+	Name  string   // the node's name, or its first address if it has none
 	Addrs []string // by link number, "" for a link that is not used
 }
 
@@ -30,7 +30,7 @@ func New(name string, transport conf.Transport) *File {
 	return f
 }
 
-// Value returns the value at a path, "" if there is none.
+// Value returns the value at a path, or "" if there is none.
 func (f *File) Value(path string) string { return cmp.Or(f.Get(path)...) }
 
 // Nodes returns the node list.
@@ -59,14 +59,14 @@ func (f *File) Names() []string {
 	return names
 }
 
-// Index returns the position of the node that has a name or address, or -1.
+// Index returns the index of the node with the given name or address, or -1 if there is none.
 func (f *File) Index(name string) int {
 	return slices.IndexFunc(f.Nodes(), func(n Node) bool {
 		return name != "" && (strings.EqualFold(n.Name, name) || slices.Contains(n.Addrs, name))
 	})
 }
 
-// AddNode appends a node, with an id above all others, and adjusts the quorum.
+// AddNode appends a node with the next higher node ID, and adjusts the quorum settings.
 func (f *File) AddNode(n Node) {
 	for _, name := range append([]string{n.Name}, n.Addrs...) {
 		if f.Index(name) >= 0 {
@@ -79,7 +79,7 @@ func (f *File) AddNode(n Node) {
 	}
 	highest := 0
 	for _, text := range f.Get("nodelist.node.nodeid") {
-		id, _ := strconv.Atoi(text) // Text reports what is no number
+		id, _ := strconv.Atoi(text) // an ID that is not a number is reported later, by Text
 		highest = max(highest, id)
 	}
 	path := nodePath(len(f.Nodes()))
@@ -93,10 +93,10 @@ func (f *File) AddNode(n Node) {
 			f.Set(path+"."+addrKey(link), addr)
 		}
 	}
-	f.fitQuorum()
+	f.adjustQuorum()
 }
 
-// RemoveNode removes the node that has a name or address, and adjusts the quorum.
+// RemoveNode removes the node with the given name or address, and adjusts the quorum settings.
 func (f *File) RemoveNode(name string) {
 	i := f.Index(name)
 	if i < 0 {
@@ -104,13 +104,13 @@ func (f *File) RemoveNode(name string) {
 		return
 	}
 	f.Delete(nodePath(i))
-	f.fitQuorum()
+	f.adjustQuorum()
 }
 
-// An Arbiter is an arbitration server and how the cluster uses it.
+// An Arbiter holds the settings of a quorum device that uses an arbitration server (qnetd).
 type Arbiter struct{ Host, Port, Algorithm, TieBreaker, TLS string }
 
-// SetArbiter replaces the quorum device; an arbiter without a host removes it.
+// SetArbiter replaces the quorum device. If a.Host is empty, it removes the device.
 func (f *File) SetArbiter(a Arbiter) {
 	f.Delete("quorum.device")
 	if a.Host != "" {
@@ -124,12 +124,12 @@ func (f *File) SetArbiter(a Arbiter) {
 			}
 		}
 	}
-	f.fitQuorum()
+	f.adjustQuorum()
 }
 
-// fitQuorum has the votes follow from the node list, and sets two_node where nothing else
-// breaks a tie between two nodes.
-func (f *File) fitQuorum() {
+// adjustQuorum removes expected_votes, so that the votes are derived from the node list. It sets
+// two_node if there are two nodes and no other tie breaker.
+func (f *File) adjustQuorum() {
 	f.Delete("quorum.expected_votes")
 	if len(f.Nodes()) == 2 && f.Value("quorum.device.model") == "" && f.Value("quorum.auto_tie_breaker") != "1" {
 		f.Set("quorum.two_node", "1")

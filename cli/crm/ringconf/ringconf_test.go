@@ -57,7 +57,7 @@ func TestSetTouchesOnlyItsLine(t *testing.T) {
 	}
 }
 
-func TestTwoNodeFollowsTheVoters(t *testing.T) {
+func TestTwoNodeIsSetOnlyWithoutAnotherVoter(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})
 	if got := text(t, f); strings.Contains(got, "two_node") || !slices.Equal(f.Get("nodelist.node.nodeid"), []string{"1", "5", "6"}) {
@@ -77,11 +77,11 @@ func TestTwoNodeFollowsTheVoters(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidEditsAreRejected(t *testing.T) {
 	for want, edit := range map[string]func(*File){
 		"choose one":     func(f *File) { f.Set("nodelist.node.name", "x") },
 		"no section":     func(f *File) { f.Set("nodelist.node.2.name", "x") },
-		"is no path":     func(f *File) { f.Set("token", "1") },
+		"is not a path":  func(f *File) { f.Set("token", "1") },
 		"one line":       func(f *File) { f.Set("totem.token", "1\njoin: 2") },
 		"soon":           func(f *File) { f.Set("totem.token", "soon") },
 		"already":        func(f *File) { f.AddNode(Node{"c", []string{"192.0.2.2"}}) },

@@ -14,25 +14,25 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// Path is where a node has the file.
+// Path is the location of corosync.conf on a node.
 const Path = "/etc/corosync/corosync.conf"
 
-// A File is corosync.conf while it is edited. After an edit has failed, later ones do
-// nothing and [File.Text] returns the error.
+// A File is a corosync.conf that is being edited. After an edit fails, later edits do nothing and
+// [File.Text] returns the error.
 type File struct {
 	lines []string
 	root  *conf.Section
 	err   error
 }
 
-// Edit begins to edit a text.
+// Edit parses text and returns a File for editing it.
 func Edit(text string) *File {
 	f := &File{root: &conf.Section{}}
 	f.splice(0, 0, strings.Split(strings.TrimSuffix(text, "\n"), "\n")...)
 	return f
 }
 
-// Text returns the edited text if messagingd would accept it.
+// Text returns the edited text, and an error if messagingd would reject it.
 func (f *File) Text() (string, error) {
 	if f.err != nil {
 		return "", f.err
@@ -58,13 +58,13 @@ func (f *File) Get(path string) []string {
 
 var validPath = lazy.Regexp(`^\w+(\.\w+)+$`)
 
-// Set gives a key a value, and makes the sections that are missing.
+// Set sets a key, creating any missing sections.
 func (f *File) Set(path, value string) {
 	if !validPath().MatchString(path) {
-		f.fail("%q is no path such as totem.token", path)
+		f.fail("%q is not a path such as totem.token", path)
 	}
 	if strings.TrimSpace(value) == "" || !quote.Plain(value) || strings.ContainsAny(value, "{}") {
-		f.fail("%s: %q is no value: expected one line without braces", path, value)
+		f.fail("%s: %q is not a valid value: expected one line without braces", path, value)
 	}
 	parents, name := split(path)
 	s := f.ensure(parents)
@@ -87,7 +87,7 @@ func (f *File) Delete(path string) {
 		}
 		f.splice(from, to)
 		if _, last := split(path); isPosition(last) {
-			return // the next section has that position now
+			return // stop, because the next section now has that index
 		}
 	}
 }
@@ -143,7 +143,8 @@ func (f *File) sections(steps []string) []*conf.Section {
 	return found
 }
 
-// ensure returns the one section at a path, which it makes if need be; nil after an error.
+// ensure returns the single section at a path, creating it if necessary. It returns nil after an
+// error.
 func (f *File) ensure(steps []string) *conf.Section {
 	found, path := f.sections(steps), strings.Join(steps, ".")
 	switch {
@@ -163,7 +164,7 @@ func (f *File) ensure(steps []string) *conf.Section {
 	return nil
 }
 
-// add appends lines to a section, indented like those that it has.
+// add appends lines to a section, with the same indentation as its existing lines.
 func (f *File) add(s *conf.Section, lines ...string) {
 	if s == f.root {
 		f.splice(len(f.lines), len(f.lines), append([]string{""}, lines...)...)
@@ -190,7 +191,7 @@ func (f *File) end(s *conf.Section) int {
 	if n := len(s.Subs); n > 0 {
 		at = max(at, f.end(s.Subs[n-1])+1)
 	}
-	// Only comments and blank lines are left before it.
+	// Only comments and blank lines can remain before the closing brace.
 	return at + slices.IndexFunc(f.lines[at:], func(l string) bool { return strings.Contains(l, "}") && !strings.Contains(l, "#") })
 }
 
@@ -206,7 +207,7 @@ func split(path string) (parents []string, name string) {
 
 func isPosition(step string) bool { return strings.Trim(step, "0123456789") == "" }
 
-// keyOf returns the last key of a name, which is the one that counts.
+// keyOf returns the last key with the given name, which is the one that takes effect.
 func keyOf(s *conf.Section, name string) (conf.Key, bool) {
 	for _, k := range slices.Backward(s.Keys) {
 		if k.Name == name {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Remove plans to take a node out of the cluster. It takes force to remove the last node,
-// one that cannot be reached, or one that the majority depends on.
+// Remove returns a plan that removes a node from the cluster. Force is required to remove the last
+// node, an unreachable node, or a node without which the cluster would lose quorum.
 func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -30,17 +30,17 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	var stop, tidy Plan
 	host, running := []string{name}, false
 	if found, err := c.probe(ctx, host); err == nil {
-		stop = Plan{{what: "move the resources away and stop the cluster, also at boot", nodes: host, do: c.switchOff}}
+		stop = Plan{{what: "move the resources away, stop the cluster and disable it at boot", nodes: host, do: c.switchOff}}
 		if running = found[0].running; running {
 			stop[0].undo = c.switchOn
 		}
 		tidy = Plan{c.clear(host)}
 	} else if !force {
-		return nil, fmt.Errorf("%w\nif %s is switched off for good, remove it with --force", err, name)
+		return nil, fmt.Errorf("%w\nif %s is permanently switched off, remove it with --force", err, name)
 	}
 	if len(f.Names()) == 0 {
 		if !force {
-			return nil, fmt.Errorf("%s is the last node: --force ends the cluster", name)
+			return nil, fmt.Errorf("%s is the last node: use --force to dissolve the cluster", name)
 		}
 		return append(stop, tidy...), nil
 	}
@@ -56,7 +56,8 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	return slices.Concat(stop, Plan{drop, forget}, tidy), err
 }
 
-// members returns the files of hosts, and one of them on which the cluster runs.
+// members reads corosync.conf from each host. It also returns one host on which the cluster is
+// running.
 func (c Cluster) members(ctx context.Context, hosts []string) (r *ring, via string, err error) {
 	machines, err := c.probe(ctx, hosts)
 	if err != nil {
@@ -75,15 +76,16 @@ func (c Cluster) members(ctx context.Context, hosts []string) (r *ring, via stri
 	return r, hosts[i], err
 }
 
-// Rename plans to give the cluster another name. Packets are sealed with a key that
-// depends on the name, so all nodes restart together.
+// Rename returns a plan that renames the cluster. The packet encryption key depends on the name, so
+// all nodes must restart together.
 func (c Cluster) Rename(ctx context.Context, name string) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil || f.Value("totem.cluster_name") == name {
 		return nil, err
 	}
 	if f.Value("quorum.device.model") != "" {
-		return nil, errors.New("the quorum device knows the cluster by its name: crm cluster remove --qdevice first")
+		return nil, errors.New("the quorum device identifies the cluster by its name: run 'crm cluster remove " +
+			"--qdevice' first")
 	}
 	r, via, err := c.members(ctx, f.Names())
 	if err != nil {
@@ -99,7 +101,8 @@ func (c Cluster) Rename(ctx context.Context, name string) (Plan, error) {
 	}, err
 }
 
-// SetArbiter plans to have the cluster use an arbitration server, or none if a has no host.
+// SetArbiter returns a plan that makes the cluster use an arbitration server, or stop using one if
+// a.Host is empty.
 func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -134,7 +137,7 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	return append(plan, serve, write), nil
 }
 
-// certify has a server sign a certificate for the nodes.
+// certify returns the steps that get a certificate for the nodes signed by the arbitration server.
 func (c Cluster) certify(cluster, server string, hosts []string) Plan {
 	const dir = `d=$QUORATE_ROOT/etc/corosync/qdevice/net/nssdb; `
 	return Plan{{

@@ -18,10 +18,11 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Booth is what all sites and arbitrators have alike.
+// Booth holds the booth configuration and key, which are identical on all sites and arbitrators.
 type Booth struct{ conf, keyPath, key string }
 
-// NewBooth returns the files of a first site. A key that this machine has is kept.
+// NewBooth returns the booth files for the first site. It reuses this machine's key if there is
+// one.
 func (c Cluster) NewBooth(ctx context.Context, cfg boothconf.Config) (Booth, error) {
 	text, err := cfg.Text()
 	if err != nil {
@@ -34,7 +35,7 @@ func (c Cluster) NewBooth(ctx context.Context, cfg boothconf.Config) (Booth, err
 	return Booth{text, boothconf.KeyPath, key}, err
 }
 
-// FetchBooth returns the files that a host has.
+// FetchBooth reads the booth files from a host.
 func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err error) {
 	if b.conf, err = c.Fleet.ReadFile(ctx, host, boothconf.Path); errors.Is(err, fs.ErrNotExist) {
 		return b, fmt.Errorf("%s has no %s: run crm cluster geo_init there first", host, boothconf.Path)
@@ -43,7 +44,7 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	if err != nil || len(keys) == 0 {
 		return b, err
 	}
-	// Another site does not get to choose where root writes here.
+	// Do not let another site choose where root writes on this machine.
 	if b.keyPath = path.Clean(keys[0]); path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
 		return b, fmt.Errorf("%s has booth's key in %s: move it to %s", host, b.keyPath, path.Dir(boothconf.Path))
 	}
@@ -51,7 +52,8 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	return b, err
 }
 
-// has reports whether an address is that of a member of a kind, "site" or "arbitrator".
+// has reports whether addr is listed in booth.conf as the given kind of member, "site" or
+// "arbitrator".
 func (b Booth) has(kind string, addr netip.Addr) bool {
 	return slices.ContainsFunc(boothconf.Values(b.conf, kind), func(v string) bool {
 		a, err := netip.ParseAddr(v)
@@ -59,7 +61,8 @@ func (b Booth) has(kind string, addr netip.Addr) bool {
 	})
 }
 
-// Site plans to give all nodes booth's files, and returns this cluster's address among sites.
+// Site returns a plan that installs the booth files on all nodes, and this cluster's address from
+// sites.
 func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (plan Plan, addr netip.Addr, err error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -83,7 +86,7 @@ func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (pla
 	return plan, addr, err
 }
 
-// Arbitrator plans to make this machine an arbitrator.
+// Arbitrator returns a plan that makes this machine an arbitrator.
 func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
 	self := []string{c.Fleet.Self}
 	found, err := c.probe(ctx, self)
@@ -91,7 +94,8 @@ func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
 	case err != nil:
 		return nil, err
 	case found[0].running:
-		return nil, errors.New("this machine is a cluster node, and booth-arbitrator.service would stop that: use another machine")
+		return nil, errors.New("this machine is a cluster node, and booth-arbitrator.service would stop the " +
+			"cluster here: use another machine")
 	case !slices.ContainsFunc(found[0].addrs, func(a address) bool { return b.has("arbitrator", a.prefix.Addr()) }):
 		return nil, fmt.Errorf("this machine has none of the arbitrators' addresses in booth.conf: %v", boothconf.Values(b.conf, "arbitrator"))
 	}
@@ -101,7 +105,7 @@ func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
 
 const (
 	needProgram = `command -v "$1" >/dev/null || { echo "$1 is missing: install the package $2" >&2; exit 1; }`
-	// The status of a booth that does not run is 7.
+	// "booth status" exits with 7 if booth is not running.
 	tryBooth = `timeout 5 booth status || case $? in
 7) ;;
 124) echo "booth hangs, as 1.0 does on new kernels: upgrade it, or set the sysctl net.ipv6.conf.all.disable_ipv6=1" >&2; exit 1 ;;
@@ -109,8 +113,8 @@ const (
 esac`
 )
 
-// installBooth plans to write the files that hosts lack. It replaces none: members that
-// disagree about each other could form two majorities.
+// installBooth returns a plan that writes the booth files to the hosts that lack them. It never
+// replaces a file, because members that disagree about the membership could form two majorities.
 func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, program, pkg string) (Plan, error) {
 	if err := (Step{nodes: hosts}).each(ctx, c.command(remote.Script(needProgram, program, pkg)...)); err != nil {
 		return nil, err

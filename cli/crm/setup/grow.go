@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// DefaultName is the name of a cluster that was given none.
+// DefaultName is the cluster name used if none is given.
 const DefaultName = "hacluster"
 
-// Options say what cluster to make.
+// Options describes the cluster to create.
 type Options struct {
 	Name       string
 	Hosts      []string // the nodes besides this one
@@ -27,8 +27,8 @@ type Options struct {
 	Multicast  bool
 }
 
-// Init plans a cluster of this machine and others. If one runs here already, the plan adds
-// the hosts that it lacks.
+// Init returns a plan that creates a cluster from this machine and o.Hosts. If a cluster is already
+// running here, the plan adds the missing hosts to it.
 func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
 	machines, err := c.selfAnd(ctx, o.Hosts)
 	if err != nil {
@@ -37,7 +37,7 @@ func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
 	if machines[0].running {
 		return c.grow(ctx, machines[0], machines[1:], o)
 	}
-	// A stopped node of a cluster must not be founded over by a repeated provisioning run.
+	// A repeated provisioning run must not overwrite a node whose cluster is merely stopped.
 	if f, err := c.conf(ctx, c.Fleet.Self); err == nil && f.Index(c.Fleet.Self) >= 0 {
 		if _, err := c.Fleet.ReadFile(ctx, c.Fleet.Self, "/var/lib/pacemaker/cib/cib.xml"); err == nil {
 			return nil, fmt.Errorf("%s is a node of the cluster %q: start it with crm cluster start, or move %s away to begin again",
@@ -47,7 +47,7 @@ func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
 	return c.found(machines, o)
 }
 
-// Join plans to add this machine to the cluster that runs on a host.
+// Join returns a plan that adds this machine to the cluster running on host.
 func (c Cluster) Join(ctx context.Context, host string, o Options) (Plan, error) {
 	both, err := c.probe(ctx, []string{host, c.Fleet.Self})
 	if err != nil {
@@ -56,7 +56,7 @@ func (c Cluster) Join(ctx context.Context, host string, o Options) (Plan, error)
 	return c.grow(ctx, both[0], both[1:], o)
 }
 
-// Add plans to add hosts to the cluster that runs on this machine.
+// Add returns a plan that adds hosts to the cluster running on this machine.
 func (c Cluster) Add(ctx context.Context, hosts []string) (Plan, error) {
 	machines, err := c.selfAnd(ctx, hosts)
 	if err != nil {
@@ -65,7 +65,7 @@ func (c Cluster) Add(ctx context.Context, hosts []string) (Plan, error) {
 	return c.grow(ctx, machines[0], machines[1:], Options{})
 }
 
-// selfAnd returns this machine and others, each once however often it is named.
+// selfAnd probes this machine and the given hosts, and returns them without duplicates.
 func (c Cluster) selfAnd(ctx context.Context, hosts []string) ([]machine, error) {
 	all, err := c.probe(ctx, append([]string{c.Fleet.Self}, hosts...))
 	if err != nil {
@@ -89,7 +89,7 @@ func (c Cluster) conf(ctx context.Context, host string) (*ringconf.File, error) 
 	return f, errors.Join(err, f.Err())
 }
 
-// entry returns what the node list of f is to say of a new machine.
+// entry returns the node list entry for a machine that is to be added to f.
 func (c Cluster) entry(f *ringconf.File, m machine, o Options) (ringconf.Node, error) {
 	if m.running {
 		return ringconf.Node{}, fmt.Errorf("%s runs another cluster: crm cluster stop there first", m.host)
@@ -146,7 +146,8 @@ func (c Cluster) start(hosts []string) Step {
 	return Step{what: "start the cluster, now and at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
 }
 
-// grow adds machines to the cluster of a member one at a time, so that it keeps its quorum.
+// grow returns a plan that adds machines to member's cluster. It adds them one at a time, so that
+// the cluster keeps quorum.
 func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
 	if !member.running {
 		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start there", member.host)
@@ -156,7 +157,7 @@ func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o
 		return nil, err
 	}
 	if name := f.Value("totem.cluster_name"); o.Name != "" && o.Name != name {
-		return nil, fmt.Errorf("the cluster %q runs on %s; crm cluster rename gives it another name", name, member.host)
+		return nil, fmt.Errorf("the cluster %q runs on %s; use 'crm cluster rename' to change its name", name, member.host)
 	}
 	machines = slices.DeleteFunc(machines, func(m machine) bool { return m.running && f.Index(m.name) >= 0 })
 	if len(machines) == 0 {
@@ -186,8 +187,8 @@ func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o
 	return plan, nil
 }
 
-// admit adds one machine, and notes it in r and f. One that is listed already, as after a
-// reinstallation, keeps its entry.
+// admit returns the steps that add one machine, and records the machine in r and f. A machine that
+// is already listed, for example after a reinstallation, keeps its entry.
 func (c Cluster) admit(r *ring, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {

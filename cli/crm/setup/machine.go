@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// A machine is what is known of a host before it is changed.
+// A machine holds the facts that probe collects about a host.
 type machine struct {
-	host    string // as it is reached
-	name    string // as it calls itself
+	host    string // the name or address used to reach it
+	name    string // its own host name
 	running bool
 	gateway string // the interface of the default route
 	addrs   []address
@@ -65,14 +65,14 @@ func parseMachine(host, text string) machine {
 	return m
 }
 
-// lacks reports whether addr is an IP address, and none of the machine's.
+// lacks reports whether addr is an IP address that the machine does not have.
 func (m machine) lacks(addr string) bool {
 	ip, err := netip.ParseAddr(addr)
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// pick chooses the machine's address for one link. wanted is an interface or an address
-// that the user named, peer is what another node has on that link; either may be empty.
+// pick chooses the machine's address for one link. The parameter wanted is an interface or address
+// that the user specified, and peer is another node's address on that link. Either may be empty.
 func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {
@@ -97,13 +97,13 @@ func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	return "", fmt.Errorf("%s: choose an interface or address with -i; it has [%s]", m.host, strings.Join(has, ", "))
 }
 
-// links chooses the machine's addresses, to go with those of a peer if there is one.
+// links chooses the machine's address for each link, matching a peer's networks if a peer is given.
 func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
 	if len(peer) > 0 && len(wanted) > len(peer) {
-		return nil, fmt.Errorf("%s: %d interfaces are named for the cluster's %d", m.host, len(wanted), len(peer))
+		return nil, fmt.Errorf("%s: %d interfaces were given, but the cluster has only %d link(s)", m.host, len(wanted), len(peer))
 	}
 	addrs := make([]string, max(1, len(wanted), len(peer)))
-	wanted, peer = slices.Concat(wanted, addrs), slices.Concat(peer, addrs) // padded
+	wanted, peer = slices.Concat(wanted, addrs), slices.Concat(peer, addrs) // pad both to the number of links
 	for i := range addrs {
 		a, err := m.pick(wanted[i], peer[i], ipv6)
 		if err != nil {

@@ -15,16 +15,17 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// MachineName returns the name that a corosync.conf has for this machine, else its host name.
+// MachineName returns this machine's node name according to the given corosync.conf, or its host
+// name if it is not listed.
 func MachineName(tree paths.Tree, text []byte) string {
 	var m conf.Machine
-	m.Hostname, _ = os.Hostname() // without it, the addresses decide
+	m.Hostname, _ = os.Hostname() // on an error, match by address only
 	if name, err := os.ReadFile(tree.Abs("/etc/hostname")); err == nil && tree.Root != "" {
 		return strings.TrimSpace(string(name))
 	}
-	addrs, _ := net.InterfaceAddrs() // without them, the name decides
+	addrs, _ := net.InterfaceAddrs() // on an error, match by name only
 	for _, a := range addrs {
-		// Debian's example file has a node1 at the loopback address.
+		// Skip loopback addresses, because Debian's example file lists a node1 at 127.0.0.1.
 		if p, err := netip.ParsePrefix(a.String()); err == nil && !p.Addr().IsLoopback() {
 			m.Prefixes = append(m.Prefixes, p)
 		}

@@ -13,16 +13,16 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// An action is done to one node.
+// An action is an operation on one node.
 type action func(ctx context.Context, node string) error
 
-// A Step is something that is done on several nodes at once.
+// A Step is an action that runs on several nodes in parallel.
 type Step struct {
 	what  string
 	nodes []string
 	do    action
-	undo  action // nil for nothing; it also runs where do has failed
-	final bool   // from here on a failure undoes nothing
+	undo  action // may be nil; also runs on the nodes on which do failed
+	final bool   // once this step has started, a failure no longer undoes anything
 }
 
 // String says what the step does, and where.
@@ -35,25 +35,25 @@ func (s Step) each(ctx context.Context, a action) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return a(ctx, node) })
 }
 
-// A Plan is a list of steps; an empty one means that all is as asked for.
+// A Plan is a list of steps. An empty plan means that nothing needs to change.
 type Plan []Step
 
-// Run carries out the steps, and calls begin before each.
+// Run runs the steps in order, calling begin before each. If a step fails, Run undoes the plan.
 func (p Plan) Run(ctx context.Context, begin func(Step)) error {
 	for i, s := range p {
 		begin(s)
 		if err := s.each(ctx, s.do); err != nil {
-			// An interrupted plan is undone too; each command has a limit of its own.
+			// Undo an interrupted plan too. Each command has its own timeout.
 			return errors.Join(fmt.Errorf("%s: %w", s.what, err), p[:i+1].undo(context.WithoutCancel(ctx)))
 		}
 	}
 	return nil
 }
 
-// undo takes the steps back, and returns an error that says what state that leaves.
+// undo reverts the steps, and returns an error that describes the resulting state.
 func (p Plan) undo(ctx context.Context) error {
 	if slices.ContainsFunc(p, func(s Step) bool { return s.final }) {
-		return errors.New("the steps before this one stay done")
+		return errors.New("the earlier steps were not undone")
 	}
 	var wrong []error
 	for _, s := range slices.Backward(p) {
@@ -62,7 +62,7 @@ func (p Plan) undo(ctx context.Context) error {
 		}
 	}
 	if wrong == nil {
-		return errors.New("all steps were undone; mend the cause and run the command again")
+		return errors.New("all steps were undone; fix the cause and run the command again")
 	}
 	return errors.Join(wrong...)
 }

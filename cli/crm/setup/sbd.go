@@ -13,28 +13,30 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// The scripts work on the settings of a node's daemons, $f.
+// These scripts read and edit the settings file of a node's daemons, whose path is in $f.
 const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
-	// checkSBD takes the watchdog and the devices that are asked for; either may be empty.
+	// checkSBD takes the requested watchdog as $1 and the requested devices as $2. Either may be
+	// empty.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
 [ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or softdog, or name another with -w"
 [ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is $has already: change it in $f while the cluster is stopped"
 if systemctl --quiet is-active sbd.service; then fail "sbd runs and holds the watchdog"; fi`
-	// setVariables keeps the file under the suffix $1, and sets the lines of $2 in it.
+	// setVariables backs up the file with the suffix $1 and then sets the variables listed in $2.
 	setVariables = defaultsFile + `[ -n "$2" ] || exit 0
 touch "$f"; cp -p "$f" "$f.$1"
 printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\' "$f"; printf '%s\n' "$line" >>"$f"; done`
 	unsetVariables = defaultsFile + `[ ! -e "$f.$1" ] || mv "$f.$1" "$f"`
-	// SBD_OPTS is left out: it names one node's slot.
+	// SBD_OPTS is omitted because it names a particular node's slot.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
 	restartLRM    = "\nsystemctl restart quorate-lrmd.service"
 )
 
-// SetSBD plans to have all nodes watch disks, or without any to fence by watchdogs alone.
-// An empty watchdog leaves each node its own. The caller adds a device and enables fencing.
+// SetSBD returns a plan that enables SBD on all nodes with the given disks or, if there are none,
+// watchdog-only fencing. If watchdog is empty, each node keeps its current watchdog. The caller
+// must add the fence device and enable fencing.
 func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) (Plan, error) {
 	list := strings.Join(devices, ";")
 	f, err := c.conf(ctx, c.Fleet.Self)
@@ -101,7 +103,8 @@ func (c Cluster) format(path, via string, hosts []string) Plan {
 	}}
 }
 
-// copySBD gives a new node the disks and the watchdog of a member, or it could not be fenced.
+// copySBD copies a member's SBD and watchdog settings to new nodes, which could not be fenced
+// without them.
 func (c Cluster) copySBD(from string, hosts []string) Step {
 	return Step{
 		what: "copy any settings for SBD and the watchdog from " + from, nodes: hosts,

@@ -18,18 +18,19 @@ import (
 const (
 	// Unit starts and stops the whole stack on a node.
 	Unit = "quorate.target"
-	// StopPatience bounds the stop of a node: longer than the default shutdown-escalation.
+	// StopPatience is the timeout for stopping a node. It is longer than the default
+	// shutdown-escalation.
 	StopPatience = 30 * time.Minute
 
-	joinPatience = time.Minute
-	pollPeriod   = 250 * time.Millisecond
-	authkey      = "/etc/corosync/authkey"
+	joinTimeout = time.Minute
+	pollPeriod  = 250 * time.Millisecond
+	authkey     = "/etc/corosync/authkey"
 )
 
-// A Cluster makes plans for machines.
+// A Cluster creates plans that act on the machines of a Fleet.
 type Cluster struct {
 	Fleet remote.Fleet
-	Now   time.Time // names the folder that files are moved aside to
+	Now   time.Time // used in the name of the backup directory
 }
 
 func (c Cluster) stamp() string { return c.Now.Format("20060102-150405.000") }
@@ -38,8 +39,8 @@ func (c Cluster) command(argv ...string) action {
 	return func(ctx context.Context, node string) error { return c.Fleet.Run(ctx, node, nil, nil, argv...) }
 }
 
-// Stop stops the stack on nodes. All of them give up their resources before any leaves
-// the ring, so that the last ones do not lose quorum halfway.
+// Stop stops the stack on the given nodes. All of them stop their resources before any leaves the
+// membership, so that the last nodes do not lose quorum partway through.
 func (c Cluster) Stop(ctx context.Context, nodes ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, StopPatience)
 	defer cancel()
@@ -63,7 +64,8 @@ func (c Cluster) switchOn(ctx context.Context, node string) error {
 	return c.command("systemctl", "start", Unit)(ctx, node)
 }
 
-// Enable has a node start at boot, by the units that crmsh and pcs show and disable.
+// Enable makes a node start the cluster at boot. It enables the units that crmsh and pcs know how
+// to show and disable.
 func (c Cluster) Enable(ctx context.Context, node string) error {
 	return c.command("systemctl", "enable", "corosync.service", "pacemaker.service")(ctx, node)
 }
@@ -75,13 +77,13 @@ func (c Cluster) switchOff(ctx context.Context, node string) error {
 	return c.command("systemctl", "disable", Unit, "pacemaker.service", "corosync.service")(ctx, node)
 }
 
-// AwaitOnline returns when the CIB of a host shows that all the named nodes have joined.
+// AwaitOnline waits until the CIB on host shows that all the named nodes have joined.
 func (c Cluster) AwaitOnline(ctx context.Context, host string, names []string, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	missing := slices.Clone(names)
 	for {
-		// It fails until the daemon serves and somebody has joined.
+		// The query fails until the daemon is up and at least one node has joined.
 		out, _ := c.Fleet.Output(ctx, host, "cibadmin", "--query", "--no-children", "--xpath", "//node_state[@join='member']")
 		missing = slices.DeleteFunc(missing, func(name string) bool { return strings.Contains(out, ` uname="`+name+`"`) })
 		if len(missing) == 0 {
@@ -98,11 +100,11 @@ func (c Cluster) AwaitOnline(ctx context.Context, host string, names []string, l
 
 func (c Cluster) await(host string, names []string) Step {
 	return Step{what: "wait for " + strings.Join(names, ", ") + " to come online", nodes: []string{host}, do: func(ctx context.Context, host string) error {
-		return c.AwaitOnline(ctx, host, names, joinPatience)
+		return c.AwaitOnline(ctx, host, names, joinTimeout)
 	}}
 }
 
-// The scripts move what makes a machine a node to the folder $1, and back.
+// These scripts move a node's cluster files to the directory $1, and back.
 const (
 	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
 	moveFiles = `move() {
@@ -119,7 +121,8 @@ if [ -e "$aside/complete" ]; then move "$QUORATE_ROOT/" "$aside/attempt"; fi
 move "$aside" "$QUORATE_ROOT"`
 )
 
-// clear leaves machines without a past: an old CIB with a high epoch would replace the cluster's.
+// clear moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could
+// replace the cluster's CIB.
 func (c Cluster) clear(hosts []string) Step {
 	dir := "/var/backups/quorate-" + c.stamp()
 	return Step{
@@ -128,10 +131,11 @@ func (c Cluster) clear(hosts []string) Step {
 	}
 }
 
-// packSecrets writes an archive of those of its arguments that exist.
+// packSecrets writes a tar archive of the given files, skipping those that do not exist.
 const packSecrets = `cd "$QUORATE_ROOT/"; for f; do if [ -e ".$f" ]; then echo ".$f"; fi; done | tar -cf - -T -`
 
-// copySecrets gives hosts the key, the arbitration certificates and cibsecret's files of a node.
+// copySecrets copies the cluster key, the arbitration certificates and the cibsecret files from one
+// node to hosts.
 func (c Cluster) copySecrets(from, keyfile string, hosts []string) Step {
 	return Step{what: "copy the keys of " + from, nodes: hosts, do: func(ctx context.Context, host string) error {
 		archive, err := c.Fleet.Output(ctx, from, remote.Script(packSecrets, keyfile, "/etc/corosync/qdevice", "/var/lib/pacemaker/lrm/secrets")...)
@@ -142,7 +146,8 @@ func (c Cluster) copySecrets(from, keyfile string, hosts []string) Step {
 	}}
 }
 
-// WriteConf replaces a node's corosync.conf. A file that holds the key is for root alone.
+// WriteConf replaces a node's corosync.conf. If the text contains the cluster key, only root may
+// read the file.
 func (c Cluster) WriteConf(ctx context.Context, node, text string) error {
 	if ringconf.Edit(text).Value("totem.key") != "" {
 		return c.Fleet.WriteFile(ctx, node, ringconf.Path, text, 0o600)
@@ -150,11 +155,12 @@ func (c Cluster) WriteConf(ctx context.Context, node, text string) error {
 	return c.Fleet.WriteFile(ctx, node, ringconf.Path, text, 0o644)
 }
 
-// A ring has each member's own corosync.conf, since parts such as logging may differ.
+// A ring holds each member's copy of corosync.conf. The copies may differ in sections such as
+// logging.
 type ring struct {
 	hosts   []string
 	texts   []string
-	stopped []string // those of hosts that are known not to run
+	stopped []string // the hosts on which the cluster is known to be stopped
 }
 
 func (c Cluster) readRing(ctx context.Context, hosts []string) (*ring, error) {
@@ -165,8 +171,8 @@ func (c Cluster) readRing(ctx context.Context, hosts []string) (*ring, error) {
 	})
 }
 
-// rewrite returns the step that makes one edit in all files, and notes the result in r.
-// The node via has the running cluster read them; "" is for no reload.
+// rewrite returns a step that applies the same edit to every member's file, and records the result
+// in r. Unless via is empty, the step then reloads the configuration through that node.
 func (c Cluster) rewrite(r *ring, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package synopsis reads the usage line of a command, so that help, completion and the check
-// of arguments come from one text. It is pure.
+// Package synopsis interprets the usage line of a command, so that help, completion and argument
+// validation all come from the same text. It does no I/O. A usage line looks like this:
 //
 //	RESOURCE {show NAME|set NAME VALUE} [NODE…]
 //
-// Braces hold alternatives, brackets what may be left out, and … repeats. A word with a
-// capital letter is a placeholder; any other stands for itself.
+// Braces enclose alternatives, brackets enclose optional parts, and … marks repetition. A word that
+// contains a capital letter is a placeholder. Any other word is a literal.
 package synopsis
 
 import (
@@ -17,7 +17,7 @@ import (
 	"unicode"
 )
 
-// IsPlaceholder reports whether a word of a usage line stands for something of the user's.
+// IsPlaceholder reports whether a word of a usage line stands for a value that the user supplies.
 func IsPlaceholder(term string) bool {
 	return !strings.HasPrefix(term, "-") && strings.ContainsFunc(term, unicode.IsUpper)
 }
@@ -29,8 +29,9 @@ func Next(usage string, args []string) []string {
 	return m.wanted[len(args)]
 }
 
-// Check reports whether the arguments fit. If not, at is the index of the first that does
-// not, or their number where one is missing, and expected is what may stand there.
+// Check reports whether the arguments match the usage line. If they do not, at is the index of the
+// first argument that does not match, or len(args) if one is missing, and expected lists what is
+// allowed there.
 func Check(usage string, args []string) (at int, expected []string, ok bool) {
 	m := matcher{args, map[int][]string{}}
 	ends := m.alternatives(usage, []int{0})
@@ -38,8 +39,8 @@ func Check(usage string, args []string) (at int, expected []string, ok bool) {
 	return at, m.wanted[at], slices.Contains(ends, len(args))
 }
 
-// A matcher follows all readings at once: each method takes the places in the arguments
-// where its part may begin, and returns those where it may end.
+// A matcher tracks all possible parses at once. Each method takes the argument positions at which
+// its part of the usage line may start, and returns the positions at which that part may end.
 type matcher struct {
 	args   []string
 	wanted map[int][]string
@@ -85,7 +86,7 @@ func (m matcher) item(text string, from []int) []int {
 	return ends
 }
 
-// nesting is how a character changes the depth of brackets.
+// nesting returns the change in bracket depth that a character causes.
 func nesting(c rune) int {
 	switch c {
 	case '[', '{':
@@ -102,7 +103,7 @@ func enclosed(text string) bool {
 	return strings.IndexFunc(text, func(c rune) bool { depth += nesting(c); return depth == 0 }) == len(text)-1
 }
 
-// split cuts a text at the separators that stand outside of brackets.
+// split splits text at the separators that are outside brackets.
 func split(text string, separator rune) []string {
 	var out []string
 	depth, begin := 0, 0

@@ -25,7 +25,7 @@ func (e Entry) String() string {
 	return quote.Line(e.At.Format("Jan 02 15:04:05.000") + " " + e.Node + " " + e.Program + ": " + e.Text)
 }
 
-// parseEntry reads a line of journalctl's short-iso-precise.
+// parseEntry parses a line in journalctl's short-iso-precise format.
 func parseEntry(line string) (Entry, bool) {
 	f := strings.SplitN(strings.TrimRight(line, "\n"), " ", 4)
 	if len(f) < 4 {
@@ -44,8 +44,8 @@ func parseEntry(line string) (Entry, bool) {
 	return Entry{At: at, Node: f[1], Program: program, Text: text}, err == nil
 }
 
-// nameProbes rewords the results of probes. The log has them as monitors, for which
-// "not running" would be a failure.
+// nameProbes relabels the results of probes. The log reports them as monitors, for which "not
+// running" would look like a failure.
 func nameProbes(log []Entry) {
 	asked := map[string]bool{} // RESOURCE on NODE
 	for i, e := range log {
@@ -61,21 +61,21 @@ func nameProbes(log []Entry) {
 	}
 }
 
-// Events returns the entries that tell of a change: of the configuration, of members,
-// quorum and DC, by fencing, or of the state of a resource.
+// Events returns the entries that report a change: to the configuration, membership, quorum, DC or
+// a resource's state, or through fencing.
 func Events(log []Entry) []Entry {
 	return matching(log, `^(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
 		`Requesting fencing|Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+
 		`Result of (start|stop|promote|demote|migrate|reload)|Result of monitor [^=]*: ([1-79]|\d\d+) |Result of probe [^=]*: [^7])`)
 }
 
-// About returns the entries whose text names one of some resources or nodes.
+// About returns the entries that mention any of the given resources or nodes.
 func About(log []Entry, names []string) []Entry {
 	var quoted []string
 	for _, n := range names {
 		quoted = append(quoted, regexp.QuoteMeta(strings.ToValidUTF8(n, "")))
 	}
-	// The name may be the beginning of an operation's key.
+	// The name may also be the prefix of an operation key.
 	return matching(log, `(^|[^\w.-])(`+strings.Join(quoted, "|")+`)(_(start|stop|monitor|promote|demote|migrate_to|migrate_from)_\d+)?($|[^\w.-])`)
 }
 

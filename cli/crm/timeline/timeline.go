@@ -15,18 +15,18 @@ import (
 	"time"
 )
 
-// A Timeline is what a report holds, oldest first.
+// A Timeline holds the contents of a report, oldest first.
 type Timeline struct {
 	Nodes       []string
 	Log         []Entry
 	Transitions []*Transition
-	Unreadable  []error // files that are left out
+	Unreadable  []error // one error for each file that was skipped
 }
 
 // Read reads a report.
 func Read(report fs.FS) (*Timeline, error) {
 	t := &Timeline{}
-	changes := map[string]bool{} // every node has each of them
+	changes := map[string]bool{} // every node logs each change, so remove duplicates
 	err := fs.WalkDir(report, ".", func(file string, d fs.DirEntry, err error) error {
 		dir, name := path.Dir(file), path.Base(file)
 		isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
@@ -65,7 +65,7 @@ func (t *Timeline) addLog(text string, changes map[string]bool) {
 	}
 }
 
-// link takes the exact beginning and the end of each transition from the log.
+// link sets the exact start and end time of each transition from the log.
 func (t *Timeline) link() {
 	byName := map[string][]*Transition{}
 	for _, tr := range t.Transitions {
@@ -77,7 +77,7 @@ func (t *Timeline) link() {
 			continue
 		}
 		for _, tr := range byName[path.Base(before)] {
-			// Names come round again, and each node counts for itself.
+			// Input names are reused when the sequence wraps, and each node has its own sequence.
 			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
 				continue
 			}
@@ -96,7 +96,7 @@ func sameHost(a, b string) bool {
 	return strings.EqualFold(a, b)
 }
 
-// Within returns the part of the timeline in a span; a zero time leaves that end open.
+// Within returns the part of the timeline between two times. A zero time leaves that end open.
 func (t *Timeline) Within(from, to time.Time) *Timeline {
 	outside := func(at time.Time) bool { return at.Before(from) || !to.IsZero() && at.After(to) }
 	return &Timeline{
@@ -106,8 +106,8 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 	}
 }
 
-// Find returns a transition by its input's number or name, with or without NODE/ before it,
-// or by a negative index: -1 is the last. Of several that fit it is the latest.
+// Find returns a transition by the number or name of its input, optionally prefixed with NODE/, or
+// by a negative index, where -1 is the last. If several match, it returns the latest.
 func (t *Timeline) Find(name string) (*Transition, error) {
 	n, err := strconv.Atoi(name)
 	name = strings.TrimSuffix(name, ".bz2")
@@ -116,35 +116,37 @@ func (t *Timeline) Find(name string) (*Transition, error) {
 			return tr, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no transition %s in this period; history peinputs lists them, history limit sets the period", name)
+	return nil, fmt.Errorf("there is no transition %s in this period; use 'history peinputs' to list transitions, "+
+		"or 'history limit' to change the period", name)
 }
 
-// Latest returns the last transition that had something to do; if resources are named, to one of them.
+// Latest returns the last transition that contained actions. If resources are given, the actions
+// must affect one of them.
 func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 	for _, tr := range slices.Backward(t.Transitions) {
 		if lines, err := tr.Decisions(resources...); err == nil && len(lines) > 0 {
 			return tr, nil
 		}
 	}
-	return nil, errors.New("no such transition in this period; history limit sets a longer one")
+	return nil, errors.New("no such transition in this period; use 'history limit' to choose a longer period")
 }
 
-// Around returns the log from the transition before tr up to tr, which holds its causes,
-// and the log while it ran.
+// Around returns the log entries between the previous transition and tr, which include its causes,
+// and the entries logged while tr ran.
 func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	i := slices.Index(t.Transitions, tr)
 	var since time.Time
 	if i > 0 {
 		since = t.Transitions[i-1].At
 		if end := t.Transitions[i-1].End; !end.IsZero() && tr.At.Sub(end) > time.Second {
-			since = end // it was over, so none of its results is the cause
+			since = end // the previous transition had finished, so its results did not cause this one
 		}
 	}
 	end := tr.End
 	if end.IsZero() && i+1 < len(t.Transitions) {
 		end = t.Transitions[i+1].At
 	}
-	// Changes of the configuration are dated in whole seconds.
+	// Configuration changes have timestamps in whole seconds.
 	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool { return e.At.Before(since) && e.Program != "cib" })
 	return before, t.Within(tr.At.Add(1), end).Log
 }

@@ -23,14 +23,14 @@ import (
 )
 
 const (
-	maxInput = 128 << 20 // bytes of one unpacked input
-	maxHead  = 4 << 10   // bytes that hold the attributes of its root
+	maxInput = 128 << 20 // the maximum size of a decompressed input, in bytes
+	maxHead  = 4 << 10   // enough bytes to hold the attributes of the root element
 )
 
-// A Transition is one saved run of the policy engine.
+// A Transition is one saved scheduler run.
 type Transition struct {
-	Node, Name string    // the DC, and the input's file without its ending
-	At, End    time.Time // End is zero where the log does not have it
+	Node, Name string    // the DC, and the input's file name without its extension
+	At, End    time.Time // End is zero if the log does not record it
 
 	packed  []byte
 	decided bool
@@ -54,10 +54,10 @@ func (t *Timeline) addInput(node, file string, packed []byte) error {
 	return nil
 }
 
-// String returns the name that is the transition's alone.
+// String returns the transition's name in the form NODE/NAME.
 func (t *Transition) String() string { return t.Node + "/" + t.Name }
 
-// Input returns the CIB that the policy engine was given.
+// Input returns the CIB that the scheduler was given.
 func (t *Transition) Input() (*etree.Element, error) {
 	text, err := t.unpack(maxInput)
 	var root *etree.Element
@@ -70,8 +70,8 @@ func (t *Transition) Input() (*etree.Element, error) {
 	return root, nil
 }
 
-// Decisions returns what the transition was to do, a line each; if resources are named,
-// to those only.
+// Decisions returns the transition's planned actions, one per line. If resources are given, it
+// returns only their actions.
 func (t *Transition) Decisions(resources ...string) ([]string, error) {
 	if err := t.decide(); err != nil {
 		return nil, err
@@ -112,11 +112,12 @@ func (t *Transition) unpack(limit int64) ([]byte, error) {
 }
 
 func (t *Transition) number() int {
-	n, _ := strconv.Atoi(t.Name[strings.LastIndexByte(t.Name, '-')+1:]) // 0 for a name without one
+	n, _ := strconv.Atoi(t.Name[strings.LastIndexByte(t.Name, '-')+1:]) // 0 if the name has no number
 	return n
 }
 
-// Members returns ids together with those of the primitives in them, by the last input.
+// Members returns ids plus the IDs of the primitives that those resources contain, according to the
+// last input.
 func (t *Timeline) Members(ids []string) []string {
 	all := slices.Clone(ids)
 	if len(t.Transitions) == 0 {
@@ -134,7 +135,7 @@ func (t *Timeline) Members(ids []string) []string {
 	return all
 }
 
-// Story returns the events together with what was decided, in the order of time.
+// Story returns the events and the scheduler's decisions in chronological order.
 func (t *Timeline) Story() []Entry {
 	story := Events(t.Log)
 	for _, tr := range t.Transitions {

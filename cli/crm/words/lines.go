@@ -10,18 +10,18 @@ import (
 	"strings"
 )
 
-// A Command is what one or several lines of a text ask for.
+// A Command is one logical line of input, with its continuation lines joined.
 type Command struct {
 	Text string
-	Line int // where it begins, from 1
-	// Comments are the lines above it that begin with #, without a blank line between.
+	Line int // the number of its first line, starting at 1
+	// Comments holds the comment lines directly above the command.
 	Comments []string
 }
 
-// maxLine bounds a line of a text.
+// maxLine is the maximum length of an input line.
 const maxLine = 16 << 20
 
-// Commands returns the commands of a text, and the error that reading ended with.
+// Commands iterates over the commands in r. If reading fails, the last item carries the error.
 func Commands(r io.Reader) iter.Seq2[Command, error] {
 	return func(yield func(Command, error) bool) {
 		in := bufio.NewScanner(r)
@@ -45,24 +45,24 @@ func Commands(r io.Reader) iter.Seq2[Command, error] {
 	}
 }
 
-// A Joiner puts lines together to commands. The zero value is ready.
+// A Joiner assembles lines into commands. The zero value is ready to use.
 type Joiner struct {
 	cmd      Command
 	comments []string
 	line     int
-	more     bool // the command goes on
-	skipped  bool // a comment ended the line before: only an indented line goes on
+	more     bool // the command continues on the next line
+	skipped  bool // the previous line was a comment, so only an indented line continues the command
 }
 
-// More reports whether the command that was begun goes on with the next line.
+// More reports whether the current command continues on the next line.
 func (j *Joiner) More() bool { return j.more }
 
-// Begun returns the lines so far of a command that goes on.
+// Begun returns the text so far of an unfinished command.
 func (j *Joiner) Begun() string { return j.cmd.Text }
 
-// Add takes the next line and returns the commands that it ends. Who comments out the
-// last clause of a command leaves a backslash before it, so that a comment may end the
-// command or stand inside of it.
+// Add adds the next line and returns the commands that it completes. Commenting out the last clause
+// of a command leaves a backslash on the line before, so a comment can either end a command or
+// appear in the middle of one. The indentation of the following line decides which.
 func (j *Joiner) Add(line string) []Command {
 	j.line++
 	text := strings.TrimSpace(line)
@@ -107,7 +107,7 @@ func (j *Joiner) extend(text string) []Command {
 	return j.End()
 }
 
-// End returns the command that was begun, if there is one.
+// End returns the unfinished command, if there is one.
 func (j *Joiner) End() []Command {
 	cmd := j.cmd
 	j.cmd, j.more, j.skipped = Command{}, false, false

@@ -11,8 +11,8 @@ import (
 // around is how many words Mark shows on each side, so that its lines do not wrap.
 const around = 5
 
-// Mark returns two lines: the words, and carets under the one with the index, or behind
-// the last.
+// Mark returns two lines: the words, and carets under the word at index at. If at is len(list), the
+// caret follows the last word.
 func Mark(list []string, at int) string {
 	at = max(0, min(at, len(list)))
 	first, end := max(0, at-around), min(len(list), at+around)

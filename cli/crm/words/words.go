@@ -9,13 +9,13 @@ import (
 )
 
 var (
-	// ErrQuote is the answer to a line whose last quotation has no end.
+	// ErrQuote is returned for a line with an unterminated quote.
 	ErrQuote = errors.New("no closing quotation")
-	// ErrEscape is the answer to a line that ends with a backslash.
+	// ErrEscape is returned for a line that ends with a backslash.
 	ErrEscape = errors.New("no escaped character at the end of the line")
 )
 
-// Split cuts a line into words.
+// Split splits a line into words.
 func Split(line string) ([]string, error) {
 	var out []string
 	var word strings.Builder
@@ -52,9 +52,9 @@ func Split(line string) ([]string, error) {
 	return out, nil
 }
 
-// quoted reads the quotation that s begins with and returns where it ends. A
-// backslash protects a double quote and itself in a double quotation, else it is a
-// character like others.
+// quoted parses the quoted string at the start of s and returns the index of its closing quote.
+// Inside double quotes, a backslash escapes a double quote or another backslash. Any other
+// backslash is literal.
 func quoted(word *strings.Builder, s string) (end int, err error) {
 	for i := 1; i < len(s); i++ {
 		switch {
@@ -68,13 +68,13 @@ func quoted(word *strings.Builder, s string) (end int, err error) {
 	return 0, ErrQuote
 }
 
-// Open reports whether the text ends inside a quotation.
+// Open reports whether text ends inside a quoted string.
 func Open(text string) bool {
 	_, err := Split(text)
 	return errors.Is(err, ErrQuote)
 }
 
-// Plain reports whether a word reads back as it is, wherever it stands.
+// Plain reports whether a word needs no quoting in any position.
 func Plain(s string) bool {
 	for _, c := range []byte(s) {
 		switch {
@@ -86,9 +86,9 @@ func Plain(s string) bool {
 	return s != ""
 }
 
-// Quote writes a value: plain ones as they are, others in double quotes. A backslash
-// is doubled only where it would protect what follows, so that regular expressions
-// and paths of other systems stay readable.
+// Quote returns a value in double quotes, unless it is plain. A backslash is doubled only if it
+// would otherwise escape the next character, so that regular expressions and Windows paths stay
+// readable.
 func Quote(s string) string {
 	if Plain(s) {
 		return s
@@ -105,7 +105,7 @@ func Quote(s string) string {
 	return b.String()
 }
 
-// Join writes words as a line that Split cuts into the same words.
+// Join joins words into a line that Split splits into the same words.
 func Join(list []string) string {
 	out := make([]string, len(list))
 	for i, w := range list {

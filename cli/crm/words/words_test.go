@@ -50,7 +50,7 @@ func TestQuotedWordsReadBack(t *testing.T) {
 	})
 }
 
-func TestCommandsGoOnOverLines(t *testing.T) {
+func TestCommandsContinueOverSeveralLines(t *testing.T) {
 	text := `# first
 one \
   two \
