@@ -31,7 +31,7 @@ const (
 </lrm_resource></lrm_resources></lrm></node_state><tickets>` + ticket + `</tickets></status></cib>`
 )
 
-// A machine is a cluster of one node, which loses its status when it stops.
+// A machine is a fake one-node cluster, which loses its status when it stops.
 type machine struct {
 	stack, cib, record string
 	stopped            bool
@@ -109,7 +109,7 @@ func (m *machine) adopt(t *testing.T, from, to string) (said string, err error) 
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		j := &job{fleet: m, from: from, to: to, nodes: []string{"n1"}, chosen: []string{"n1"}}
-		err = options{yes: true}.carryOut(t.Context(), &cli.IO{Stdout: &out}, j)
+		err = options{yes: true}.execute(t.Context(), &cli.IO{Stdout: &out}, j)
 		said = out.String()
 	})
 	return said, err
@@ -129,7 +129,7 @@ func TestAFailedRunIsResumedInEitherDirection(t *testing.T) {
 	}
 }
 
-func TestMaintenanceModeStays(t *testing.T) {
+func TestMaintenanceModeStaysOnIfUnsafeOrPreviouslySet(t *testing.T) {
 	m := &machine{stack: theirs, cib: sample, dies: true}
 	if _, err := m.adopt(t, theirs, ours); !errors.Is(err, errHeld) || !strings.Contains(m.cib, frozen) {
 		t.Errorf("where the probes miss a service: %v\n%s", err, m.cib)

@@ -1,15 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package adopt is quorate adopt: it hands a running cluster from corosync and Pacemaker
-// to Quorate, or back, while its services run on.
+// Package adopt implements quorate adopt, which migrates a running cluster from corosync and
+// Pacemaker to Quorate, or back, while its services keep running.
 //
-// The two stacks cannot talk to each other, so they never run at the same time. The
-// cluster is put into maintenance mode, the old stack stops everywhere, and the new one
-// finds the services by its probes. Maintenance mode ends only if the policy engine
-// would then touch nothing.
+// The two stacks cannot communicate, so they never run at the same time. The cluster is put into
+// maintenance mode, the old stack is stopped on all nodes, and the new stack finds the services by
+// probing. Maintenance mode is turned off only if the scheduler would then take no action.
 //
-// Nothing is undone after a failure. Every state in between leaves the services alone,
-// and each run starts from what it finds, in either direction. What a CIB means for the
-// handover is computed in package handover.
+// Nothing is rolled back after a failure. Every intermediate state leaves the services running, and
+// a new run can continue from it in either direction. Package handover analyzes the CIB for the
+// migration.
 package adopt

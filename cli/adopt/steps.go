@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	stepPatience = 15 * time.Minute // downloads, and the probes of a large cluster
-	waitPatience = 3 * time.Minute
-	pollPeriod   = 500 * time.Millisecond
+	stepTimeout = 15 * time.Minute // long enough for downloads and for the probes of a large cluster
+	waitTimeout = 3 * time.Minute
+	pollPeriod  = 500 * time.Millisecond
 )
 
-// errHeld reports a handover that is complete but for the end of maintenance mode.
+// errHeld reports that the migration is complete, except that maintenance mode is still on.
 var errHeld = errors.New("maintenance mode stays on")
 
-// A step is done on several nodes at once.
+// A step is an action that runs on several nodes in parallel.
 type step struct {
 	what  string
 	nodes []string
@@ -34,7 +34,7 @@ type step struct {
 func (s step) String() string { return strings.Join(s.nodes, ", ") + ": " + s.what }
 
 func (s step) run(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, stepPatience)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
@@ -48,10 +48,11 @@ func (j *job) plan() []step {
 	if j.fresh {
 		steps = append(steps, step{"record the status and set maintenance mode", one, j.freeze})
 	}
-	// All managers stop before any ring, so that none of them sees a node vanish.
+	// Stop the resource managers on all nodes before any messaging layer, so that no manager sees a
+	// node disappear.
 	steps = append(steps,
 		step{"check that maintenance mode is on disk", j.nodes, j.awaitFrozen},
-		step{"stop " + j.from + "; the services run on", j.old, j.verb("stop-manager")},
+		step{"stop " + j.from + "; the services keep running", j.old, j.verb("stop-manager")},
 		step{"stop the ring", j.old, j.verb("stop-ring")},
 		step{"install " + j.to, change, j.verb("switch")},
 		step{"start " + j.to, change, j.verb("start")},
@@ -59,7 +60,7 @@ func (j *job) plan() []step {
 	if len(j.remaining()) == 0 {
 		steps = append(steps, step{"wait for the probes, and restore node attributes and tickets", one, j.restore})
 		if !j.before.Maintenance {
-			steps = append(steps, step{"end maintenance mode, unless that would touch a service", one, j.thaw})
+			steps = append(steps, step{"end maintenance mode, unless that would affect a service", one, j.thaw})
 		}
 	}
 	return slices.DeleteFunc(steps, func(s step) bool { return len(s.nodes) == 0 })
@@ -72,7 +73,7 @@ func (j *job) verb(verb string) func(context.Context, string) error {
 	}
 }
 
-// commands runs them one after the other, up to the first failure.
+// commands runs commands on a node in order, and stops at the first failure.
 func (j *job) commands(ctx context.Context, node string, list ...[]string) error {
 	for _, argv := range list {
 		if _, err := j.fleet.Output(ctx, node, argv...); err != nil {
@@ -89,7 +90,7 @@ func maintenance(value string) []string {
 }
 
 func (j *job) freeze(ctx context.Context, node string) error {
-	now, err := j.live(ctx) // the administrator may have thought for a while
+	now, err := j.live(ctx) // read it again, because the confirmation prompt may have taken a while
 	if err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ func (j *job) freeze(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	// In some releases of Pacemaker a resource's own setting wins.
+	// In some Pacemaker releases, a resource's own setting overrides maintenance-mode.
 	view, err := j.fleet.Output(ctx, node, "crm_mon", "--output-as=xml", "--inactive")
 	if err == nil && strings.Contains(view, ` managed="true"`) {
 		return errors.New("crm_mon shows resources that are still managed: delete their is-managed and maintenance attributes")
@@ -112,8 +113,8 @@ func (j *job) freeze(ctx context.Context, node string) error {
 	return err
 }
 
-// awaitFrozen guards the stop, which would otherwise stop the services, and the start,
-// after which a node would fence those that are not back yet.
+// awaitFrozen waits until maintenance mode is in the CIB on a node's disk. Without it, stopping the
+// stack would stop the services, and a restarted node would fence the nodes that are not back yet.
 func (j *job) awaitFrozen(ctx context.Context, node string) error {
 	return await(ctx, func() error {
 		s, err := j.stored(ctx, node, cibFile)
@@ -144,9 +145,9 @@ func (j *job) restore(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	err = await(ctx, func() (err error) { // attributes reach the CIB later
+	err = await(ctx, func() (err error) { // attributes reach the CIB asynchronously
 		if now, err = j.live(ctx); err == nil && len(now.Restore(j.before)) > 0 {
-			return fmt.Errorf("no effect of %s", strings.Join(now.Restore(j.before)[0], " "))
+			return fmt.Errorf("the command had no effect: %s", strings.Join(now.Restore(j.before)[0], " "))
 		}
 		return err
 	})
@@ -173,7 +174,7 @@ func (j *job) thaw(ctx context.Context, node string) error {
 
 // await repeats a check until it passes, and returns its last error if it never does.
 func await(ctx context.Context, check func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, waitPatience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for {
 		err := check()

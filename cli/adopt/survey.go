@@ -23,7 +23,7 @@ import (
 //go:embed node.sh
 var nodeScript string
 
-// The stacks, as node.sh names them.
+// These are the names of the stacks in node.sh.
 const (
 	ours   = "Quorate"
 	theirs = "Pacemaker"
@@ -31,11 +31,12 @@ const (
 
 const (
 	cibFile = "/var/lib/pacemaker/cib/cib.xml"
-	// recordFile exists on the nodes while a handover lasts: the CIB from before, with its status.
+	// recordFile holds the CIB from before the migration, including its status. It exists on the
+	// nodes only while a migration is in progress.
 	recordFile = "/var/lib/pacemaker/adopt.xml"
 )
 
-// A fleet reaches the nodes.
+// A fleet runs commands and accesses files on the nodes.
 type fleet interface {
 	Output(ctx context.Context, node string, argv ...string) (string, error)
 	ReadFile(ctx context.Context, node, path string) (string, error)
@@ -45,13 +46,13 @@ type fleet interface {
 // A job is one run of the command.
 type job struct {
 	fleet    fleet
-	program  string // this one, at the same path on all nodes
+	program  string // the path of this program, which must be the same on all nodes
 	from, to string
 	nodes    []string
 	chosen   []string // the nodes to change in this run
 
-	// What survey finds.
-	old, done          []string        // nodes that lack the new stack, and that run it
+	// The remaining fields are set by survey.
+	old, done          []string        // the nodes that do not have the new stack yet, and those that already run it
 	fresh              bool            // the old stack runs everywhere
 	before             *handover.State // nil if there is nothing to do
 	obstacles, remarks []string
@@ -61,7 +62,7 @@ func (j *job) script(ctx context.Context, node, verb string, args ...string) (st
 	return j.fleet.Output(ctx, node, remote.Script(nodeScript, append([]string{verb, j.program, j.to}, args...)...)...)
 }
 
-// askAll returns what a verb prints on each of the nodes.
+// askAll runs a verb of node.sh on each node and returns the outputs.
 func (j *job) askAll(ctx context.Context, nodes []string, verb string, args ...string) ([]string, error) {
 	answers := make([]string, len(nodes))
 	return answers, remote.Each(nodes, func(i int, node string) (err error) {
@@ -86,7 +87,7 @@ func (j *job) stored(ctx context.Context, node, file string) (*handover.State, e
 	return handover.Read(text, time.Now())
 }
 
-// survey looks at all nodes and changes nothing.
+// survey inspects all nodes without changing anything.
 func (j *job) survey(ctx context.Context) error {
 	answers, err := j.askAll(ctx, j.nodes, "look")
 	if err != nil {
@@ -121,7 +122,7 @@ func (j *job) survey(ctx context.Context) error {
 	return nil
 }
 
-// note takes in what a node says of itself.
+// note parses a node's output for the verb "look" and records its obstacles and remarks.
 func (j *job) note(node, answer string) (stack string, runs bool) {
 	for line := range strings.Lines(answer) {
 		switch key, text, _ := strings.Cut(strings.TrimSpace(line), " "); key {
@@ -157,7 +158,8 @@ func (j *job) checkCIB() {
 	if j.to == ours {
 		j.remarks = append(j.remarks, j.before.Remarks()...)
 	} else if name := j.before.Schema(); name != "none" && name != schema.Latest() && !schema.Older(name) {
-		j.obstacles = append(j.obstacles, fmt.Sprintf("Pacemaker %s does not know the schema %s: crm configure schema %s", cli.PacemakerVersion, name, schema.Latest()))
+		j.obstacles = append(j.obstacles, fmt.Sprintf("Pacemaker %s does not know the schema %s: run 'crm "+
+			"configure schema %s'", cli.PacemakerVersion, name, schema.Latest()))
 	}
 }
 

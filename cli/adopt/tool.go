@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-const short = "take a running cluster over from corosync and Pacemaker, or give it back"
+const short = "migrate a running cluster from corosync and Pacemaker to Quorate, or back"
 
 type options struct{ back, check, yes bool }
 
@@ -34,7 +34,7 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := &cobra.Command{Use: "adopt [NODE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, nodes []string) error {
 		j, err := o.newJob(io, nodes)
 		if err == nil {
-			err = o.carryOut(ctx, io, j)
+			err = o.execute(ctx, io, j)
 		}
 		if err != nil {
 			return exit.Errorf(exit.Error, "quorate adopt: %w", err)
@@ -44,13 +44,13 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.BoolVarP(&o.check, "check", "n", false, "show obstacles, differences and steps, and change nothing")
 	fs.BoolVarP(&o.back, "back", "b", false, "change from Quorate to corosync and Pacemaker")
-	fs.BoolVarP(&o.yes, "yes", "y", false, "ask nothing")
+	fs.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 	if io.Paths.Root != "" || os.Geteuid() != 0 {
-		return nil, errors.New("it changes whole machines: run it as root, without QUORATE_ROOT")
+		return nil, errors.New("this command changes whole machines: run it as root, without QUORATE_ROOT")
 	}
 	text, err := os.ReadFile(io.Paths.CorosyncConf())
 	if err != nil {
@@ -68,13 +68,14 @@ func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 		j.chosen = j.nodes
 	}
 	if conf.Value("quorum.device.model") != "" {
-		j.obstacles = append(j.obstacles, "the quorum device cannot be carried over: crm cluster remove --qdevice, and add it again afterwards")
+		j.obstacles = append(j.obstacles, "the quorum device cannot be migrated: run 'crm cluster remove "+
+			"--qdevice', and add it again afterwards")
 	}
 	j.program, err = os.Executable()
 	return j, err
 }
 
-func (o options) carryOut(ctx context.Context, io *cli.IO, j *job) error {
+func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 	if err := j.survey(ctx); err != nil {
 		return err
 	}
@@ -94,7 +95,7 @@ func (o options) carryOut(ctx context.Context, io *cli.IO, j *job) error {
 		}
 		answer, _ := io.Ask(ctx, "No failure is recovered until all nodes have changed. Go ahead? [y/N] ")
 		if !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
-			return errors.New("nothing was changed; --yes asks nothing")
+			return errors.New("nothing was changed; use --yes to skip the confirmation")
 		}
 	}
 	for _, s := range steps {
@@ -102,7 +103,9 @@ func (o options) carryOut(ctx context.Context, io *cli.IO, j *job) error {
 		if err := s.run(ctx); errors.Is(err, errHeld) {
 			return fmt.Errorf("all nodes run %s, but %w", j.to, err)
 		} else if err != nil {
-			return fmt.Errorf("%w\nThe services were left alone, but may be unwatched. From here, quorate adopt leads to Quorate and quorate adopt --back to Pacemaker", err)
+			return fmt.Errorf("%w\n"+
+				"The services were left alone, but may not be monitored. Run 'quorate adopt' to continue to "+
+				"Quorate, or 'quorate adopt --back' to return to Pacemaker", err)
 		}
 	}
 	switch rest := j.remaining(); {

@@ -19,59 +19,59 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// accessWays are the values of --show-access. auto is color on a terminal, else text.
-var accessWays = []string{"auto", "color", "text", "namespace"}
+// accessModes are the values of --show-access. The value auto means color on a terminal and text
+// otherwise.
+var accessModes = []string{"auto", "color", "text", "namespace"}
 
-// accessNames name the rights, by acl.Right: in a namespace's prefix and address, in
-// text, and as a terminal's colour.
+// accessNames holds the presentation of each acl.Right: its word in XML namespaces, its banner in
+// text output, and its terminal color.
 var accessNames = [3]struct{ word, banner, colour string }{
 	acl.None:  {"denied", "~DENIED~", "\x1b[31m"},
 	acl.Read:  {"readable", "READABLE", "\x1b[34m"},
 	acl.Write: {"writable", "WRITABLE", "\x1b[32m"},
 }
 
-// mayShowAccess checks the options for --show-access. Who is bound by access control
-// lists himself may not see all of the cluster's CIB, the lists least of all, so that
-// he has to accept what he gets by --force.
+// mayShowAccess validates the options for --show-access. A user who is subject to ACLs may not see
+// the whole CIB, and in particular not the ACLs, so the result could be wrong. Such a user must
+// pass --force.
 func (f *adminFlags) mayShowAccess(io *cli.IO) error {
 	switch {
 	case f.access == "":
 		return nil
-	case !slices.Contains(accessWays, f.access):
+	case !slices.Contains(accessModes, f.access):
 		return exit.Errorf(exit.Usage, "cibadmin: Invalid value '%s' for option '--show-access'", f.access)
 	case f.user == "":
 		return exit.Errorf(exit.Usage, "cibadmin: -U/--user is required with -S/--show-access")
 	case f.force || cibsource.File(io) != "" || io.Paths.Root != "" || cibsource.Administrator():
 		return nil
 	}
-	return exit.Errorf(exit.Unsafe, "cibadmin: access control lists may hide a part of the CIB from you, so that the rights of %s can be wrong: "+
-		"ask as root or %s, or use --force", f.user, acl.Daemons)
+	return exit.Errorf(exit.Unsafe, "cibadmin: access control lists may hide part of the CIB from you, so the "+
+		"permissions shown for %s may be wrong: run this as root or %s, or use --force", f.user, acl.Daemons)
 }
 
-// showAccess prints a CIB with what access control lists let a user do with each
-// element.
-func showAccess(io *cli.IO, root *etree.Element, user, way string) error {
+// showAccess prints a CIB, annotated with the user's permissions on each element.
+func showAccess(io *cli.IO, root *etree.Element, user, mode string) error {
 	if strings.ContainsAny(user, "<>&") || (acl.User{Name: user}).Privileged() {
 		return exit.Errorf(exit.Config, "cibadmin: Could not evaluate ACLs for %s: none count for this user", user)
 	}
-	if way == "auto" {
-		way = "text"
+	if mode == "auto" {
+		mode = "text"
 		if f, ok := io.Stdout.(*os.File); ok {
 			if st, err := f.Stat(); err == nil && st.Mode()&os.ModeCharDevice != 0 {
-				way = "color"
+				mode = "color"
 			}
 		}
 	}
-	a := accessPrinter{way: way, access: acl.List(root, acl.User(ipc.CallerNamed(user))).On(root)}
+	a := accessPrinter{mode: mode, access: acl.List(root, acl.User(ipc.CallerNamed(user))).On(root)}
 	a.line(0, "<!-- ACLs as evaluated for user "+user+" -->")
 	a.element(root, 0, -1)
 	_, err := io.Stdout.Write(a.out.Bytes())
 	return err
 }
 
-// accessPrinter writes elements with the rights to them.
+// An accessPrinter writes elements annotated with their permissions.
 type accessPrinter struct {
-	way    string
+	mode   string
 	access acl.Access
 	out    bytes.Buffer
 }
@@ -80,18 +80,18 @@ func (a *accessPrinter) line(depth int, text string) {
 	a.out.WriteString(strings.Repeat("  ", depth) + text + "\n")
 }
 
-// element writes one element and what is in it. Text and namespaces tell a right only
-// where it is another one than above.
+// element writes an element and its descendants. The text and namespace modes mark a permission
+// only if it differs from the parent's.
 func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 	right := int(a.access.To(e))
 	names := accessNames[right]
 	shown := &etree.Element{Space: e.Space, Tag: e.Tag, Attr: slices.Clip(e.Attr)}
 	before, after := "", ""
 	switch {
-	case a.way == "color":
+	case a.mode == "color":
 		before, after = names.colour, "\x1b[0m"
 	case right == above:
-	case a.way == "namespace":
+	case a.mode == "namespace":
 		shown.Space = accessPrefix + names.word
 	default:
 		if depth > 0 {
@@ -99,7 +99,7 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 		}
 		a.line(depth, "vvv---[ "+names.banner+" ]---vvv")
 	}
-	if a.way == "namespace" && depth == 0 {
+	if a.mode == "namespace" && depth == 0 {
 		a.declare(shown, e)
 	}
 	empty := len(e.Child) == 0
@@ -120,10 +120,10 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 	a.line(depth, before+"</"+shown.FullTag()+">"+after)
 }
 
-// accessPrefix begins the prefixes of namespaces.
+// accessPrefix is the common start of the namespace prefixes.
 const accessPrefix = "pcmk-access-"
 
-// declare adds the namespaces that occur in a document to its root.
+// declare declares the namespaces that a document uses on its root element.
 func (a *accessPrinter) declare(shown, root *etree.Element) {
 	used := map[acl.Right]bool{}
 	for e := range document.All(root, "") {

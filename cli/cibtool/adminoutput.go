@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cli/output"
 )
 
-// asXML gives cibadmin the option --output-as, with which it answers as Pacemaker 3 does:
-// what it prints stands in the envelope of all tools, as text.
+// asXML adds the --output-as option to cibadmin. As in Pacemaker 3, XML output wraps the normal
+// text output in the standard result envelope.
 func (f *adminFlags) asXML(cmd *cobra.Command, io *cli.IO, args []string) {
 	as := cmd.Flags().String("output-as", "text", "Output format: text, xml")
 	run := cmd.RunE
@@ -30,19 +30,19 @@ func (f *adminFlags) asXML(cmd *cobra.Command, io *cli.IO, args []string) {
 		if format != output.XML {
 			return run(cmd, operands)
 		}
-		var said bytes.Buffer
+		var captured bytes.Buffer
 		stdout := io.Stdout
-		f.quiet, io.Stdout = true, &said
+		f.quiet, io.Stdout = true, &captured
 		err = run(cmd, operands)
 		io.Stdout = stdout
 		res := output.Result{Request: append([]string{"cibadmin"}, args...), Code: exit.Of(err)}
 		switch {
-		case said.Len() == 0:
+		case captured.Len() == 0:
 		case f.md5 || f.md5Versioned:
-			res.Body = []*etree.Element{document.New("md5-sum", "digest", strings.TrimSpace(said.String()))}
+			res.Body = []*etree.Element{document.New("md5-sum", "digest", strings.TrimSpace(captured.String()))}
 		default:
 			e := document.New("output")
-			e.AddChild(etree.NewCData(said.String()))
+			e.AddChild(etree.NewCData(captured.String()))
 			res.Body = []*etree.Element{e}
 		}
 		if err != nil {

@@ -42,9 +42,11 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&f.delayOnly, "update-delay", "Y", false, "Update the attribute's dampening; needs --delay")
 	fs.BoolVarP(&f.query, "query", "Q", false, "Query the attribute's value")
 	fs.BoolVarP(&f.remove, "delete", "D", false, "Unset the attribute: its value becomes the empty string")
-	fs.BoolVarP(&f.refresh, "refresh", "R", false, "(Advanced) Write all values to the CIB now that still wait for their delay to end")
-	fs.StringVarP(&f.delay, "delay", "d", "", "The time to wait (dampening) for further changes before writing to the CIB. "+
-		"With --update it counts for this update, and for later ones if it makes the attribute")
+	fs.BoolVarP(&f.refresh, "refresh", "R", false, "(Advanced) Write all values that are still waiting for their "+
+		"delay to the CIB now")
+	fs.StringVarP(&f.delay, "delay", "d", "", "The time to wait (dampening) for further changes before writing to "+
+		"the CIB. With --update it applies to this update, and also to later ones if this update creates the "+
+		"attribute")
 	fs.StringVarP(&f.set, "set", "s", "", "(Advanced) The attribute set in which to place the value")
 	fs.StringVarP(&f.node, "node", "N", "", "Set or query the attribute of the named node (instead of the local one)")
 	fs.BoolVarP(&f.all, "all", "A", false, "Show values of the attribute for all nodes (query only)")
@@ -91,18 +93,19 @@ func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
 	return silent(err)
 }
 
-// shellQuote puts a text in double quotes. Agents give the line to a shell, so
-// that nothing in it may be more than text.
+// shellQuote encloses text in double quotes. Agents pass the output to a shell, so every character
+// that the shell would interpret is escaped.
 func shellQuote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
 }
 
-// waitUsage describes --wait. What a majority of the nodes has, a crash of the others
-// does not lose.
-const waitUsage = "Until when to wait: no or local (this node and a majority of the nodes have the change), cluster (all nodes have it)"
+// waitUsage describes --wait. Once a majority of the nodes has a change, it survives a crash of the
+// others.
+const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
+	"cluster (until all nodes have it)"
 
-// everywhere reads the value of --wait.
-func everywhere(tool, wait string) (bool, error) {
+// parseWait parses the value of --wait and reports whether to wait for all nodes.
+func parseWait(tool, wait string) (bool, error) {
 	switch wait {
 	case "", "no", "local":
 		return false, nil
@@ -124,7 +127,7 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 		return nil, exit.Errorf(exit.Usage, "attrd_updater: Command requires --name argument")
 	}
 	var err error
-	if up.Everywhere, err = everywhere("attrd_updater", f.wait); err != nil {
+	if up.Everywhere, err = parseWait("attrd_updater", f.wait); err != nil {
 		return nil, err
 	}
 	if up.Dampen, err = dampening(f.delay); err != nil {
@@ -144,7 +147,7 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 	}
 	switch {
 	case refresh && inFile:
-		return nil, nil // nothing waits there
+		return nil, nil // a file has no delayed updates to flush
 	case refresh:
 		up = cib.AttrUpdate{Flush: true}
 	case f.query:
@@ -171,7 +174,8 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// ask queries the node that is named or that an agent runs for, else all.
+// ask queries the attribute on the named node, or on the node for which an agent is running. If
+// there is neither, it queries all nodes.
 func (f *attrdFlags) ask(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")
 	if err != nil {
@@ -209,17 +213,17 @@ func attrdFailed(err error) error {
 	if code == exit.Disconnect {
 		return exit.Errorf(code, "attrd_updater: Could not connect to attrd: Connection refused")
 	}
-	return exit.Errorf(code, "attrd_updater: %s", words(err))
+	return exit.Errorf(code, "attrd_updater: %s", errorText(err))
 }
 
-// dampening reads a delay: seconds, or a number with a unit.
+// dampening parses a delay, given in seconds or as a number with a unit.
 func dampening(s string) (time.Duration, error) {
 	if s == "" {
 		return 0, nil
 	}
 	d, ok := value.Duration(s)
 	if !ok {
-		return 0, exit.Errorf(exit.Usage, "attrd_updater: Invalid delay %q: a number with a unit is wanted, such as 5s", s)
+		return 0, exit.Errorf(exit.Usage, "attrd_updater: Invalid delay %q: expected a number with a unit, such as 5s", s)
 	}
 	return d, nil
 }

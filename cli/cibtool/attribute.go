@@ -36,7 +36,7 @@ type attrFlags struct {
 	args                                                                                []string
 }
 
-// noInstance stands for --promotion without a resource.
+// noInstance is the value of --promotion when no resource is given.
 const noInstance = "\x00"
 
 func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
@@ -83,10 +83,10 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	fs.StringVarP(&f.list, "list-options", "L", "", "List all options of this `kind`: cluster")
-	fs.Bool("score", false, "Accepted for compatibility: values such as value++ are always sums")
+	fs.Bool("score", false, "Accepted for compatibility: values such as value++ are always evaluated")
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
-	fs.BoolVarP(&f.all, "all", "a", false, "With -L, list advanced options too (XML always has them)")
-	// Spellings of the past that scripts still use.
+	fs.BoolVarP(&f.all, "all", "a", false, "With -L, list advanced options too (XML output always includes them)")
+	// These are deprecated spellings that scripts still use.
 	fs.StringVar(&f.name, "attr-name", "", "")
 	fs.StringVar(&f.update, "attr-value", "", "")
 	fs.StringVar(&f.id, "attr-id", "", "")
@@ -101,7 +101,7 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	}
 }
 
-// answer is what is printed.
+// An answer is one attribute in the result of a query.
 type answer struct {
 	scope, id, name, value string
 }
@@ -194,7 +194,7 @@ func (f *attrFlags) work(ctx context.Context, io *cli.IO, found *[]answer) error
 	return f.read(root, place, found)
 }
 
-// resolve settles what the options mean together.
+// resolve validates the combination of options and fills in the implied ones.
 func (f *attrFlags) resolve(io *cli.IO) error {
 	if f.promotion != "" {
 		rsc := f.promotion
@@ -205,17 +205,17 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 			return exit.Errorf(exit.Usage, "crm_attribute: -p/--promotion must be called from an OCF resource agent or with a resource ID specified")
 		}
 		if i := strings.LastIndexByte(rsc, ':'); i > 0 && strings.Trim(rsc[i+1:], "0123456789") == "" {
-			rsc = rsc[:i] // the instance number of a clone
+			rsc = rsc[:i] // strip the instance number of a clone
 		}
 		f.name = "master-" + rsc
 		if f.lifetime == "" {
 			f.lifetime = "reboot"
 		}
 	}
-	if _, err := everywhere("crm_attribute", f.wait); err != nil {
+	if _, err := parseWait("crm_attribute", f.wait); err != nil {
 		return err
 	}
-	// Either option takes the words of the other.
+	// For compatibility, --type and --lifetime each accept the other's values.
 	if f.scope == "reboot" || f.scope == "forever" {
 		f.lifetime, f.scope = cmp.Or(f.lifetime, f.scope), ""
 	}
@@ -277,7 +277,7 @@ func (f *attrFlags) place(ctx context.Context, io *cli.IO, root *etree.Element) 
 	return p, nil
 }
 
-// match finds the values at a place, or those whose names fit the pattern.
+// match returns the name-value pairs at a place, or those whose names match the pattern.
 func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Element, error) {
 	if f.pattern == "" {
 		return attrs.Find(root, place), nil
@@ -292,7 +292,7 @@ func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Elem
 	}), nil
 }
 
-// section is the part of the CIB where a place is.
+// section returns the section of the CIB that contains a place.
 func section(place attrs.Place) string {
 	if place.Scope == attrs.ScopeUtilization {
 		return "nodes"
@@ -318,7 +318,7 @@ func (f *attrFlags) read(root *etree.Element, place attrs.Place, found *[]answer
 	return exit.Errorf(exit.NoSuch, "crm_attribute: Error performing operation: No such device or address")
 }
 
-// transient tells whether the attribute manager is to be asked.
+// transient reports whether the attribute must be changed through the attribute manager.
 func (f *attrFlags) transient(place attrs.Place) bool {
 	return place.Scope == attrs.ScopeStatus && f.id == ""
 }
@@ -336,7 +336,7 @@ func (f *attrFlags) attrUpdate(place attrs.Place) cib.AttrUpdate {
 
 func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, root *etree.Element, place attrs.Place) error {
 	if f.transient(place) {
-		return f.told(io, place, store.SetAttr(ctx, f.attrUpdate(place)))
+		return f.updateError(io, place, store.SetAttr(ctx, f.attrUpdate(place)))
 	}
 	pairs, err := f.match(root, place)
 	if err != nil {
@@ -350,7 +350,7 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 			one.ID, one.Name = document.ID(nv), document.Get(nv, "name")
 			places = append(places, one)
 		}
-	} else if err := f.single(holding(pairs)); err != nil {
+	} else if err := f.single(unconditional(pairs)); err != nil {
 		return err
 	}
 	for _, p := range places {
@@ -358,29 +358,29 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 		_, err := store.Do(ctx, cib.Request{
 			Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data), Client: "crm_attribute",
 		})
-		if err := f.told(io, p, err); err != nil {
+		if err := f.updateError(io, p, err); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// told returns the error of a change in the words of the tool.
-func (f *attrFlags) told(io *cli.IO, place attrs.Place, err error) error {
+// updateError converts the error from an update into the tool's usual message.
+func (f *attrFlags) updateError(io *cli.IO, place attrs.Place, err error) error {
 	if errors.Is(err, cib.ErrDenied) {
 		set := cmp.Or(place.Set, "<null>")
-		io.Errorf("Error setting %s=%s (section=%s, set=%s): %s\n", place.Name, f.update, place.Scope, set, words(err))
+		io.Errorf("Error setting %s=%s (section=%s, set=%s): %s\n", place.Name, f.update, place.Scope, set, errorText(err))
 	}
 	return failed("crm_attribute", err)
 }
 
-// holding leaves out the values that hold only while a rule does: a new one is not for
-// them.
-func holding(pairs []*etree.Element) []*etree.Element {
+// unconditional drops the pairs whose set has a rule. An update must not go there, because it would
+// apply only while the rule is true.
+func unconditional(pairs []*etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(pairs), func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
 }
 
-// single refuses to choose one of several values.
+// single returns an error if several pairs match and the options do not select one of them.
 func (f *attrFlags) single(pairs []*etree.Element) error {
 	if len(pairs) < 2 || f.set != "" || f.id != "" {
 		return nil
@@ -393,8 +393,8 @@ func (f *attrFlags) single(pairs []*etree.Element) error {
 		"Multiple attributes match name=%s%s", f.name, b.String())
 }
 
-// warn says what an option that was just set does not do. Sums such as value++ are
-// computed from a number, and give one.
+// warn prints a warning if an option that was just set will not have the expected effect. It skips
+// expressions such as value++, which always yield a number.
 func (f *attrFlags) warn(io *cli.IO, name string) {
 	kinds := map[string][]options.Kind{
 		"crm_config": {options.OfCluster}, "rsc_defaults": settings.OfResource, "op_defaults": {options.OfOperation},
@@ -416,7 +416,7 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 		if err := store.SetAttr(ctx, f.attrUpdate(place)); err != nil {
 			return failed("crm_attribute", err)
 		}
-		if cibsource.File(io) != "" { // else the cluster will do it
+		if cibsource.File(io) != "" { // on a live cluster the deletion is asynchronous
 			f.deleted(io, pairs)
 		}
 		return nil
@@ -439,7 +439,7 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 	return nil
 }
 
-// deleted tells which values are gone.
+// deleted prints a line for each deleted pair.
 func (f *attrFlags) deleted(io *cli.IO, pairs []*etree.Element) {
 	what := "attribute"
 	if f.scope == "crm_config" {

@@ -30,10 +30,12 @@ type adminFlags struct {
 	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
 	empty, md5, md5Versioned, feature                                              bool
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
-	alone                                                                          bool // the other nodes are not told
-	quiet                                                                          bool // no words beside a digest
-	timeout, verbose                                                               int
-	user, text, file, scope, xpath, node, access                                   string
+	// --no-bcast: do not send the change to the other nodes
+	alone bool
+	// print a digest without its label
+	quiet                                        bool
+	timeout, verbose                             int
+	user, text, file, scope, xpath, node, access string
 }
 
 func cibadmin(ctx context.Context, io *cli.IO, args []string) int {
@@ -65,11 +67,11 @@ func (f *adminFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVarP(&f.access, "show-access", "S", "", "With --query and --user, show what access control lists let the user do:\n"+
 		"color, text, namespace, or auto")
 	fs.Lookup("show-access").NoOptDefVal = "auto"
-	fs.BoolVarP(&f.force, "force", "f", false, "Do what is dangerous")
+	fs.BoolVarP(&f.force, "force", "f", false, "Allow dangerous commands")
 	fs.IntVarP(&f.timeout, "timeout", "t", 0, "Time (in seconds) to wait before declaring the operation failed")
 	fs.StringVarP(&f.user, "user", "U", "", "Run with the permissions of the named user (root and hacluster only)")
-	fs.BoolVarP(&f.sync, "sync-call", "s", false, "Wait for the call to complete (always so)")
-	fs.BoolVarP(&f.local, "local", "l", false, "Work on the local node (always so)")
+	fs.BoolVarP(&f.sync, "sync-call", "s", false, "Wait for the call to complete (this is always done)")
+	fs.BoolVarP(&f.local, "local", "l", false, "Run the command on the local node (this is always done)")
 	fs.BoolVarP(&f.allowCreate, "allow-create", "c", false, "Let --modify create the object if it does not exist")
 	fs.BoolVarP(&f.noChildren, "no-children", "n", false, "Leave out the children of queried objects")
 	fs.StringVarP(&f.text, "xml-text", "X", "", "Take XML from the supplied string")
@@ -92,7 +94,7 @@ func (f *adminFlags) declare(fs *pflag.FlagSet) {
 	}
 }
 
-// op gives the operation that the flags ask for, "" if none.
+// op returns the operation that the flags select, or "" if there is none.
 func (f *adminFlags) op() cib.Op {
 	for _, c := range []struct {
 		set bool
@@ -142,11 +144,12 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	case !f.force && (f.alone || op == cib.OpErase || op == cib.OpUpgrade || op == cib.OpDeleteAll):
 		return exit.Errorf(exit.Unsafe, "%s", dangerous)
 	case f.alone && op != cib.OpQuery && cibsource.File(io) == "":
-		return exit.Errorf(exit.UnimplementFeature, "cibadmin: --no-bcast: all nodes have the same CIB, so that none can change its own alone: "+
-			"try changes in a copy, with crm_shadow")
+		return exit.Errorf(exit.UnimplementFeature, "cibadmin: --no-bcast: all nodes have the same CIB, so a "+
+			"change cannot be limited to one node: use crm_shadow to try changes on a copy")
 	}
 	if _, ok := document.SectionPath(f.scope); !ok && op == cib.OpQuery {
-		return exit.Errorf(exit.Config, "Call %s failed: unknown section %q", op, f.scope) // not the whole CIB instead
+		// rather than silently returning the whole CIB
+		return exit.Errorf(exit.Config, "Call %s failed: unknown section %q", op, f.scope)
 	}
 	if op != cib.OpQuery {
 		f.access = ""
@@ -163,7 +166,7 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 		NodePath: f.nodePath, Score: f.score, Force: f.force, User: f.user, Client: "cibadmin",
 	}
 	if f.access != "" {
-		req.User = "" // the whole document is needed to tell what another user may do with it
+		req.User = "" // evaluating another user's permissions requires the whole document
 	}
 	return f.send(ctx, io, req)
 }
@@ -221,7 +224,7 @@ func (f *adminFlags) digest(io *cli.IO) error {
 }
 
 func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) error {
-	ctx, cancel := limited(ctx, f.timeout)
+	ctx, cancel := withTimeout(ctx, f.timeout)
 	defer cancel()
 	store, err := cibsource.Open(io)
 	if err != nil {
@@ -256,13 +259,13 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 
 func noConnection(err error) error {
 	if cibsource.Code(err) == exit.Disconnect {
-		return exit.Errorf(exit.Disconnect, "Could not connect to the CIB: %s\nInit failed, could not perform requested operations", words(err))
+		return exit.Errorf(exit.Disconnect, "Could not connect to the CIB: %s\nInit failed, could not perform requested operations", errorText(err))
 	}
 	return err
 }
 
-// knownNode tells whether the CIB knows a node. All nodes have the same CIB, so
-// that the answer of this one is that of the node.
+// knownNode returns an error unless the named node is in the CIB or is this host. All nodes have
+// the same CIB, so the local node can answer for any of them.
 func knownNode(ctx context.Context, store cib.Store, name string) error {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
@@ -291,9 +294,9 @@ func (f *adminFlags) refused(io *cli.IO, op cib.Op, err error) error {
 		}
 	}
 	if code == exit.InsufficientPriv {
-		return exit.Errorf(code, "cibadmin: CIB API call failed: %s", words(err))
+		return exit.Errorf(code, "cibadmin: CIB API call failed: %s", errorText(err))
 	}
-	return exit.Errorf(code, "Call %s failed: %s", op, words(err))
+	return exit.Errorf(code, "Call %s failed: %s", op, errorText(err))
 }
 
 func (f *adminFlags) print(io *cli.IO, answer []byte) error {

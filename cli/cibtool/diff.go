@@ -37,7 +37,8 @@ func crmDiff(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&f.next, "new", "n", "", "Compare the original XML to the contents of the named file")
 	fs.StringVarP(&f.nextText, "new-string", "N", "", "Compare the original XML with the contents of the supplied string")
 	fs.StringVarP(&f.patch, "patch", "p", "", "Patch the original XML with the contents of the named file")
-	fs.BoolVarP(&f.asCIB, "cib", "c", false, "Compare/patch the inputs as a CIB: with a digest and without the order of attributes; the version has to fit a patch")
+	fs.BoolVarP(&f.asCIB, "cib", "c", false, "Compare/patch the inputs as a CIB: include a digest, ignore the "+
+		"order of attributes, and require the version to match a patch")
 	fs.BoolVarP(&f.stdin, "stdin", "s", false, "Read the inputs from stdin")
 	fs.BoolVarP(&f.noVersion, "no-version", "u", false, "Generate the difference without version details")
 	f.out.Flags(fs)
@@ -86,10 +87,10 @@ func (f *diffFlags) run(io *cli.IO) error {
 		patch.WithoutVersions(diff)
 	}
 	f.show("patchset", diff)
-	return exit.Silent(exit.Error) // there are differences
+	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// show answers with a document.
+// show outputs a document.
 func (f *diffFlags) show(name string, root *etree.Element) {
 	text := string(document.Format(root))
 	f.out.Printf("%s", text)
@@ -122,7 +123,7 @@ func (f *diffFlags) input(io *cli.IO, path, text, which string) (*etree.Element,
 
 func (f *diffFlags) apply(a, diff *etree.Element) error {
 	if f.asCIB {
-		if code, why := versionFits(a, diff); code != exit.OK {
+		if code, why := checkVersion(a, diff); code != exit.OK {
 			return exit.Errorf(code, "Could not apply patch: %s", why)
 		}
 	}
@@ -134,8 +135,8 @@ func (f *diffFlags) apply(a, diff *etree.Element) error {
 	return nil
 }
 
-// versionFits checks that a patchset is for this version of a document.
-func versionFits(root, diff *etree.Element) (exit.Code, string) {
+// checkVersion checks that a patchset applies to this version of a document.
+func checkVersion(root, diff *etree.Element) (exit.Code, string) {
 	admin, epoch, updates, ok := patch.Source(diff)
 	if !ok {
 		return exit.OK, ""

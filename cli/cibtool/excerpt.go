@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// look returns the place of the attribute, and as much of the CIB as it takes to work on
-// it. Agents call crm_attribute with each monitor, which is not to cost the whole document.
+// look returns the attribute's place and as much of the CIB as the command needs. Agents call
+// crm_attribute on every monitor, so it avoids fetching the whole document if it can.
 func (f *attrFlags) look(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
 	if root, place, ok := f.excerpt(ctx, io, store); ok {
 		return root, place, nil
@@ -31,8 +31,9 @@ func (f *attrFlags) look(ctx context.Context, io *cli.IO, store cib.Store) (*etr
 	return root, place, err
 }
 
-// excerpt returns a CIB with nothing but the place of the attribute, and reports whether
-// that will do. What is unusual, errors too, is left to the whole document.
+// excerpt returns a partial CIB that contains only the attribute's place, and reports whether that
+// is sufficient. In unusual cases, including errors, it reports false, and the caller reads the
+// whole document.
 func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
 	fetch := func(into *etree.Element, tag string, req cib.Request) bool {
 		req.Op = cib.OpQuery
@@ -69,6 +70,6 @@ func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*
 			return nil, place, false
 		}
 	}
-	// A new value may need a new set, whose id nothing else in the CIB must have.
-	return root, place, !sets || len(holding(attrs.Find(root, place))) > 0
+	// A new value may need a new set, and choosing a unique ID for it requires the whole CIB.
+	return root, place, !sets || len(unconditional(attrs.Find(root, place))) > 0
 }

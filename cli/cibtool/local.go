@@ -14,10 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// attributeNode returns the node whose attributes are meant by a name that a tool was
-// given. Where that is none, auto or localhost, it is the node that a resource agent runs
-// for, or the host of its bundle where the bundle's attributes are to be there; "" is
-// this node.
+// attributeNode resolves the node name given to a tool. An empty name, "auto" and "localhost" stand
+// for the node on whose behalf a resource agent is running, or for the bundle's host if
+// container-attribute-target is "host". An empty result means the local node.
 func attributeNode(io *cli.IO, given string) string {
 	switch strings.ToLower(given) {
 	case "", "auto", "localhost":
@@ -31,9 +30,9 @@ func attributeNode(io *cli.IO, given string) string {
 	return io.Env(meta + "on_node")
 }
 
-// localNode gives the name of the node that a tool means where none is given:
-// the one on whose behalf a resource agent runs, else this one, by its name in
-// the cluster, else by its host name.
+// localNode returns the name of the default node. That is the node on whose behalf a resource agent
+// is running, if any. Otherwise it is the local node's name in the cluster or, failing that, its
+// host name.
 func localNode(ctx context.Context, io *cli.IO) string {
 	if host := attributeNode(io, ""); host != "" {
 		return host

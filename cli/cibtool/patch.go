@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/patchset"
 )
 
-// native turns a patchset of crm_diff, ours or Pacemaker's, into one that the CIB takes.
-// It is nil where there is nothing to change.
+// native converts a patchset from crm_diff, ours or Pacemaker's, into the format that the CIB
+// accepts. It returns nil if there is nothing to change.
 func native(ctx context.Context, store cib.Store, data []byte) ([]byte, error) {
 	diff, err := document.Parse(data)
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
@@ -23,8 +23,8 @@ func native(ctx context.Context, store cib.Store, data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if code, _ := versionFits(root, diff); code != 0 {
-		return data, nil // as before
+	if code, _ := checkVersion(root, diff); code != 0 {
+		return data, nil // let the CIB report the version mismatch
 	}
 	own, err := patchset.Native(root, diff)
 	switch {

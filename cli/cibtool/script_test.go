@@ -23,8 +23,8 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, commands)
 }
 
-// schedule stands for the scheduler: it is against the resource named trouble
-// and has doubts about the one named doubt.
+// schedule is a fake scheduler. It reports an error for a resource named "trouble" and a warning
+// for one named "doubt".
 func schedule(root *etree.Element) (errors, warnings []string) {
 	if document.ByID(root, "primitive", "trouble") != nil {
 		errors = append(errors, "trouble is no resource")
@@ -35,11 +35,11 @@ func schedule(root *etree.Element) (errors, warnings []string) {
 	return errors, warnings
 }
 
-// TestScripts runs the tools on CIB files: testdata/script. The expected
-// output is what the real tools of Pacemaker 2.1.5 print.
+// TestScripts runs the scripts in testdata/script, which use the tools on CIB files. The expected
+// output is that of the real tools of Pacemaker 2.1.5.
 func TestScripts(t *testing.T) {
 	dir, files := "testdata/script", []string(nil)
-	if testing.Short() { // each line of a script is a process
+	if testing.Short() { // each line of a script starts a process, which is slow
 		dir, files = "", []string{"testdata/script/diff.txt", "testdata/script/verify.txt"}
 	}
 	testscript.Run(t, testscript.Params{

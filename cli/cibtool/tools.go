@@ -18,10 +18,10 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// Options are what the tools take from layers that they do not know.
+// Options holds the tools' dependencies on layers that this package does not import.
 type Options struct {
-	// Schedule is the scheduler's opinion on a configuration, for crm_verify: what
-	// it would log as errors and as warnings. nil leaves it out.
+	// Schedule returns the errors and warnings that the scheduler would log for a configuration. If
+	// it is nil, crm_verify skips that check.
 	Schedule func(root *etree.Element) (errors, warnings []string)
 }
 
@@ -41,7 +41,7 @@ func Tools(opts Options) []cli.Tool {
 	}
 }
 
-// maxInput bounds what is read from a file or standard input.
+// maxInput limits the size of input read from a file or standard input.
 const maxInput = 64 << 20
 
 var errTooLarge = errors.New("input exceeds 64 MiB")
@@ -67,7 +67,7 @@ func readFile(sys *cli.IO, path string) ([]byte, error) {
 	return readAll(f)
 }
 
-// parse reads XML and names its source in the error as the classic tools do.
+// parse parses XML. An error names the source, as in Pacemaker's tools.
 func parse(text []byte, err error, source string) (*etree.Element, error) {
 	if err == nil {
 		var root *etree.Element
@@ -78,31 +78,32 @@ func parse(text []byte, err error, source string) (*etree.Element, error) {
 	return nil, exit.Errorf(exit.Config, "Couldn't parse input from %s.\n  %w", source, err)
 }
 
-// limited gives a context that ends after a number of seconds, if it is
-// positive.
-func limited(ctx context.Context, seconds int) (context.Context, context.CancelFunc) {
+// withTimeout returns a context that expires after the given number of seconds, or never if that is
+// not positive.
+func withTimeout(ctx context.Context, seconds int) (context.Context, context.CancelFunc) {
 	if seconds <= 0 {
 		return context.WithCancel(ctx)
 	}
 	return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 }
 
-// words gives Pacemaker's text for an error of the CIB.
-func words(err error) string { return cibsource.Words(err) }
+// errorText returns Pacemaker's message for a CIB error.
+func errorText(err error) string { return cibsource.Words(err) }
 
-// failed makes the usual error of a tool: "TOOL: Error performing operation: …".
+// failed wraps an error in the standard message "TOOL: Error performing operation: …".
 func failed(tool string, err error) error {
 	if err == nil {
 		return nil
 	}
 	code := cibsource.Code(err)
 	if code == exit.Disconnect {
-		return exit.Errorf(code, "%s: Could not connect to the CIB: %s", tool, words(err))
+		return exit.Errorf(code, "%s: Could not connect to the CIB: %s", tool, errorText(err))
 	}
-	return exit.Errorf(code, "%s: Error performing operation: %s", tool, words(err))
+	return exit.Errorf(code, "%s: Error performing operation: %s", tool, errorText(err))
 }
 
-// silent keeps the code of an error whose text was given already.
+// silent returns an error with the same exit code but no text, for use when the text has already
+// been printed.
 func silent(err error) error {
 	if err == nil {
 		return nil

@@ -42,8 +42,8 @@ func crmVerify(ctx context.Context, io *cli.IO, args []string, schedule func(*et
 	fs.BoolVarP(&f.pipe, "xml-pipe", "p", false, "Check the configuration piped in via stdin")
 	fs.StringVarP(&f.text, "xml-text", "X", "", "Check the configuration in the supplied string")
 	fs.StringVarP(&f.save, "save-xml", "S", "", "Save the verified XML to the named file (most useful with -L)")
-	fs.CountVarP(&f.verbose, "verbose", "V", "Tell more (may be given multiple times)")
-	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Do not tell problems, only the exit code")
+	fs.CountVarP(&f.verbose, "verbose", "V", "Show more detail (may be given multiple times)")
+	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Do not print problems; only set the exit code")
 	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
 	output.ToFile(cmd, io)
@@ -55,9 +55,9 @@ func (f *verifyFlags) run(ctx context.Context, io *cli.IO) error {
 	if err != nil {
 		return exit.Errorf(exit.Usage, "crm_verify: %w", err)
 	}
-	told, err := f.check(ctx, io)
+	messages, err := f.check(ctx, io)
 	if as == output.XML {
-		res := output.Result{Request: f.args, Code: exit.Of(err), Errors: told}
+		res := output.Result{Request: f.args, Code: exit.Of(err), Errors: messages}
 		if err != nil {
 			res.Errors = append(res.Errors, err.Error())
 		}
@@ -69,13 +69,13 @@ func (f *verifyFlags) run(ctx context.Context, io *cli.IO) error {
 	if f.quiet {
 		return silent(err)
 	}
-	for _, line := range told {
+	for _, line := range messages {
 		io.Errorf("%s\n", quote.Line(line))
 	}
 	return err
 }
 
-// source gives the text to be checked.
+// source returns the XML to check.
 func (f *verifyFlags) source(ctx context.Context, io *cli.IO) ([]byte, error) {
 	var text []byte
 	var err error
@@ -84,12 +84,12 @@ func (f *verifyFlags) source(ctx context.Context, io *cli.IO) ([]byte, error) {
 	case f.live:
 		store, err := cibsource.Open(io)
 		if err != nil {
-			return nil, exit.Errorf(cibsource.Code(err), "crm_verify: Couldn't query the live CIB: %s", words(err))
+			return nil, exit.Errorf(cibsource.Code(err), "crm_verify: Couldn't query the live CIB: %s", errorText(err))
 		}
 		defer func() { _ = store.Close() }()
 		root, err := cibsource.Read(ctx, store)
 		if err != nil {
-			return nil, exit.Errorf(cibsource.Code(err), "crm_verify: Couldn't query the live CIB: %s", words(err))
+			return nil, exit.Errorf(cibsource.Code(err), "crm_verify: Couldn't query the live CIB: %s", errorText(err))
 		}
 		return document.Format(root), nil
 	case f.file != "":
@@ -112,7 +112,7 @@ func (f *verifyFlags) source(ctx context.Context, io *cli.IO) ([]byte, error) {
 	return text, nil
 }
 
-// check gives what is to be told, and the verdict.
+// check returns the messages to print, and an error if the configuration is invalid.
 func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	text, err := f.source(ctx, io)
 	if err != nil {
@@ -128,43 +128,44 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 			return nil, exit.Errorf(exit.CantCreat, "crm_verify: Could not write %s: %w", f.save, err)
 		}
 	}
-	var told []string
+	var messages []string
 	faults := schema.Validate(root, lines)
 	for _, ft := range faults {
-		told = append(told, fmt.Sprintf("Entity: line %d: element %s: Relax-NG validity error : %s", max(1, ft.Line), ft.Element, ft.Msg))
+		messages = append(messages, fmt.Sprintf("Entity: line %d: element %s: Relax-NG validity error : %s", max(1, ft.Line), ft.Element, ft.Msg))
 	}
 	if len(faults) > 0 {
 		if !schema.Known(document.Get(root, "validate-with")) {
-			told = append(told, f.advice(ctx, io, root, lines)...)
+			messages = append(messages, f.advice(ctx, io, root, lines)...)
 		}
 		if f.verbose == 0 {
-			return append(told, "-V may provide more details"), invalid
+			return append(messages, "-V may provide more details"), invalid
 		}
-		return append(told, "(main) \terror: CIB did not pass schema validation"), invalid
+		return append(messages, "(main) \terror: CIB did not pass schema validation"), invalid
 	}
 	problems, hints := f.opinion(root, lines)
 	notes := append(notesOn(root, problems), f.advice(ctx, io, root, lines)...)
 	for _, e := range problems {
-		told = append(told, "(verify) \terror: "+e)
+		messages = append(messages, "(verify) \terror: "+e)
 	}
-	told = append(told, notes...)
+	messages = append(messages, notes...)
 	if f.verbose > 0 {
 		for _, h := range hints {
-			told = append(told, "(verify) \twarning: "+h)
+			messages = append(messages, "(verify) \twarning: "+h)
 		}
 	}
 	switch {
 	case len(problems) > 0:
-		return told, invalid
+		return messages, invalid
 	case len(hints) > 0 && f.verbose > 0:
-		return told, exit.Errorf(exit.Config, "crm_verify: Warnings found during check: config may not be valid")
+		return messages, exit.Errorf(exit.Config, "crm_verify: Warnings found during check: config may not be valid")
 	case len(hints) > 0:
 		return append(notes, "Warnings found during check: config may not be valid", "-V may provide more details"), silent(invalid)
 	}
-	return told, nil
+	return messages, nil
 }
 
-// opinion is what the schema does not say: advice, and the scheduler's view.
+// opinion returns the problems that schema validation does not find: those from [schema.Advise] and
+// from the scheduler.
 func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (problems, hints []string) {
 	if f.schedule != nil {
 		problems, hints = f.schedule(root)
@@ -175,10 +176,10 @@ func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (proble
 	return problems, hints
 }
 
-// advice lists what the configuration can hardly mean. As the classic tool is content
-// with it, the exit code stays. Shells ask with -p before each change, with -VVV or for
-// XML, and take each line for a fault: they hear of mistakes alone, not of what may be
-// decided so.
+// advice lists settings that are valid but probably unintended. Pacemaker's crm_verify accepts
+// them, so they do not affect the exit code. Cluster shells run crm_verify before each change, with
+// -p, -VVV or XML output, and treat every line as a problem. In those modes only clear mistakes are
+// listed, not settings that may be deliberate.
 func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {
@@ -194,9 +195,9 @@ func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Elemen
 	return notes
 }
 
-// notesOn lists the settings that do not do what they seem to, but for what is
-// among the problems already. They are no faults, as the classic tool sees it, and
-// leave the exit code alone.
+// notesOn lists settings that do not have the effect they appear to have, except those already in
+// problems. Pacemaker's crm_verify does not treat them as errors, so they do not affect the exit
+// code.
 func notesOn(root *etree.Element, problems []string) []string {
 	var notes []string
 	for _, p := range options.Problems(root, time.Now()) {

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// unknownAgents lists the resources whose agent this machine has not. One that is no node
-// of the cluster only has an opinion on providers of which it has agents.
+// unknownAgents lists the resources whose agent is not installed on this machine. On a machine that
+// is not a cluster node, it checks only the OCF providers that have at least one agent installed.
 func unknownAgents(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []advice.Hint {
 	table := classes.Local(io.Paths)
 	type source struct{ class, provider string }
@@ -36,7 +36,7 @@ func unknownAgents(ctx context.Context, io *cli.IO, root *etree.Element, lines d
 	for e := range document.All(document.Section(root, "resources"), "") {
 		class, typ := document.Get(e, "class"), document.Get(e, "type")
 		if e.Tag != "primitive" && e.Tag != "template" || !slices.Contains([]string{"ocf", "lsb", "stonith"}, class) {
-			continue // what systemd has is not asked for in a hurry
+			continue // listing systemd units would be too slow
 		}
 		from := source{class, document.Get(e, "provider")}
 		if !node && (class != "ocf" || len(list(from)) == 0) || slices.Contains(list(from), typ) {
@@ -55,7 +55,7 @@ func unknownAgents(ctx context.Context, io *cli.IO, root *etree.Element, lines d
 	return hints
 }
 
-// isNode reports whether the configuration has this machine as a node.
+// isNode reports whether this machine is a node in the configuration.
 func isNode(root *etree.Element) bool {
 	host, err := os.Hostname()
 	if err != nil {

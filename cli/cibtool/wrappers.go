@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// nodeFlags are the options of the small tools about one node.
+// nodeFlags holds the options of crm_standby, crm_master and crm_failcount.
 type nodeFlags struct {
 	query, remove, quiet               bool
 	update, node, lifetime, id         string
@@ -50,7 +50,7 @@ func crmStandby(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := f.command("crm_standby", "query, enable, or disable standby mode for a node")
 	fs := cmd.Flags()
 	fs.StringVarP(&f.update, "update", "v", "", "Update the value of standby mode (on/off)")
-	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Until when the setting takes effect: reboot, forever")
+	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
 	fs.StringVarP(&f.id, "id", "i", "", "(Advanced) XML ID used to identify the standby attribute")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		base := []string{"--name", "standby", "--node", f.target(cmd.Context(), io)}
@@ -81,7 +81,7 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 		if err := run(io, "--delete", "--lifetime", lifetime); err != nil || f.lifetime != "" {
 			return err
 		}
-		return run(io, "--delete", "--lifetime", "reboot") // or the node may stay in standby
+		return run(io, "--delete", "--lifetime", "reboot") // otherwise the node could stay in standby
 	}
 	quiet := []string{"--query"}
 	if f.quiet {
@@ -90,7 +90,7 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 	if f.lifetime != "" {
 		return run(io, append(quiet, "--lifetime", f.lifetime, "--default", "off")...)
 	}
-	// What is set for good counts before what is set till the next start.
+	// The permanent value is reported in preference to the transient one.
 	mute := *io
 	mute.Stderr = &bytes.Buffer{}
 	if err := run(&mute, append(quiet, "--lifetime", "forever")...); exit.Of(err) != exit.NoSuch {
@@ -114,9 +114,10 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := f.command("crm_master", "query, update, or delete a resource's promotion score (deprecated: crm_attribute --promotion)")
 	fs := cmd.Flags()
 	fs.StringVarP(&f.update, "update", "v", "", "Update the value of the promotion score")
-	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Until when the setting takes effect: reboot, forever")
+	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
 	fs.StringVarP(&f.id, "id", "i", "", "(Advanced) XML ID used to identify the attribute")
-	fs.StringVarP(&f.resource, "resource", "r", "", "Resource whose promotion score is meant, else $OCF_RESOURCE_INSTANCE")
+	fs.StringVarP(&f.resource, "resource", "r", "", "Resource whose promotion score to use (default: "+
+		"$OCF_RESOURCE_INSTANCE)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		rsc := f.resource
 		if rsc == "" {
@@ -161,18 +162,19 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 			return exit.Errorf(exit.Usage, "error: resource name required")
 		}
 		if _, ok := value.Duration(f.interval); !ok && f.interval != "" {
-			return exit.Errorf(exit.Usage, "error: interval %q is no duration, such as 10s", f.interval)
+			return exit.Errorf(exit.Usage, "error: interval %q is not a duration such as 10s", f.interval)
 		}
 		if f.remove {
-			return f.forget(cmd.Context(), io)
+			return f.clearFailures(cmd.Context(), io)
 		}
 		return f.count(cmd.Context(), io)
 	}
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// fits tells whether a fail count is one of the resource's that are asked for.
-func (f *nodeFlags) fits(name string) bool {
+// matches reports whether the named fail count attribute belongs to the requested resource and
+// operation.
+func (f *nodeFlags) matches(name string) bool {
 	rest, ok := strings.CutPrefix(name, "fail-count-"+f.resource)
 	if !ok || (rest != "" && rest[0] != '#') {
 		return false
@@ -184,14 +186,16 @@ func (f *nodeFlags) fits(name string) bool {
 	return op == f.operation && (f.interval == "" || f.milliseconds() == interval)
 }
 
-// every returns the interval, which was checked.
-func (f *nodeFlags) every() time.Duration {
+// parsedInterval returns the interval, which has already been validated.
+func (f *nodeFlags) parsedInterval() time.Duration {
 	d, _ := value.Duration(f.interval)
 	return d
 }
 
-// milliseconds returns the interval as it stands in the name of a fail count.
-func (f *nodeFlags) milliseconds() string { return strconv.FormatInt(f.every().Milliseconds(), 10) }
+// milliseconds returns the interval as it appears in the name of a fail count attribute.
+func (f *nodeFlags) milliseconds() string {
+	return strconv.FormatInt(f.parsedInterval().Milliseconds(), 10)
+}
 
 func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 	store, err := cibsource.Open(io)
@@ -210,7 +214,7 @@ func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 	}
 	total := 0
 	for _, nv := range attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: id}) {
-		if n, err := operation.Number(document.Get(nv, "value")); err == nil && f.fits(document.Get(nv, "name")) {
+		if n, err := operation.Number(document.Get(nv, "value")); err == nil && f.matches(document.Get(nv, "name")) {
 			total = operation.Sum(total, n)
 		}
 	}
@@ -226,7 +230,7 @@ func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 	return nil
 }
 
-func (f *nodeFlags) forget(ctx context.Context, io *cli.IO) error {
+func (f *nodeFlags) clearFailures(ctx context.Context, io *cli.IO) error {
 	node := f.target(ctx, io)
 	if cibsource.File(io) != "" {
 		store, err := cibsource.Open(io)
@@ -252,7 +256,7 @@ func (f *nodeFlags) forget(ctx context.Context, io *cli.IO) error {
 		return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")
 	}
 	defer func() { _ = ctl.Close() }()
-	req := crmd.CleanupRequest{Resource: f.resource, Node: node, Operation: f.operation, Interval: f.every(), FailuresOnly: true}
+	req := crmd.CleanupRequest{Resource: f.resource, Node: node, Operation: f.operation, Interval: f.parsedInterval(), FailuresOnly: true}
 	if err := ctl.Cleanup(ctx, req); err != nil {
 		if cibsource.Code(err) == exit.Disconnect {
 			return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")

@@ -16,12 +16,12 @@ import (
 
 const blackboxUsage = `corosync-blackbox [-f <file>] [-o] [-r] [-h]
 
-Lets the messaging daemon write down what it recorded of the last minutes, and prints it.
-Where the daemon is gone the newest recording that is there is printed.
+Asks the messaging daemon to save its recording of the last few minutes, and prints it.
+If the daemon is not running, the newest saved recording is printed.
 options:
-	-f	Print this recording. No daemon is asked.
-	-o	Print the newest recording that is there. No daemon is asked.
-	-r	Play the recording on fresh cores and tell whether they do the same again.
+	-f	Print this recording without contacting the daemon.
+	-o	Print the newest saved recording without contacting the daemon.
+	-r	Replay the recording and report whether the protocols behave the same way.
 	-h	Print basic usage.
 `
 
@@ -55,8 +55,8 @@ func runBlackbox(ctx context.Context, io *cli.IO, args []string) int {
 	return printRecording(io, file, replay)
 }
 
-// dumped lets the daemon write its recording. One that has died has left one, or
-// there is an older one.
+// dumped asks the daemon to save its recording and returns the file's path. If the daemon is not
+// running, it returns newest, the last recording that was saved.
 func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code int) {
 	bus, _, err := dial(ctx, io)
 	if err != nil {
@@ -71,7 +71,7 @@ func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code i
 	return file, exitOK
 }
 
-// printRecording prints a file in the manner of qb-blackbox.
+// printRecording prints a recording in the style of qb-blackbox.
 func printRecording(io *cli.IO, file string, replay bool) int {
 	f, err := os.Open(file)
 	if err != nil {

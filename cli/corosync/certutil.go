@@ -53,7 +53,7 @@ Typical usage:
 Quick start: corosync-qdevice-net-certutil -Q [-S ssh_command] [-C scp_command] -n Cluster qnetd_server node1 node2 ... nodeN
 `
 
-// A certutil is one run of either tool.
+// A certutil holds the state of one run of either certificate tool.
 type certutil struct {
 	io        *cli.IO
 	operation string
@@ -88,7 +88,7 @@ func parseCertutil(io *cli.IO, tool, spec string, args []string) (*certutil, err
 	return c, nil
 }
 
-// exitBadFile is the tools' code for a file or name that is missing.
+// exitBadFile is the exit code for a missing file or cluster name.
 const exitBadFile = 2
 
 func (c *certutil) read() ([]byte, bool) {
@@ -99,7 +99,7 @@ func (c *certutil) read() ([]byte, bool) {
 	return b, err == nil
 }
 
-// named tells whether the cluster's name was given.
+// named reports whether a valid cluster name was given, and prints an error if not.
 func (c *certutil) named() bool {
 	if c.cluster == "" {
 		c.io.Errorf("You have to specify cluster name\n")
@@ -157,7 +157,7 @@ func runQnetdCertutil(_ context.Context, io *cli.IO, args []string) int {
 		}
 		cluster, err := cert.Refuse(dir, certificate, time.Now())
 		if err == nil {
-			io.Printf("The certificate of cluster %s is refused: make another (-r on a node, -s here)\n", cluster)
+			io.Printf("The certificate of cluster %s is refused: create a new one with -r on a node and -s here\n", cluster)
 		}
 		return c.done(err)
 	}
@@ -203,7 +203,7 @@ func runDeviceCertutil(ctx context.Context, io *cli.IO, args []string) int {
 	return exitOK
 }
 
-// take imports a file on a node.
+// take imports a CA certificate, a bundle or a signed certificate on a node.
 func (c *certutil) take(dir string, b []byte) int {
 	switch c.operation {
 	case "i":

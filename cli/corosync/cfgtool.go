@@ -47,7 +47,7 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 			only = o.arg
 		case "b":
 			brief = true
-		case "F": // the daemons have no say in it anyway
+		case "F": // ignored, because daemons cannot veto a shutdown
 		case "a", "k":
 			id, ok := positive(o.arg, math.MaxUint32)
 			if !ok {
@@ -63,7 +63,7 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Printf("%s", cfgtoolUsage)
 		return exitOK
 	}
-	// These two say what they are about before they ask anybody.
+	// These two actions print a message before they contact the daemon.
 	switch action {
 	case "R":
 		io.Printf("Reloading corosync.conf...\n")
@@ -115,7 +115,7 @@ func (c *cfgtool) protocol() string {
 	return ""
 }
 
-// numbers lists the links; a node alone has link 0.
+// numbers returns the link numbers. A node without peers has only link 0.
 func (c *cfgtool) numbers() []int {
 	out := []int{}
 	for _, l := range c.status.Links {
@@ -228,7 +228,8 @@ func (c *cfgtool) mtu(ctx context.Context, l messaging.Link) string {
 func (c *cfgtool) reload(ctx context.Context) int {
 	report, err := c.bus.Reload(ctx)
 	if errors.Is(err, messaging.ErrRefused) {
-		// One line for each reason; the first line of the error is the refusal.
+		// The first line of the error only says that the reload was refused. Each later line is a
+		// reason.
 		_, reasons, more := strings.Cut(err.Error(), "\n")
 		if !more {
 			reasons = err.Error()
@@ -236,9 +237,10 @@ func (c *cfgtool) reload(ctx context.Context) int {
 		for r := range strings.Lines(reasons) {
 			c.io.Printf("ERROR from reload: %s - see syslog for more information\n", strings.TrimSpace(r))
 		}
-		// crmsh drops standard output, where corosync's tool has the reasons.
+		// corosync's tool prints the reasons to standard output, which crmsh discards, so repeat
+		// the first one on standard error.
 		first, _, _ := strings.Cut(reasons, "\n")
-		c.io.Errorf("Nothing was changed on any node: mend corosync.conf, then reload again (%s)\n", strings.TrimSpace(first))
+		c.io.Errorf("Nothing was changed on any node: fix corosync.conf, then reload again (%s)\n", strings.TrimSpace(first))
 		return exitError
 	}
 	if err != nil {

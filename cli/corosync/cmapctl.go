@@ -110,14 +110,14 @@ func runCmapctl(ctx context.Context, tool *cli.IO, args []string) int {
 type cmapctl struct {
 	io     *cli.IO
 	bus    *client.Bus
-	action string // the last of the options, or list
-	arg    string // of -p and -C
+	action string // the last action option given, or "list"
+	arg    string // the argument of -p or -C
 	stats  bool
 	quiet  bool
 	binary bool
 }
 
-// option takes one option; done tells that the run ends with it.
+// option handles one option. If done is true, the tool must exit with code.
 func (c *cmapctl) option(o option) (done bool, code int) {
 	switch o.name {
 	case "m":
@@ -179,7 +179,7 @@ func (c *cmapctl) run(ctx context.Context, operands []string) int {
 	return c.list(ctx, operands)
 }
 
-// each stops at the first key that fails.
+// each calls f for each key and stops at the first failure.
 func (c *cmapctl) each(keys []string, f func(string) int) int {
 	for _, k := range keys {
 		if code := f(k); code != exitOK {
@@ -193,7 +193,7 @@ func (c *cmapctl) print(e messaging.CmapEntry) {
 	value := e.Value
 	switch e.Type {
 	case "bin":
-		// As corosync's tool prints it, -q or not.
+		// This matches the output of corosync's tool, with and without -q.
 		head := e.Key + " ("
 		if c.quiet {
 			head = ""
@@ -216,7 +216,7 @@ func (c *cmapctl) print(e messaging.CmapEntry) {
 	c.io.Printf("%s (%s) = %s\n", e.Key, e.Type, value)
 }
 
-// binaryText shows the bytes of a value of type bin.
+// binaryText formats a value of type bin.
 func binaryText(value string) string {
 	b, err := hex.DecodeString(value)
 	if err != nil || len(b) == 0 {
@@ -225,10 +225,10 @@ func binaryText(value string) string {
 	return escapeName(string(b))
 }
 
-// wanted tells whether a key is in the map that the options choose.
+// wanted reports whether a key belongs to the map that the options select.
 func (c *cmapctl) wanted(key string) bool { return strings.HasPrefix(key, "stats.") == c.stats }
 
-// list prints keys by prefix; it is an error without words if none matches.
+// list prints the keys that have the given prefixes. If none matches, it fails without a message.
 func (c *cmapctl) list(ctx context.Context, prefixes []string) int {
 	if len(prefixes) == 0 {
 		prefixes = []string{""}
@@ -308,7 +308,7 @@ func (c *cmapctl) set(ctx context.Context, key, typ, word string) int {
 	var why string
 	switch _, clears := strings.CutPrefix(key, "stats.clear."); {
 	case cmap.CheckKey(key) != nil:
-		why = "CS_ERR_NAME_TOO_LONG" // of any name that a key cannot have
+		why = "CS_ERR_NAME_TOO_LONG" // reported for any invalid name
 	case typ == "bin" && value == "":
 		why = "CS_ERR_INVALID_PARAM"
 	default:
@@ -324,7 +324,7 @@ func (c *cmapctl) set(ctx context.Context, key, typ, word string) int {
 	return exitError
 }
 
-// maxBinary bounds a value of type bin, in bytes.
+// maxBinary is the maximum size of a value of type bin, in bytes.
 const maxBinary = 1 << 20
 
 // file reads a file, or standard input for "-".
@@ -371,7 +371,7 @@ func (c *cmapctl) track(ctx context.Context, keys []string, prefix bool) int {
 	for _, k := range keys {
 		w, err := c.bus.WatchCmap(ctx, k)
 		if err == nil {
-			_, err = w.Next(ctx) // the keys as they are
+			_, err = w.Next(ctx) // skip the initial snapshot
 		}
 		if err != nil {
 			c.io.Errorf("Failed to add tracking function. Error %s\n", csError(err))
@@ -408,7 +408,7 @@ func (c *cmapctl) track(ctx context.Context, keys []string, prefix bool) int {
 	}
 }
 
-// follow hands the changes of one watch on.
+// follow forwards the changes from one watch to a channel.
 func follow(ctx context.Context, w messaging.CmapWatch, changes chan<- []messaging.CmapChange) error {
 	for {
 		cs, err := w.Next(ctx)
@@ -423,8 +423,7 @@ func follow(ctx context.Context, w messaging.CmapWatch, changes chan<- []messagi
 	}
 }
 
-// load carries out the lines of a file. Like corosync's tool it fails for a line
-// that is not complete only.
+// load applies the lines of a file. Like corosync's tool, it fails only if a line is incomplete.
 func (c *cmapctl) load(ctx context.Context, path string) int {
 	b, err := c.file(path)
 	if err != nil {

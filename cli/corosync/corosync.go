@@ -22,7 +22,7 @@ const corosyncUsage = `usage:
         -v     : Display version, git revision and some useful information about Corosync and exit.
 `
 
-// exitConfig is corosync's code for a configuration that it cannot use.
+// exitConfig is corosync's exit code for an invalid configuration.
 const exitConfig = 8
 
 func runCorosync(ctx context.Context, io *cli.IO, args []string) int {
@@ -54,7 +54,7 @@ func runCorosync(ctx context.Context, io *cli.IO, args []string) int {
 	return testConfig(ctx, io, file)
 }
 
-// testConfig reads the file as the daemon does and tells its faults.
+// testConfig loads the file as the daemon would, and prints its warnings and errors.
 func testConfig(ctx context.Context, io *cli.IO, file string) int {
 	if _, err := os.Stat(file); err != nil {
 		io.Errorf("Can't read file %s: %s\n", file, reason(err))
@@ -73,8 +73,8 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 	return exitOK
 }
 
-// Obstacle says what in its files keeps this node out of any ring, and what to do. It is
-// "" where nothing does, or this user may not look.
+// Obstacle describes the problem in this node's files that prevents it from joining a cluster, and
+// how to fix it. It returns "" if there is no such problem or if the user may not read the files.
 func Obstacle(ctx context.Context, io *cli.IO) string {
 	file := io.Paths.CorosyncConf()
 	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
@@ -86,8 +86,8 @@ func Obstacle(ctx context.Context, io *cli.IO) string {
 	return ""
 }
 
-// tryConfig does what the daemon does before it opens sockets. It returns the file as far as
-// it could be read.
+// tryConfig performs the daemon's startup steps up to the point of opening sockets. It may return a
+// partial configuration together with an error.
 func tryConfig(ctx context.Context, io *cli.IO, file string) (*conf.Config, error) {
 	hostnameFile := ""
 	if io.Paths.Root != "" {

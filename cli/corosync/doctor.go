@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/tokengap"
 )
 
-const doctorShort = "say which token timeout fits this cluster, and whether multicast works"
+const doctorShort = "recommend a token timeout for this cluster, and check whether multicast works"
 
 func runDoctor(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := &cobra.Command{
@@ -44,7 +44,7 @@ func runDoctor(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// A cmapKeys has values of the map by their keys.
+// cmapKeys holds cmap values by key.
 type cmapKeys map[string]string
 
 func readKeys(ctx context.Context, bus *client.Bus, prefixes ...string) (cmapKeys, error) {
@@ -61,7 +61,7 @@ func readKeys(ctx context.Context, bus *client.Bus, prefixes ...string) (cmapKey
 	return out, nil
 }
 
-// millis is a time in milliseconds, 0 where there is none.
+// millis returns the value of a key as a duration in milliseconds, or 0 if the key is not set.
 func (k cmapKeys) millis(key string) time.Duration {
 	f, _ := strconv.ParseFloat(k[key], 64)
 	return time.Duration(f * float64(time.Millisecond))
@@ -71,7 +71,7 @@ func (k cmapKeys) moment(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longest finds the longest of the delays that are numbered under a prefix.
+// longest returns the key prefix and value of the longest of the numbered delays under prefix.
 func (k cmapKeys) longest(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)
@@ -82,7 +82,8 @@ func (k cmapKeys) longest(prefix string) (found string, delay time.Duration) {
 	return found, delay
 }
 
-// tokenAdvice says whether the token timeout fits what the node has seen.
+// tokenAdvice describes whether the token timeout is long enough for the delays that this node has
+// seen.
 func tokenAdvice(k cmapKeys) string {
 	const worst = "stats.token_gap.worst."
 	token, gap := k.millis("runtime.config.totem.token"), k.millis(worst+"delay")
@@ -106,21 +107,21 @@ func tokenAdvice(k cmapKeys) string {
 		p("  It fits: %d ms or more leave room for worse, twice the longest time.", least.Milliseconds())
 		return b.String()
 	}
-	// The file has the timeout of two nodes.
+	// totem.token is the timeout for two nodes. The effective timeout grows with each further node.
 	file := k.millis("totem.token")
 	if file == 0 {
 		file = conf.DefaultToken
 	}
 	p("  It is too short: %d ms or more would leave room for worse, twice the longest time.", least.Milliseconds())
 	p("  Set totem.token to %d in corosync.conf on all nodes, then run corosync-cfgtool -R;", (least - token + file).Milliseconds())
-	p("  or find out what held up the nodes or their network. To count anew: corosync-cmapctl -C totem")
+	p("  or find out what delayed the nodes or their network. To reset the statistics: corosync-cmapctl -C totem")
 	return b.String()
 }
 
-// unreachedKey is where the map says which nodes multicast does not reach.
+// unreachedKey is the cmap key that lists the nodes that multicast does not reach.
 const unreachedKey = "runtime.totem.multicast.unreached"
 
-// multicastAdvice says whom the multicast of the node does not reach.
+// multicastAdvice describes which nodes this node's multicast does not reach.
 func multicastAdvice(k cmapKeys) string {
 	who := k[unreachedKey]
 	if who == "" {

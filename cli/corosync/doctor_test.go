@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-func TestDoctorSaysWhichTokenFits(t *testing.T) {
+func TestDoctorRecommendsATokenTimeout(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		keys  cmapKeys
@@ -27,7 +27,8 @@ func TestDoctorSaysWhichTokenFits(t *testing.T) {
 			[]string{"1970-01-01", ": 200 ms, until ", "last 24 hours: 195 ms", "It fits: 400 ms or more"},
 			"totem.token",
 		},
-		// 2000 for three nodes are 1900 in the file, which has the default now.
+		// An effective 2000 ms for three nodes means 1900 in the file, which does not set the token
+		// yet.
 		{"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"}, []string{"too short: 2000 ms", "Set totem.token to 1900 "}, "fits"},
 		{"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"}, []string{"Set totem.token to 1800 "}, "fits"},
 		{
@@ -51,7 +52,7 @@ func TestDoctorSaysWhichTokenFits(t *testing.T) {
 	}
 }
 
-func TestDoctorSaysWhomMulticastDoesNotReach(t *testing.T) {
+func TestDoctorNamesNodesThatMulticastDoesNotReach(t *testing.T) {
 	if got := multicastAdvice(cmapKeys{unreachedKey: "node3 (link 0, 239.192.0.1:5405)"}); !strings.Contains(got, "does not reach node3 (link 0, 239.192.0.1:5405)\n") {
 		t.Error(got)
 	}
@@ -61,7 +62,8 @@ func TestDoctorAsksTheDaemon(t *testing.T) {
 	_, root := serveTuned(t, "udp", func(c *engine.Config) { c.Links[0].Group = netip.MustParseAddrPort("239.192.0.1:5405") })
 	want := regexp.MustCompile(`^Token timeout: \d+ ms\n  Longest time without the token since .*\n(?s:.*)\nMulticast: reaches all nodes that are heard.\n$`)
 	out, errs, code := run(t, root, "doctor")
-	for begin := time.Now(); !want.MatchString(out) && time.Since(begin) < 30*time.Second; { // until a token came
+	// until a token has arrived
+	for begin := time.Now(); !want.MatchString(out) && time.Since(begin) < 30*time.Second; {
 		out, errs, code = run(t, root, "doctor")
 	}
 	if !want.MatchString(out) || errs != "" || code != 0 {

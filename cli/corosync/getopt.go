@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// An option is one that was given.
+// An option is one parsed command-line option.
 type option struct {
 	name string // one letter
 	arg  string
 }
 
-// getopt reads arguments as getopt(3) does: letters may be grouped, operands may
-// stand between options, "--" ends them. A colon in spec after a letter means
-// that it has an argument. long maps long names to letters; nil means that long
-// options are unknown letters, as with tools that know none.
+// getopt parses arguments as getopt(3) does: letters may be grouped, operands may appear between
+// options, and "--" ends the options. A letter that is followed by a colon in spec takes an
+// argument. The map long translates long names to letters. If it is nil, a long option is treated
+// as a group of unknown letters, as in tools that have no long options.
 func getopt(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
 	for i := 0; i < len(args); i++ {
 		a := args[i]
@@ -52,8 +52,8 @@ func getopt(tool string, args []string, spec string, long map[string]string) (op
 	return opts, operands, nil
 }
 
-// longName finds the letter of a long option, whose name may be cut as long as it
-// means one letter.
+// longName resolves a long option to its letter. The name may be abbreviated as long as it is
+// unambiguous.
 func longName(tool, name string, long map[string]string) (full, letter string, err error) {
 	if letter, ok := long[name]; ok {
 		return name, letter, nil
@@ -73,8 +73,8 @@ func longName(tool, name string, long map[string]string) (full, letter string, e
 	return full, letter, nil
 }
 
-// group reads letters that stand together; it tells how many of the following
-// arguments they took.
+// group parses a group of option letters and returns how many of the following arguments it
+// consumed.
 func group(tool, letters string, rest []string, spec string, opts *[]option) (used int, err error) {
 	for j := 0; j < len(letters); j++ {
 		l := letters[j : j+1]

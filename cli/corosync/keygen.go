@@ -111,7 +111,7 @@ func keygen(tool *cli.IO, path, source string, size int) int {
 	return exitOK
 }
 
-// reason words an error as strerror(3) does.
+// reason returns the text that strerror(3) would give for an error.
 func reason(err error) string {
 	var errno syscall.Errno
 	switch {

@@ -42,7 +42,7 @@ func run(t *testing.T, root, line string) (out, errs string, code int) {
 	return o.String(), e.String(), code
 }
 
-func TestReloadTellsTheReasonsAndWhatWaitsForARestart(t *testing.T) {
+func TestReloadReportsErrorsAndSettingsThatNeedARestart(t *testing.T) {
 	var broken atomic.Bool
 	broken.Store(true)
 	_, root := serveTuned(t, "knet", func(c *engine.Config) {
@@ -78,7 +78,7 @@ func TestReloadTellsTheReasonsAndWhatWaitsForARestart(t *testing.T) {
 	}
 }
 
-// A lineWriter hands complete lines on.
+// A lineWriter forwards complete lines.
 type lineWriter struct {
 	buf   bytes.Buffer
 	lines chan string
@@ -156,7 +156,7 @@ func TestBlackboxShowsAndReplaysTheRecording(t *testing.T) {
 	if code != 0 || !strings.Contains(out, " events did what was recorded\n") {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
-	// The daemon does not have to live for it.
+	// The saved recording can be read without a running daemon.
 	state := filepath.Join(root, "var/lib/corosync")
 	if err := os.MkdirAll(filepath.Dir(state), 0o755); err != nil {
 		t.Fatal(err)
@@ -167,7 +167,7 @@ func TestBlackboxShowsAndReplaysTheRecording(t *testing.T) {
 	if out, errs, code := run(t, root, "corosync-blackbox -o -r"); code != 0 {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
-	other := t.TempDir() // where no daemon is
+	other := t.TempDir() // no daemon runs here
 	state = filepath.Join(other, "var/lib/corosync")
 	if err := os.MkdirAll(filepath.Dir(state), 0o755); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	qnetdserve "github.com/quorate/quorate/messaging/qnetd/serve"
 )
 
-// keys are those of the map below a prefix, without it.
+// keys returns the cmap entries under a prefix, with the prefix removed from their keys.
 func keys(ctx context.Context, bus interface {
 	Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, error)
 }, prefix string,
@@ -52,7 +52,8 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 		return exitError
 	}
 	if what == "H" {
-		io.Errorf("Error: the device is part of messagingd: take quorum.device out of corosync.conf and run corosync-cfgtool -R\n")
+		io.Errorf("Error: the device is part of messagingd: remove quorum.device from corosync.conf and run " +
+			"corosync-cfgtool -R\n")
 		return exitError
 	}
 	bus, status, err := dial(ctx, io)
@@ -75,10 +76,10 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 	return exitOK
 }
 
-// exitNoDaemon is the code of tools whose daemon is not there.
+// exitNoDaemon is the exit code if the tool's daemon is not running.
 const exitNoDaemon = 3
 
-// A layout writes lines whose values stand in columns made by tabs.
+// A layout writes labels and values, aligning the values with tabs.
 type layout struct {
 	strings.Builder
 	verbose bool
@@ -197,7 +198,7 @@ func runQnetdTool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Errorf("Error: stop the server with: systemctl stop corosync-qnetd\n")
 		return exitError
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	text, err := qnetdserve.Ask(ctx, path, what, verbose, cluster)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// yes is a device that gives its vote to each ring.
+// yes is a fake quorum device that votes for every membership.
 type yes struct{ rings chan engine.ArbiterView }
 
 func (y *yes) Observe(v engine.ArbiterView) {
@@ -64,7 +64,7 @@ func (y *yes) Entries() (out []messaging.CmapEntry) {
 	return out
 }
 
-// tool runs one command line at a root.
+// tool runs one command line under the given root directory.
 func tool(t *testing.T, root, line string) (string, int) {
 	t.Helper()
 	words := strings.Fields(line)
@@ -131,7 +131,7 @@ Membership information
 	}
 }
 
-// until runs a tool until it prints that, a bounded number of times.
+// until runs a tool repeatedly, a bounded number of times, until it prints want.
 func until(t *testing.T, root, line, want string) (got string) {
 	for range 200 {
 		if got, _ = tool(t, root, line); got == want {
@@ -141,7 +141,7 @@ func until(t *testing.T, root, line, want string) (got string) {
 	return got
 }
 
-func TestCertificatesAreMadeInTheStepsOfCorosync(t *testing.T) {
+func TestCertificateSetupFollowsCorosyncsProcedure(t *testing.T) {
 	server, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	carry := func(from, path, to string) string {
 		b, err := os.ReadFile(filepath.Join(from, path))
@@ -187,8 +187,8 @@ func TestCertificatesAreMadeInTheStepsOfCorosync(t *testing.T) {
 	}
 }
 
-// The machines are scripts that write down what they are asked for.
-func TestQuickStartUsesFoldersOfItsOwn(t *testing.T) {
+// In this test, ssh and scp are scripts that log their arguments.
+func TestQuickStartUsesPrivateDirectories(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	for name, text := range map[string]string{
@@ -209,7 +209,7 @@ func TestQuickStartUsesFoldersOfItsOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(string(got)), "\n")
-	slices.Sort(lines[len(lines)-3:]) // the folders go in any order
+	slices.Sort(lines[len(lines)-3:]) // the directories are removed in any order
 	const nodeDir, serverDir = cert.NodeDir, cert.ServerDir
 	want := []string{
 		"ssh root@arbiter mktemp -d", "ssh root@one mktemp -d", "ssh root@two mktemp -d",

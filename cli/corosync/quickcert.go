@@ -25,24 +25,24 @@ const (
 	serverCertutil = "corosync-qnetd-certutil"
 )
 
-// A quickStart makes the certificates of a cluster and its server over a remote
-// shell. What is carried between machines lies in folders that only root reads:
-// whoever could put another file in its place would choose whom the cluster trusts.
+// A quickStart creates the certificates of a cluster and its server over a remote shell. Files in
+// transit are kept in directories that only root can access, because anyone who could replace them
+// could choose whom the cluster trusts.
 type quickStart struct {
 	*certutil
-	here  string            // the folder on this machine
-	rooms map[string]string // the folders on the others, by host
+	here     string            // the temporary directory on this machine
+	tempDirs map[string]string // the temporary directories on the other machines, by host
 }
 
-// quick goes through all steps.
+// quick runs all the steps of the quick start.
 func (c *certutil) quick(ctx context.Context) error {
 	tmp, err := os.MkdirTemp("", "certutil")
 	if err != nil {
-		return fmt.Errorf("make a folder: %w", err)
+		return fmt.Errorf("create a temporary directory: %w", err)
 	}
-	q := &quickStart{certutil: c, here: tmp, rooms: map[string]string{}}
+	q := &quickStart{certutil: c, here: tmp, tempDirs: map[string]string{}}
 	err = q.all(ctx, c.operands[0], c.operands[1], c.operands[2:])
-	for host, room := range q.rooms {
+	for host, room := range q.tempDirs {
 		err = errors.Join(err, q.remote(context.WithoutCancel(ctx), host, "rm -r "+room))
 	}
 	return errors.Join(err, os.RemoveAll(tmp))
@@ -60,7 +60,7 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 		return err
 	}
 	for _, node := range nodes {
-		file := path.Join(q.rooms[node], cert.CAFile)
+		file := path.Join(q.tempDirs[node], cert.CAFile)
 		if err := q.step(ctx, server, authority, node, file, nodeCertutil+" -i -c "+file); err != nil {
 			return err
 		}
@@ -69,9 +69,10 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 	if err := q.remote(ctx, first, nodeCertutil+" -r -n "+name); err != nil {
 		return err
 	}
-	// The certificate's own name is the cluster's, which some copiers hand to a shell.
+	// Copy the certificate to a fixed name. Its own name contains the cluster name, and some copy
+	// programs pass file names to a shell.
 	signed := path.Join(cert.ServerDir, "cluster-"+q.cluster+".crt")
-	request, out, in := path.Join(q.rooms[server], cert.Request), path.Join(q.rooms[server], "cluster.crt"), path.Join(q.rooms[first], "cluster.crt")
+	request, out, in := path.Join(q.tempDirs[server], cert.Request), path.Join(q.tempDirs[server], "cluster.crt"), path.Join(q.tempDirs[first], "cluster.crt")
 	if err := q.step(ctx, first, path.Join(cert.NodeDir, cert.Request), server, request,
 		fmt.Sprintf("%s -s -c %s -n %s && cp %s %s", serverCertutil, request, name, quote.Shell(signed), out)); err != nil {
 		return err
@@ -88,13 +89,13 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 	return nil
 }
 
-// plainPath is what mktemp answers: a path that no shell changes.
+// plainPath matches the expected output of mktemp: a path without shell metacharacters.
 var plainPath = lazy.Regexp(`^(/[A-Za-z0-9_.-]+)+$`)
 
-// room makes a folder on a host.
+// room creates a temporary directory on a host.
 func (q *quickStart) room(ctx context.Context, host string) error {
-	if q.rooms[host] != "" {
-		return nil // the server may be a node, too
+	if q.tempDirs[host] != "" {
+		return nil // the server may also be a node
 	}
 	var out bytes.Buffer
 	if err := q.run(ctx, &out, q.shell, "root@"+host, "mktemp -d"); err != nil {
@@ -102,14 +103,14 @@ func (q *quickStart) room(ctx context.Context, host string) error {
 	}
 	room := strings.TrimSpace(out.String())
 	if !plainPath().MatchString(room) {
-		return fmt.Errorf("make a folder on %s: mktemp answered %q", host, room)
+		return fmt.Errorf("create a temporary directory on %s: mktemp printed %q", host, room)
 	}
-	q.rooms[host] = room
+	q.tempDirs[host] = room
 	return nil
 }
 
-// step carries a file from a host to another one, and runs a command there. It goes by
-// way of this machine: two others may have no trust in each other.
+// step copies a file from one host to another and runs a command there. The file passes through
+// this machine, because the two hosts may not have ssh access to each other.
 func (q *quickStart) step(ctx context.Context, fromHost, from, toHost, to, command string) error {
 	here := filepath.Join(q.here, path.Base(from))
 	if err := q.run(ctx, q.io.Stdout, q.copier, "root@"+fromHost+":"+from, here); err != nil {

@@ -48,12 +48,12 @@ corosync-quorumtool <options>
 type quorumtool struct {
 	io       *cli.IO
 	bus      *client.Bus
-	mode     string // the last of s, l, m, v, e, f, W
+	mode     string // the last action option given: s, l, m, v, e, f or W
 	machine  bool
 	hex      bool
 	addrs    bool
-	all      bool // addresses or names of all links
-	off      bool // votes are not counted
+	all      bool // show the addresses or names of all links
+	off      bool // votequorum is not in use
 	order    string
 	votes    uint32
 	expected uint32
@@ -83,7 +83,7 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 	return q.run(ctx, status.View)
 }
 
-// option takes one option; done tells that the run ends with it.
+// option handles one option. If done is true, the tool must exit with code.
 func (q *quorumtool) option(o option) (done bool, code int) {
 	number := func(what string, least, most uint64) (uint32, bool) {
 		n, err := strconv.ParseUint(o.arg, 0, 64)
@@ -136,7 +136,7 @@ func (q *quorumtool) option(o option) (done bool, code int) {
 }
 
 func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
-	q.off = !q.counts(ctx)
+	q.off = !q.usesVotequorum(ctx)
 	if q.off && strings.Contains("vef", q.mode) {
 		q.io.Errorf("You cannot %s, corosync is not using votequorum\n", map[string]string{
 			"v": "change node votes", "e": "change expected votes", "f": "unregister quorum device",
@@ -170,9 +170,9 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 	return exitOK
 }
 
-// counts tells whether votes are counted: they are not where the file has
-// neither a provider of quorum nor a nodelist.
-func (q *quorumtool) counts(ctx context.Context) bool {
+// usesVotequorum reports whether votes are counted. They are not if corosync.conf has neither a
+// quorum provider nor a nodelist.
+func (q *quorumtool) usesVotequorum(ctx context.Context) bool {
 	for _, prefix := range []string{"quorum.provider", "nodelist.node."} {
 		if es, err := q.bus.Cmap(ctx, prefix); err != nil || len(es) > 0 {
 			return true
@@ -194,7 +194,7 @@ func (q *quorumtool) setVotes(ctx context.Context) int {
 	return exitError
 }
 
-// monitor shows each change of the view, and not the view as it is.
+// monitor prints each change of the quorum view. It does not print the initial view.
 func (q *quorumtool) monitor(ctx context.Context) int {
 	w, err := q.bus.WatchQuorum(ctx)
 	if err == nil {
@@ -225,7 +225,7 @@ func (q *quorumtool) monitor(ctx context.Context) int {
 	}
 }
 
-// status prints the three blocks.
+// status prints the quorum, votequorum and membership sections.
 func (q *quorumtool) status(ctx context.Context, v messaging.QuorumView) {
 	members := 0
 	for _, n := range v.Nodes {
@@ -265,7 +265,7 @@ func (q *quorumtool) status(ctx context.Context, v messaging.QuorumView) {
 	}
 	p("\n")
 	if who := votes["waiting_for"]; who != "" && !v.Quorate {
-		p("Waiting for:      %s\n", who) // corosync's tool leaves that to be guessed
+		p("Waiting for:      %s\n", who) // corosync's tool does not print this line
 	}
 	q.members(ctx, v)
 }
@@ -277,7 +277,7 @@ func (q *quorumtool) id(id messaging.NodeID) string {
 	return strconv.FormatUint(uint64(id), 10)
 }
 
-// votequorum is where the map has what the votes came to.
+// votequorum is the cmap prefix of the results of the vote count.
 const votequorum = "runtime.votequorum."
 
 // device prints the row of the arbitration device.
@@ -293,7 +293,7 @@ func (q *quorumtool) device(votes map[string]string) {
 	q.io.Printf("%s%10s %11s%s%s\n", id, cast, "", votes["qdevice.name"], note)
 }
 
-// unregister takes the device's vote away.
+// unregister removes the quorum device's vote.
 func (q *quorumtool) unregister(ctx context.Context) int {
 	if keys(ctx, q.bus, votequorum)["qdevice.name"] == "" {
 		return exitOK // no device is registered
@@ -306,7 +306,7 @@ func (q *quorumtool) unregister(ctx context.Context) int {
 	return exitOK
 }
 
-// members prints the table of those in the ring.
+// members prints the table of current members.
 func (q *quorumtool) members(ctx context.Context, v messaging.QuorumView) {
 	p := q.io.Printf
 	p("\nMembership information\n----------------------\n")
@@ -347,7 +347,7 @@ func (q *quorumtool) name(n messaging.Node) string {
 	return n.Name
 }
 
-// names gives the name, and with -a what stands for the other links as well.
+// names returns a node's name and, with -a, the addresses of its other links.
 func (q *quorumtool) names(ctx context.Context, v messaging.QuorumView, n messaging.Node) string {
 	out := []string{q.name(n)}
 	if all := addresses(ctx, q.bus, v, n.ID); q.all && len(all) > 1 {

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// scanValue reads the value of a key as sscanf(3) would: what follows a number
-// does not count, and one of 64 bits that is too large is the largest.
+// scanValue parses the value of a key as sscanf(3) would. It ignores text after a number, and
+// clamps a 64-bit number that is out of range.
 func scanValue(typ, word string) (string, error) {
 	var value string
 	ok := true
@@ -36,7 +36,7 @@ func scanValue(typ, word string) (string, error) {
 			ok = false
 			break
 		}
-		signed, _ := strconv.ParseInt(n, 10, 64) // clamped where it does not fit
+		signed, _ := strconv.ParseInt(n, 10, 64) // clamped if it is out of range
 		bits, _ := strconv.Atoi(typ[1:])
 		least, most := int64(0), int64(math.MaxInt64)
 		switch {
@@ -58,7 +58,7 @@ func scanValue(typ, word string) (string, error) {
 	return value, nil
 }
 
-// scanInt takes the decimal number at the beginning of a word.
+// scanInt returns the decimal integer at the start of a word.
 func scanInt(word string) (number string, ok bool) {
 	word = strings.TrimLeft(word, " \t\n\v\f\r")
 	end := 0
@@ -72,7 +72,7 @@ func scanInt(word string) (number string, ok bool) {
 	return word[:end], end > digits
 }
 
-// scanFloat takes the number at the beginning of a word.
+// scanFloat returns the floating-point number at the start of a word.
 func scanFloat(word string) (number string, ok bool) {
 	word = strings.TrimLeft(word, " \t\n\v\f\r")
 	for end := len(word); end > 0; end-- {

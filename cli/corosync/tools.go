@@ -20,23 +20,25 @@ import (
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
 	return []cli.Tool{
-		{Name: "corosync", Short: "show the version of, or test the configuration for, the messaging daemon", Run: runCorosync},
-		{Name: "corosync-blackbox", Short: "show what the messaging daemon recorded of the last minutes", Run: runBlackbox},
-		{Name: "corosync-cfgtool", Short: "show links and nodes of the ring, reload, shut down", Run: runCfgtool},
+		{Name: "corosync", Short: "show the version of the messaging daemon, or test its configuration", Run: runCorosync},
+		{Name: "corosync-blackbox", Short: "show the messaging daemon's recording of the last few minutes", Run: runBlackbox},
+		{Name: "corosync-cfgtool", Short: "show links and nodes, reload the configuration, or shut down the " +
+			"messaging daemon", Run: runCfgtool},
 		{Name: "corosync-cmapctl", Short: "show and set keys of the configuration map", Run: runCmapctl},
 		{Name: "corosync-cpgtool", Short: "list process groups", Run: runCpgtool},
-		{Name: "corosync-keygen", Short: "make the secret that the nodes of a ring share", Run: runKeygen},
-		{Name: "corosync-qdevice-net-certutil", Short: "make and take the certificates of a cluster for its arbitration server", Run: runDeviceCertutil},
+		{Name: "corosync-keygen", Short: "generate the secret key that the nodes of a cluster share", Run: runKeygen},
+		{Name: "corosync-qdevice-net-certutil", Short: "request and import a cluster's certificates for its arbitration server", Run: runDeviceCertutil},
 		{Name: "corosync-qdevice-tool", Short: "show the arbitration device of this node", Run: runQdeviceTool},
-		{Name: "corosync-qnetd-certutil", Short: "make the certificates of an arbitration server, sign those of clusters", Dir: "bin", Run: runQnetdCertutil},
+		{Name: "corosync-qnetd-certutil", Short: "create an arbitration server's certificates, and sign those of " +
+			"clusters", Dir: "bin", Run: runQnetdCertutil},
 		{Name: "corosync-qnetd-tool", Short: "show the clusters that an arbitration server serves", Dir: "bin", Run: runQnetdTool},
 		{Name: "corosync-quorumtool", Short: "show and set votes and quorum", Run: runQuorumtool},
 		{Name: "doctor", Short: doctorShort, Dir: cli.NoLink, Run: runDoctor},
 	}
 }
 
-// patience bounds one call to the daemon.
-const patience = 10 * time.Second
+// callTimeout limits one call to the daemon.
+const callTimeout = 10 * time.Second
 
 // The exit codes that these tools share.
 const (
@@ -45,14 +47,13 @@ const (
 	exitNotQuorate = 2
 )
 
-// dial connects to the daemon and asks for its status, which shows whether it is
-// there.
+// dial connects to the daemon and requests its status, which verifies that it is running.
 func dial(ctx context.Context, io *cli.IO) (*client.Bus, messaging.Status, error) {
 	bus, err := client.Dial(io.Socket("messagingd"))
 	if err != nil {
 		return nil, messaging.Status{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	s, err := bus.Status(ctx)
 	if err != nil {
@@ -62,13 +63,13 @@ func dial(ctx context.Context, io *cli.IO) (*client.Bus, messaging.Status, error
 	return bus, s, nil
 }
 
-// positive reads a number from 1 to limit, as the tools' options take it.
+// positive parses an option value as a number from 1 to limit.
 func positive(s string, limit uint64) (uint64, bool) {
 	n, err := strconv.ParseUint(s, 0, 64)
 	return n, err == nil && n >= 1 && n <= limit
 }
 
-// csError names an error as corosync's library does.
+// csError returns the name that corosync's library uses for an error.
 func csError(err error) string {
 	switch {
 	case err == nil:
@@ -89,8 +90,8 @@ func csError(err error) string {
 	return err.Error()
 }
 
-// addresses lists those of a node, in the order of the links: a member's as the
-// daemon uses them, another's as the nodelist has them.
+// addresses returns a node's addresses in link order. For a member they are the addresses in use.
+// For any other node they come from the nodelist.
 func addresses(ctx context.Context, bus *client.Bus, v messaging.QuorumView, id messaging.NodeID) []string {
 	var out []string
 	if es, err := bus.Cmap(ctx, fmt.Sprintf("runtime.members.%d.ip", id)); err == nil && len(es) == 1 {

@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/messaging/server"
 )
 
-// serve runs two engines and gives the root of the first.
+// serve runs two engines and returns the root directory of the first.
 func serve(t *testing.T, transport string) string {
 	t.Helper()
 	_, root := serveTuned(t, transport, func(*engine.Config) {})
@@ -73,7 +73,7 @@ func serveTuned(t *testing.T, transport string, tune func(*engine.Config)) (*con
 	return l, root
 }
 
-// What differs from run to run.
+// volatile lists the parts of the output that differ between runs, and their replacements.
 var volatile = []struct{ re, with string }{
 	{`Date: .*`, "Date:             NOW"},
 	{`(ping_packets|ping_bytes|crypt_byte_overhead|time_since_token_last_received) \(u64\) = [0-9]+`, "$1 (u64) = SOME"},

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// answer prints names, one on a line, or puts them into an element.
+// answer prints names one per line or, for XML output, adds them to the element list.
 func (k *call) answer(list *etree.Element, item string, names []string) {
 	if k.o.as != "xml" {
 		for _, n := range names {
@@ -32,12 +32,12 @@ func (k *call) answer(list *etree.Element, item string, names []string) {
 	k.body = []*etree.Element{list}
 }
 
-// plainList is the element of a list that has none of its own.
+// plainList returns the generic list element, for lists that have no dedicated one.
 func plainList(name string, names []string) *etree.Element {
 	return document.New("list", "name", name, "count", strconv.Itoa(len(names)))
 }
 
-// listStandards lists the standards of agents.
+// listStandards lists the supported agent standards.
 func (k *call) listStandards() error {
 	names := slices.Sorted(slices.Values(classes.Local(k.io.Paths).Names(k.ctx)))
 	k.answer(plainList("standards", names), "item", names)
@@ -91,7 +91,7 @@ func noAgents(class, provider string) error {
 	return exit.Errorf(exit.Error, "crm_resource: No agents found for standard %s\nError performing operation: %s", what, exit.Error)
 }
 
-// showMetadata shows what an agent says of itself.
+// showMetadata shows an agent's metadata.
 func (k *call) showMetadata() error {
 	class, provider, typ, ok := splitSpec(k.o.arg)
 	if !ok {
@@ -112,7 +112,7 @@ func (k *call) showMetadata() error {
 		"crm_resource: Metadata query for %s failed: No such device or address\nError performing operation: %s", k.o.arg, exit.NoSuch)}
 }
 
-// splitSpec cuts class:provider:type and class:type apart.
+// splitSpec splits class:provider:type or class:type into its parts.
 func splitSpec(spec string) (class, provider, typ string, ok bool) {
 	words := strings.Split(spec, ":")
 	switch {

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// withBundle adds the bundle box, of which one container runs, on alpha.
-func withBundle(t *testing.T) bench {
+// withBundle returns a fixture with the bundle box, of which one container runs, on alpha.
+func withBundle(t *testing.T) fixture {
 	t.Helper()
-	b := newBench(t)
+	b := newFixture(t)
 	text := strings.NewReplacer("</resources>", `<bundle id="box"><podman image="i" replicas="2"/><network control-port="3122"/>
 <primitive id="inner" class="ocf" provider="pacemaker" type="Dummy"/></bundle></resources>`,
 		"/>\n<node_state id=\"2\"", `><lrm id="1"><lrm_resources><lrm_resource id="box-podman-0" class="ocf" provider="heartbeat" type="podman">
@@ -28,7 +28,7 @@ func withBundle(t *testing.T) bench {
 	return b
 }
 
-func (b bench) about(rsc, node string) *call {
+func (b fixture) about(rsc, node string) *call {
 	b.t.Helper()
 	c, err := status.Unpack(b.root(), status.Settings{})
 	if err != nil {
@@ -39,7 +39,7 @@ func (b bench) about(rsc, node string) *call {
 	return k
 }
 
-func TestThePrimitiveOfABundleGetsItsOwnMetaAttribute(t *testing.T) {
+func TestMetaAttributeIsSetOnTheBundlePrimitive(t *testing.T) {
 	b := withBundle(t)
 	b.must("-r inner --meta -p target-role -v Stopped")
 	if v, _ := b.value("inner", "target-role"); v != "Stopped" {
@@ -47,7 +47,7 @@ func TestThePrimitiveOfABundleGetsItsOwnMetaAttribute(t *testing.T) {
 	}
 }
 
-func TestThePrimitiveOfABundleIsCleanedUpInItsReplicas(t *testing.T) {
+func TestBundlePrimitiveIsCleanedUpInEachReplica(t *testing.T) {
 	k := withBundle(t).about("inner", "")
 	top := k.r.Top(false)
 	if name := cleanupName(top); name != "inner" {
@@ -58,7 +58,7 @@ func TestThePrimitiveOfABundleIsCleanedUpInItsReplicas(t *testing.T) {
 	}
 }
 
-func TestWhatARestartInABundleStops(t *testing.T) {
+func TestRestartInBundleChoosesWhatToStop(t *testing.T) {
 	b := withBundle(t)
 	for _, row := range [][3]string{
 		{"inner", "", "box everywhere"},
@@ -66,7 +66,7 @@ func TestWhatARestartInABundleStops(t *testing.T) {
 		{"box", "beta", "is not running on beta"},
 		{"box-podman-0", "", "is a part of the bundle box"},
 	} {
-		r, n, err := b.about(row[0], row[1]).restarted()
+		r, n, err := b.about(row[0], row[1]).restartTarget()
 		got := fmt.Sprint(err)
 		if n != nil {
 			got = r.ID + " on " + n.Name

@@ -17,14 +17,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// inform tells a person what is done; neither XML nor --quiet has it.
+// inform prints a progress message, unless the output is XML or --quiet is given.
 func (k *call) inform(format string, args ...any) {
 	if !k.o.quiet && k.o.as != "xml" {
 		k.io.Printf(format+"\n", args...)
 	}
 }
 
-// complain tells what is wrong without being a failure.
+// complain reports a problem that does not make the command fail.
 func (k *call) complain(format string, args ...any) {
 	if k.o.as == "xml" {
 		k.errors = append(k.errors, fmt.Sprintf(format, args...))
@@ -62,7 +62,7 @@ func (k *call) setElement(remove bool) error {
 	return nil
 }
 
-// nvpairs finds the values of a name in the resource's own sets with the tag.
+// nvpairs returns the pairs with the given name in the resource's own sets that have the given tag.
 func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	var out []*etree.Element
 	for set := range document.Children(k.configXML(r), tag) {
@@ -78,9 +78,9 @@ func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	return out
 }
 
-// tellMatches lists the values of a name in a resource and all below it, where there
-// are several: which one is meant is then a question.
-func (k *call) tellMatches(r *status.Resource) {
+// printMatches lists the pairs with the requested name in a resource and its descendants, if there
+// are several and the request is therefore ambiguous.
+func (k *call) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
 		if document.Get(nv, "name") == k.o.arg {
@@ -97,9 +97,9 @@ func (k *call) tellMatches(r *status.Resource) {
 	k.inform("")
 }
 
-// owners lists the resources whose value a change is for. A clone and what it clones
-// have one in common, that of the child where it is there. The members of a group that
-// have a value of their own are changed with the group.
+// owners returns the resources that a change of a value applies to. A clone and its child share one
+// value, which is the child's if the child has one. Group members that have their own value are
+// changed together with the group.
 func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	switch {
@@ -121,12 +121,12 @@ func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	}
 	list := append(k.holders(r, tag), r)
 	if k.o.set != "" || k.o.id != "" {
-		return list[len(list)-1:] // one value is meant
+		return list[len(list)-1:] // the options select one particular value
 	}
 	return list
 }
 
-// holders lists what is below a resource and has a value of its own.
+// holders returns the descendants of a resource that have their own value.
 func (k *call) holders(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
@@ -135,13 +135,13 @@ func (k *call) holders(r *status.Resource, tag string) []*status.Resource {
 			out = append(out, c)
 		}
 		if r.Variant == status.Clone {
-			break // all instances are one in the configuration
+			break // all instances share one definition in the configuration
 		}
 	}
 	return out
 }
 
-// setParameter sets a value where it stands, or in a set where it always holds.
+// setParameter updates a value in place, or adds it to a set that has no rule.
 func (k *call) setParameter() error {
 	if k.o.value == "" {
 		return exit.Errorf(exit.Usage, "crm_resource: You need to supply a value with the -v option")
@@ -150,7 +150,7 @@ func (k *call) setParameter() error {
 		return k.setElement(false)
 	}
 	if k.o.id == "" && !k.o.force {
-		k.tellMatches(k.r.Top(false))
+		k.printMatches(k.r.Top(false))
 	}
 	if !k.o.meta && !k.o.utilization && !k.o.force {
 		if err := k.notMeta(); err != nil {
@@ -180,8 +180,8 @@ func (k *call) setParameter() error {
 	return nil
 }
 
-// notMeta refuses a parameter that goes by the name of a meta attribute which the
-// resource has: most likely that one is meant.
+// notMeta rejects a parameter that has the name of one of the resource's meta attributes, because
+// the user probably meant the meta attribute.
 func (k *call) notMeta() error {
 	found := k.nvpairs(k.r.Top(false), "meta_attributes", k.o.arg)
 	if len(found) == 0 {
@@ -199,7 +199,7 @@ func (k *call) notMeta() error {
 type change struct {
 	k    *call
 	tag  string
-	rel  *sched.Relations // where dependents are to follow
+	rel  *sched.Relations // set if the change also applies to dependent resources
 	done []*etree.Element
 	seen map[*status.Resource]bool
 }
@@ -235,7 +235,7 @@ func (c *change) one(r *status.Resource) error {
 		return notFound("Resource '%s' not found", r.ID)
 	}
 	found := k.nvpairs(r, c.tag, k.o.arg)
-	if k.o.set == "" && k.o.id == "" { // a value that a rule switches off would change nothing
+	if k.o.set == "" && k.o.id == "" { // skip sets with rules, because a change there might have no effect
 		found = slices.DeleteFunc(found, func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
 	}
 	if len(found) > 1 {
@@ -269,10 +269,10 @@ func (c *change) one(r *status.Resource) error {
 	return nil
 }
 
-// deleteParameter deletes a value; that it is not there is no error.
+// deleteParameter deletes a value. It is not an error if the value does not exist.
 func (k *call) deleteParameter() error {
 	if k.o.id == "" && !k.o.force {
-		k.tellMatches(k.r.Top(false))
+		k.printMatches(k.r.Top(false))
 	}
 	if k.o.element {
 		return k.setElement(true)

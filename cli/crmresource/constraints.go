@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// constraints shows where a resource may run and which others it is colocated with,
-// one step far or, with --recursive, as far as they lead.
+// constraints shows a resource's location constraints and the resources that it is colocated with.
+// With --recursive it follows colocations transitively.
 func (k *call) constraints() error {
 	r := k.r
 	if !k.o.force {
-		r = r.Top(false) // constraints are for the whole group or clone
+		r = r.Top(false) // constraints apply to the whole group or clone
 	}
 	l := relationLister{k: k, rel: sched.ReadRelations(k.c), xml: document.New("constraints"), recursive: k.o.recursive || k.o.verb == "stack"}
 	l.locations(r, 0)
@@ -31,7 +31,7 @@ func (k *call) constraints() error {
 	return nil
 }
 
-// relationLister lists relations as text, nested, and as elements, one after the other.
+// A relationLister lists constraints as nested text, or as a flat list of XML elements.
 type relationLister struct {
 	k         *call
 	rel       sched.Relations
@@ -39,7 +39,7 @@ type relationLister struct {
 	recursive bool
 }
 
-// header begins a list; what is below another item has an asterisk.
+// header starts a list. A nested list's header is itself a list item.
 func (l *relationLister) header(depth int, text string) {
 	if depth == 0 {
 		l.text("%s:\n", text)
@@ -68,8 +68,8 @@ func (l *relationLister) locations(r *status.Resource, depth int) {
 	}
 }
 
-// colocations lists the resources that depend on r, or those that r depends on. Where
-// a resource comes round again the list ends.
+// colocations lists the resources that depend on r, or those that r depends on. It stops at a
+// resource that it has already visited.
 func (l *relationLister) colocations(r *status.Resource, depth int, dependents bool, seen map[*status.Resource]bool) {
 	if seen[r] {
 		return

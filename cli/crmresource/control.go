@@ -19,17 +19,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Waiting for the cluster.
+// These constants control waiting for the cluster.
 const (
 	cleanupTimeout = 60 * time.Second
 	waitDefault    = time.Hour
 	idlePoll       = 100 * time.Millisecond
-	// idleFor is how long the cluster must have been idle: a change that was just
-	// written takes a moment to reach the controller that acts on it.
+	// idleFor is how long the cluster must stay idle before it counts as settled. A change that was
+	// just written takes a moment to reach the controller that acts on it.
 	idleFor = 300 * time.Millisecond
 )
 
-// control runs f with the node's controller.
+// control connects to the local controller and calls f.
 func (k *call) control(f func(crmd.Controller) error) error {
 	if cibsource.File(k.io) != "" {
 		return exit.Errorf(exit.UnimplementFeature, "crm_resource: this needs a running cluster, not CIB_file")
@@ -53,7 +53,7 @@ func (k *call) control(f func(crmd.Controller) error) error {
 	return &exit.ErrorCode{Code: cibsource.Code(err), Err: err, Msg: "Error performing operation: " + err.Error()}
 }
 
-// cleanup forgets failures (or, to refresh, the whole history).
+// cleanup clears failures or, for --refresh, the whole operation history.
 func (k *call) cleanup() error {
 	req := crmd.CleanupRequest{Node: k.o.node, Operation: k.o.operation, FailuresOnly: k.o.verb == "cleanup"}
 	var err error
@@ -91,8 +91,8 @@ func (k *call) cleanup() error {
 	return nil
 }
 
-// cleanupName is the name by which the controller finds a resource in the configuration,
-// which does not have the clone that a bundle implies.
+// cleanupName returns the name under which the controller finds a resource in the configuration.
+// The implicit clone of a bundle does not appear there, so its primitive's name is used.
 func cleanupName(r *status.Resource) string {
 	if impliedClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
@@ -100,11 +100,11 @@ func cleanupName(r *status.Resource) string {
 	return r.ID
 }
 
-// impliedClone reports whether r is the clone that a bundle makes of its primitive.
+// impliedClone reports whether r is the implicit clone of a bundle's primitive.
 func impliedClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// belongsOn reports whether a primitive can have a history on a node: what runs inside a
-// replica has one only there, and nothing else has.
+// belongsOn reports whether a primitive can have history on a node. A primitive in a bundle replica
+// has history only on that replica's node, and no other primitive has history there.
 func belongsOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !impliedClone(p.Top(false))
@@ -112,7 +112,7 @@ func belongsOn(p *status.Resource, n *status.Node) bool {
 	return slices.ContainsFunc(n.Connection.Parent.Bundle.Replicas, func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
 }
 
-// cleaned says what a cleanup of the resource touches.
+// cleaned returns a "Cleaned up" message for each primitive and node that a cleanup of r affects.
 func (k *call) cleaned(r *status.Resource) []string {
 	var out []string
 	for _, p := range parts(r) {
@@ -126,7 +126,7 @@ func (k *call) cleaned(r *status.Resource) []string {
 	return out
 }
 
-// fail reports a failure that did not happen.
+// fail injects a failure of the resource.
 func (k *call) fail() error {
 	node := k.o.node
 	if node == "" {
@@ -155,8 +155,8 @@ func (k *call) wait() error {
 	})
 }
 
-// awaitIdle waits until the controllers are idle and what done asks of the
-// resources holds. It looks after each change of the CIB.
+// awaitIdle waits until the controllers are idle and done, if it is not nil, returns true. It
+// checks again after each change to the CIB.
 func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	w, err := k.store.Watch(ctx)
@@ -175,7 +175,7 @@ func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() boo
 			}
 		}
 	}()
-	var since time.Time // idle since then
+	var since time.Time // when the cluster became idle
 	for {
 		st, err := c.Status(ctx)
 		if err != nil {
@@ -204,13 +204,12 @@ func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() boo
 	}
 }
 
-// settled tells whether nothing is left to do: the DC is idle, as far as this
-// node knows it, and no operation is under way.
+// settled reports whether the DC is idle, as far as this node knows, and no operation is pending.
 func (k *call) settled(st crmd.Status) bool {
 	return st.DC != "" && st.Idle && (st.State == "S_IDLE" || st.State == "S_NOT_DC") && len(k.pendingOps()) == 0
 }
 
-// pendingOps lists the operations that the status section shows under way.
+// pendingOps lists the operations that the status section shows as pending.
 func (k *call) pendingOps() []string {
 	var out []string
 	for op := range document.All(document.Section(k.root, "status"), "lrm_rsc_op") {

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// digests shows the digests by which the cluster notices that parameters have changed.
+// digests shows the digests that the cluster uses to detect parameter changes.
 func (k *call) digests() error {
 	if k.n == nil {
 		return exit.Errorf(exit.Usage, "crm_resource: Must supply a node name with -N/--node")
@@ -52,7 +52,7 @@ func digestsXML(rsc, node string, list status.DigestList) *etree.Element {
 	for _, d := range list.Digests {
 		params := document.Add(document.Add(e, "digest", "type", d.Kind, "hash", d.Sum), "parameters")
 		names := slices.Sorted(maps.Keys(d.Params))
-		slices.Reverse(names) // what an agent gets comes before CRM_meta_*
+		slices.Reverse(names) // put the agent's parameters before CRM_meta_*
 		for _, name := range names {
 			document.Set(params, name, d.Params[name])
 		}

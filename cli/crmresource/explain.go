@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// explain asks the policy engine why a resource is (or is not) where it is, and
-// what would change that.
+// explain asks the scheduler why a resource is on its node, or is not on a given node, and what
+// would change that.
 func (k *call) explain() error {
 	q := explain.Question{Resource: k.r.ID}
 	if k.n != nil {

@@ -20,23 +20,23 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// forceTimeout is how long an action past the cluster may take where nobody says.
+// forceTimeout is the default timeout of an action that bypasses the cluster.
 const forceTimeout = 20 * time.Second
 
-// An agentCall is an action past the cluster: of a resource, or of an agent with the
-// parameters of the command line.
+// An agentCall is an action that runs directly, bypassing the cluster. It acts on a configured
+// resource, or on an agent with parameters from the command line.
 type agentCall struct {
 	agents.Request
 
-	rsc       string // "" for an agent alone
+	rsc       string // the resource ID, or "" if only an agent is given
 	class     string
-	operation string // as shown
+	operation string // the operation name to display
 }
 
-// byAgent reports whether the command line has an agent of its own instead of a resource.
+// byAgent reports whether the command line names an agent instead of a resource.
 func (o *options) byAgent() bool { return o.class != "" || o.provider != "" || o.agent != "" }
 
-// checkAgent refuses wrong combinations of --class, --provider, --agent and --option.
+// checkAgent rejects invalid combinations of --class, --provider, --agent and --option.
 func (o *options) checkAgent() error {
 	wrong := func(text string) error { return exit.Errorf(exit.Usage, "crm_resource: %s", text) }
 	runs := o.verb == "validate" || strings.HasPrefix(o.verb, "force-")
@@ -64,7 +64,7 @@ func (o *options) checkAgent() error {
 	return nil
 }
 
-// agentOfOptions makes the call of the agent that the command line names.
+// agentOfOptions builds the call for the agent that the command line names.
 func (k *call) agentOfOptions() (agentCall, error) {
 	params := map[string]string{}
 	for _, o := range k.o.option {
@@ -77,7 +77,7 @@ func (k *call) agentOfOptions() (agentCall, error) {
 	return agentCall{class: k.o.class, Request: agents.Request{Provider: k.o.provider, Type: k.o.agent, Params: params}}, nil
 }
 
-// agentOfResource makes the call of a resource's agent.
+// agentOfResource builds the call for a resource's agent.
 func (k *call) agentOfResource() (agentCall, error) {
 	r := k.r
 	for r.Variant != status.Primitive && len(r.Children) == 1 {
@@ -99,7 +99,7 @@ func (k *call) agentOfResource() (agentCall, error) {
 	}}, nil
 }
 
-// agentAction runs one action of an agent on this node, past the cluster.
+// agentAction runs one action of an agent on this node, bypassing the cluster.
 func (k *call) agentAction() error {
 	prepare := k.agentOfResource
 	if k.o.byAgent() {
@@ -119,7 +119,7 @@ func (k *call) agentAction() error {
 	if _, err := strconv.ParseUint(k.o.arg, 10, 31); err == nil && k.o.arg != "0" {
 		a.Params["OCF_CHECK_LEVEL"] = k.o.arg
 	}
-	for _, kv := range os.Environ() { // parameters may also come as an agent has them
+	for _, kv := range os.Environ() { // parameters may also be passed as OCF_RESKEY_* variables
 		if name, v, _ := strings.Cut(kv, "="); k.o.byAgent() && strings.HasPrefix(name, "OCF_RESKEY_") {
 			if name = strings.TrimPrefix(name, "OCF_RESKEY_"); a.Params[name] == "" {
 				a.Params[name] = v
@@ -155,7 +155,7 @@ func (k *call) runAgent(a agentCall) error {
 	return exit.Errorf(code, "crm_resource: Error performing operation: %s", res.Exit)
 }
 
-// showResult shows what an agent answered.
+// showResult shows the result of an agent action.
 func (k *call) showResult(a agentCall, res agents.Result) {
 	if k.o.as == "xml" {
 		k.body = []*etree.Element{a.element(k.o.overrides, res)}
@@ -192,7 +192,7 @@ func (a agentCall) element(overrides map[string]string, res agents.Result) *etre
 		document.Set(e, "provider", a.Provider)
 	}
 	list := document.Add(e, "overrides")
-	for name, v := range overrides { // any order: each on its own
+	for name, v := range overrides { // any order: the overrides are independent
 		o := document.Add(list, "override", "name", name, "value", v)
 		if a.rsc != "" {
 			document.Set(o, "rsc", a.rsc)

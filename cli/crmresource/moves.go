@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// bans lists the constraints that keep a resource, or what holds it, off nodes.
+// bans lists the constraints that keep a resource, or one of its parents, off nodes.
 func (k *call) bans(r *status.Resource) []statusview.Ban {
 	return slices.DeleteFunc(statusview.Bans(k.c), func(b statusview.Ban) bool {
 		for p := r; p != nil; p = p.Parent {
@@ -32,17 +32,17 @@ func (k *call) bans(r *status.Resource) []statusview.Ban {
 	})
 }
 
-// subject is the resource that a constraint is to name: the one of the command line,
-// without the number of an instance.
+// subject returns the resource ID to use in a constraint: the one from the command line, without an
+// instance number.
 func (k *call) subject() string { return k.r.XMLID() }
 
-// move makes a resource prefer a node, or bans it from its present one. With --force it
-// does both.
+// move makes a resource prefer the given node or, if none is given, bans it from its current node.
+// With a node and --force it does both.
 func (k *call) move() error {
 	if k.n == nil {
 		return k.ban()
 	}
-	if k.o.promoted && !k.promotable() { // a preference for that role would move nothing
+	if k.o.promoted && !k.promotable() { // a preference for the promoted role would have no effect
 		k.inform("Ignoring --promoted option: %s is not promotable", k.o.resource)
 		k.o.promoted = false
 	}
@@ -54,7 +54,7 @@ func (k *call) move() error {
 	case there && !k.o.force:
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
-	if _, err := k.lifetime(); err != nil { // before the present preference is removed
+	if _, err := k.lifetime(); err != nil { // validate before the existing preference is removed
 		return err
 	}
 	if err := k.removeOwn(k.n, false); err != nil {
@@ -68,12 +68,13 @@ func (k *call) move() error {
 	return k.banFrom(places[0])
 }
 
-// promotable reports whether the resource is, or is in, something with promoted instances.
+// promotable reports whether the resource is a promotable clone or part of one.
 func (k *call) promotable() bool {
 	return slices.ContainsFunc(parts(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
 }
 
-// places is what a move leaves: where the resource is promoted, else where it is active.
+// places returns the nodes that a move would leave: those where the resource is promoted or, if
+// there are none, those where it is active.
 func (k *call) places() []*status.Node {
 	var active, promoted []*status.Node
 	for _, p := range k.allInstances() {
@@ -94,7 +95,7 @@ func (k *call) notMoved(places []*status.Node) error {
 		"To prevent '%s' from running on a specific location, specify a node.", k.o.resource, len(places), k.o.resource)
 }
 
-// ban keeps a resource off a node: the one given, or the one that it is on.
+// ban keeps a resource off the given node, or off its current node if none is given.
 func (k *call) ban() error {
 	if k.n != nil {
 		return k.banFrom(k.n)
@@ -121,11 +122,10 @@ func (k *call) banFrom(n *status.Node) error {
 	return nil
 }
 
-// ruleIDs are the ids of a rule that lets a constraint end, and of its two expressions.
+// ruleIDs holds the IDs of the rule that makes a constraint expire, and of its two expressions.
 type ruleIDs struct{ rule, node, end string }
 
-// constrain writes a location constraint of the tool's own, for the lifetime
-// that was asked for.
+// constrain writes the location constraint for a move or a ban, with the requested lifetime.
 func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 	if top := k.r.Top(false); impliedClone(top) && !top.Parent.Bundle.HasNode(n) {
 		k.complain("WARNING: %s runs where the containers of %s do: name the bundle to move them", k.subject(), top.Parent.ID)
@@ -149,14 +149,14 @@ func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 	}
 	req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
 	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && !slices.Contains(k.removed, id) {
-		req.Op = cib.OpReplace // it may have a rule, or may not
+		req.Op = cib.OpReplace // replace it, because the old constraint may differ in having a rule
 	}
 	return k.write(req)
 }
 
 const endForm = "2006-01-02 15:04:05Z"
 
-// lifetime returns how long the constraint is to hold, zero without --lifetime.
+// lifetime returns how long the constraint should last, or zero without --lifetime.
 func (k *call) lifetime() (iso8601.Duration, error) {
 	d, err := iso8601.ParseDuration(cmp.Or(k.o.lifetime, "PT0S"))
 	if err != nil {
@@ -166,7 +166,7 @@ func (k *call) lifetime() (iso8601.Duration, error) {
 	return d, nil
 }
 
-// lifetimeEnd is when the constraint ends, as rules have it.
+// lifetimeEnd returns the time at which the constraint expires, formatted for a rule.
 func (k *call) lifetimeEnd() (string, error) {
 	d, err := k.lifetime()
 	if err != nil {
@@ -197,8 +197,8 @@ func (k *call) removeOwn(n *status.Node, tell bool) error {
 	return nil
 }
 
-// own tells whether a constraint is one that the tool made for the resource, and
-// for the node where one is given.
+// own reports whether this tool created the constraint for the resource and, if n is not nil, for
+// that node.
 func (k *call) own(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // --clear --expired without a resource
@@ -214,7 +214,7 @@ func (k *call) own(loc *etree.Element, n *status.Node) bool {
 	return strings.HasPrefix(id, "cli-ban-"+subject+"-on-") && document.Get(loc, "rsc") == subject
 }
 
-// locationNode is the node that a constraint of the tool names.
+// locationNode returns the node that a move or ban constraint names.
 func locationNode(loc *etree.Element) string {
 	if node := document.Get(loc, "node"); node != "" {
 		return node
@@ -227,7 +227,7 @@ func locationNode(loc *etree.Element) string {
 	return ""
 }
 
-// hasExpired tells whether the lifetime of a constraint is over.
+// hasExpired reports whether the lifetime of a constraint has ended.
 func (k *call) hasExpired(loc *etree.Element) bool {
 	for e := range document.All(loc, "date_expression") {
 		end, err := iso8601.ParseTime(document.Get(e, "end"), time.Local, k.c.Now)

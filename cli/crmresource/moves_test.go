@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// running has db on alpha, web on both nodes, and store on both, promoted on beta.
-func running(t *testing.T) bench {
+// running returns a fixture with db on alpha, web on both nodes, and store on both nodes and
+// promoted on beta.
+func running(t *testing.T) fixture {
 	t.Helper()
 	history := func(node string, last ...string) string {
 		text := `uname="` + node + `" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="` + node + `"><lrm_resources>`
@@ -32,7 +33,7 @@ func running(t *testing.T) bench {
 		`uname="alpha`+online, history("alpha", "db start", "web start", "store start"),
 		`uname="beta`+online, history("beta", "web start", "store promote"),
 	).Replace(site)
-	b := newBench(t)
+	b := newFixture(t)
 	if err := os.WriteFile(b.path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +41,7 @@ func running(t *testing.T) bench {
 }
 
 // locations lists each location constraint as id, node and role.
-func (b bench) locations() string {
+func (b fixture) locations() string {
 	var list []string
 	for loc := range document.All(b.root(), "rsc_location") {
 		list = append(list, document.ID(loc)+" "+locationNode(loc)+" "+document.Get(loc, "role"))
@@ -48,9 +49,9 @@ func (b bench) locations() string {
 	return strings.Join(list, ", ")
 }
 
-func TestWhatAMoveLeavesInTheConstraints(t *testing.T) {
+func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
 	for _, row := range []struct {
-		calls string // the last one is judged
+		calls string // only the last call's exit code is checked
 		code  exit.Code
 		want  string
 	}{
@@ -79,7 +80,7 @@ func TestWhatAMoveLeavesInTheConstraints(t *testing.T) {
 	}
 }
 
-func TestARecordWithoutAKeyIsListedByItsID(t *testing.T) {
+func TestOperationWithoutKeyIsListedByItsID(t *testing.T) {
 	if got := running(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
 		t.Errorf("operations: %q", got)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// setTag is the tag of the sets that the options name.
+// setTag returns the XML tag of the attribute sets that the options select.
 func (k *call) setTag() string {
 	switch {
 	case k.o.meta:
@@ -22,7 +22,7 @@ func (k *call) setTag() string {
 	return "instance_attributes"
 }
 
-// getParameter shows one value as it is in effect.
+// getParameter shows the effective value of one parameter or attribute.
 func (k *call) getParameter() error {
 	if k.o.element {
 		return k.getProperty()
@@ -46,7 +46,7 @@ func (k *call) getProperty() error {
 	return k.showValue(v, ok)
 }
 
-// showValue shows a value, or tells that there is none, which is no failure.
+// showValue shows a value. A missing value is reported but does not make the command fail.
 func (k *call) showValue(v string, ok bool) error {
 	switch {
 	case !ok:

@@ -78,8 +78,8 @@ func parts(r *status.Resource) []*status.Resource {
 	return out
 }
 
-// listOperations lists what the history has: all of it, or what counts since the
-// resource was last stopped.
+// listOperations lists the operation history: all of it, or only the operations since the resource
+// was last stopped.
 func (k *call) listOperations() error {
 	list := document.New("operations")
 	for state := range document.Children(document.Child(k.c.Root, "status"), "node_state") {
@@ -109,7 +109,7 @@ func (k *call) listOperations() error {
 
 func (k *call) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
-	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old records have it as their id
+	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old records have the key as their ID
 	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
 	changed, took := "", document.Get(op, "exec-time")
 	if sec, err := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64); err == nil && sec > 0 {
@@ -155,7 +155,7 @@ func (k *call) queryXML() error {
 	return nil
 }
 
-// configXML is the element of a resource in the configuration as it stands.
+// configXML returns a resource's element in the configuration, without template expansion.
 func (k *call) configXML(r *status.Resource) *etree.Element {
 	resources := document.Section(k.root, "resources")
 	for _, tag := range []string{"primitive", "group", "clone", "master", "bundle"} {
@@ -166,13 +166,13 @@ func (k *call) configXML(r *status.Resource) *etree.Element {
 	return nil
 }
 
-// locate tells where a resource runs.
+// locate shows where a resource runs.
 func (k *call) locate() error {
 	type place struct {
 		node *status.Node
 		role string
 	}
-	var places []place // the last instance first, as the classic tool has them
+	var places []place // last instance first, as in Pacemaker's crm_resource
 	for _, p := range slices.Backward(k.allInstances()) {
 		for _, n := range slices.Backward(p.Nodes(false)) {
 			role := ""
@@ -211,8 +211,8 @@ func (k *call) locate() error {
 	return nil
 }
 
-// allInstances lists what the name stands for: the children of a clone, all
-// instances of a clone's child, else the resource itself.
+// allInstances returns the resources that the given name stands for: the children of a clone, all
+// instances of a clone's child, or else the resource itself.
 func (k *call) allInstances() []*status.Resource {
 	top := k.r.Top(false)
 	if top.Variant != status.Clone || k.o.resource == k.r.ID && k.r != top && strings.Contains(k.r.ID, ":") {

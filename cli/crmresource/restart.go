@@ -17,11 +17,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// writeTimeout bounds a write that nobody can interrupt.
+// writeTimeout limits a write that Ctrl-C cannot interrupt.
 const writeTimeout = 30 * time.Second
 
-// restarted returns what a restart stops, and the node that it is limited to, if any.
-func (k *call) restarted() (*status.Resource, *status.Node, error) {
+// restartTarget returns the resource that a restart must stop, and the node that the restart is
+// limited to, if any.
+func (k *call) restartTarget() (*status.Resource, *status.Node, error) {
 	top := k.r
 	if top.Parent != nil && (top.Parent.Variant == status.Clone || k.n != nil && top.Top(false).Variant == status.Clone) {
 		top = top.Top(true)
@@ -43,8 +44,8 @@ func (k *call) restarted() (*status.Resource, *status.Node, error) {
 	return top, k.n, nil
 }
 
-// activeOn reports whether a part of r runs on a node. The connection to a replica does not
-// count, since any node may hold it.
+// activeOn reports whether any part of r runs on a node. It ignores the connection to a bundle
+// replica, which can run on any node.
 func activeOn(r *status.Resource, node string) bool {
 	return slices.ContainsFunc(parts(r), func(p *status.Resource) bool {
 		return (r.Bundle == nil || p.Launcher == nil) && slices.ContainsFunc(p.ActiveOn, func(n *status.Node) bool { return n.Name == node })
@@ -53,7 +54,7 @@ func activeOn(r *status.Resource, node string) bool {
 
 // restart stops a resource and starts it again.
 func (k *call) restart() error {
-	top, node, err := k.restarted()
+	top, node, err := k.restartTarget()
 	if err != nil {
 		return err
 	}
@@ -74,21 +75,22 @@ func (k *call) restart() error {
 	})
 }
 
-// restartAll stops a resource by its target-role, waits, and gives it its former role back.
+// restartAll stops a resource by setting its target-role, waits for it to stop, and restores the
+// previous target-role.
 func (k *call) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
 	id, former := top.ID, top.Meta["target-role"]
 	stop := k.uninterrupted(func() error { return k.setRole(top, "Stopped") })
 	if stop == nil {
 		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
 	}
-	if err := errors.Join(stop, k.uninterrupted(func() error { return k.giveRoleBack(id, former) })); err != nil {
+	if err := errors.Join(stop, k.uninterrupted(func() error { return k.restoreRole(id, former) })); err != nil {
 		return err
 	}
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
 }
 
-// restartOn bans a clone or bundle from a node until it has stopped there. The ban has an id
-// of its own, to leave an administrator's alone, which --clear still finds.
+// restartOn bans a clone or bundle from a node until it has stopped there. The ban has a distinct
+// ID, so that it does not replace an administrator's ban but can still be removed by --clear.
 func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
 	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id, "node", node, "score", "-INFINITY"))
 	active := func() int {
@@ -111,8 +113,9 @@ func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
 }
 
-// uninterrupted runs f to its end, also after Ctrl-C. What makes a resource stop must be
-// known to be written, and be taken back in any case, or the service stays down.
+// uninterrupted runs f to completion, even after Ctrl-C. The tool must know whether the change that
+// stops a resource was written, and must always revert that change. Otherwise the service would
+// stay down.
 func (k *call) uninterrupted(f func() error) error {
 	interruptible := k.ctx
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(interruptible), writeTimeout)
@@ -129,7 +132,7 @@ func (k *call) setRole(r *status.Resource, role string) error {
 	return k.setParameter()
 }
 
-func (k *call) giveRoleBack(id, role string) error {
+func (k *call) restoreRole(id, role string) error {
 	if err := k.load(); err != nil {
 		return err
 	}

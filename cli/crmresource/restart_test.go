@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// An interrupting is a CIB whose user types Ctrl-C once the first write is made. Like a
-// daemon's client it takes no request with a context that has ended.
+// An interrupting is a CIB store that simulates Ctrl-C after the first write. Like a real client,
+// it rejects requests whose context is canceled.
 type interrupting struct {
 	cib.Store
 	interrupt func()
@@ -33,7 +33,7 @@ func (s interrupting) Do(ctx context.Context, req cib.Request) (cib.Result, erro
 	return res, err
 }
 
-// busy is a controller whose cluster never comes to rest.
+// busy is a controller whose cluster never becomes idle.
 type busy struct{ crmd.Controller }
 
 func (busy) Status(context.Context) (crmd.Status, error) { return crmd.Status{}, nil }
@@ -66,7 +66,7 @@ func TestAnInterruptedRestartLeavesNothingStopped(t *testing.T) {
 	}
 }
 
-func TestWhatIsUnmanagedIsNotRestarted(t *testing.T) {
+func TestUnmanagedResourceIsNotRestarted(t *testing.T) {
 	b := withBundle(t)
 	b.must("-r box --meta -p is-managed -v false --force")
 	if _, code := b.call("--restart -r box"); code != exit.Unsatisfied {
@@ -74,7 +74,7 @@ func TestWhatIsUnmanagedIsNotRestarted(t *testing.T) {
 	}
 }
 
-func TestARestartOnOneNodeLeavesOthersAlone(t *testing.T) {
+func TestRestartFailsOnANodeWhereTheResourceIsNotRunning(t *testing.T) {
 	if _, code := running(t).call("--restart -r db -N beta"); code != exit.NoSuch {
 		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
 	}

@@ -24,7 +24,7 @@ func (k *call) listOptions() error {
 	return exit.Errorf(exit.Usage, "crm_resource: Error parsing option --list-options\n  %q is neither primitive nor fencing", k.o.arg)
 }
 
-// warn says what a meta-attribute that was just set does not do.
+// warn prints a warning if a meta attribute that was just set will not have the expected effect.
 func (k *call) warn() {
 	if !k.o.meta {
 		return

@@ -27,19 +27,18 @@ import (
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "crm_resource", Short: "ask about resources and act on them", Run: Run}}
+	return []cli.Tool{{Name: "crm_resource", Short: "query and manage resources", Run: Run}}
 }
 
-// A verb is what the command line asks for. It gets the loaded cluster, except
-// where offline is set.
+// A verb is a command of the tool. The CIB is loaded before it runs, unless offline is set.
 type verb struct {
 	run     func(*call) error
 	needRsc bool // --resource is required
 	offline bool // works without a CIB
-	whole   bool // cannot be done with one instance of a clone
-	agent   bool // takes parameters, name=value, in place of the configured ones
-	// anyInstance: all instances of a clone give the same answer, so that the name in the
-	// configuration will do for a globally unique one too.
+	whole   bool // cannot be applied to a single clone instance
+	agent   bool // accepts name=value arguments that override the configured parameters
+	// anyInstance is true if all instances of a clone give the same answer. The ID from the
+	// configuration is then accepted even for a globally unique clone.
 	anyInstance bool
 }
 
@@ -51,19 +50,19 @@ type call struct {
 	store cib.Store
 	root  *etree.Element
 	c     *status.Cluster
-	r     *status.Resource // of --resource, or nil
-	n     *status.Node     // of --node, or nil
-	body  []*etree.Element // of the XML answer
-	// errors are complaints of an answer in XML that did not fail.
+	r     *status.Resource // the resource named by --resource, or nil
+	n     *status.Node     // the node named by --node, or nil
+	body  []*etree.Element // the body of the XML result
+	// errors holds nonfatal problems to include in the XML result.
 	errors []string
-	// removed are the constraints that the call has removed, which root still shows.
+	// removed holds the IDs of constraints that this call has removed but that root still contains.
 	removed []string
 }
 
-// options are the command line.
+// options holds the parsed command line.
 type options struct {
 	verb                              string
-	arg                               string // of a verb that takes one
+	arg                               string // the verb's argument, if it takes one
 	resource, node, typ, value        string
 	as                                string
 	meta, utilization, element        bool
@@ -74,7 +73,7 @@ type options struct {
 	class, provider, agent            string
 	set, id                           string
 	timeout                           string
-	option                            []string          // as given
+	option                            []string          // the values of --option
 	overrides                         map[string]string // parameters to use instead of the configured ones
 	args                              []string
 	request                           []string
@@ -122,7 +121,7 @@ var verbs = map[string]verb{
 	"force-demote":          {run: (*call).agentAction, needRsc: true, agent: true},
 }
 
-// Run is crm_resource.
+// Run is the entry point of crm_resource.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{verb: "list", request: append([]string{io.Tool}, args...)}
 	cmd := &cobra.Command{
@@ -144,40 +143,41 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	do("list", "L", "list all resources with their state")
 	do("list-raw", "l", "list the ids of all instances")
 	do("list-cts", "c", "")
-	do("list-operations", "O", "list operations, those of --resource or --node only")
+	do("list-operations", "O", "list current operations, optionally filtered by --resource or --node")
 	do("list-all-operations", "o", "list all operations")
 	do("list-standards", "", "list the supported standards")
 	do("list-ocf-providers", "", "list the OCF providers")
 	with("list-agents", "", "list the agents of a `standard:provider`")
 	with("list-ocf-alternatives", "", "list the providers of an OCF `agent`")
 	with("list-options", "", "list options of a `kind`: primitive, fencing")
-	fs.BoolVar(&o.all, "all", false, "with --list-options, list advanced options too (XML always has them)")
+	fs.BoolVar(&o.all, "all", false, "with --list-options, list advanced options too (XML output always includes them)")
 	with("show-metadata", "", "show the metadata of a `class:provider:agent`")
-	do("query-xml", "q", "show the XML of a resource, with its template")
-	do("query-xml-raw", "w", "show the XML of a resource as it stands")
+	do("query-xml", "q", "show the XML of a resource, with its template expanded")
+	do("query-xml-raw", "w", "show the XML of a resource as it is configured")
 	with("get-parameter", "g", "show a `parameter`")
 	do("locate", "W", "show where a resource runs")
 	do("constraints", "a", "show the constraints of a resource")
 	do("stack", "A", "show the constraints, recursively")
-	do("digests", "", "show the digests by which changes of parameters are noticed (needs -N)")
+	do("digests", "", "show the digests that are used to detect parameter changes (needs -N)")
 	do("why", "Y", "show why resources are not running")
 	do("explain", "", "show why a resource is where it is, or (with -N) is not on a node, and what would change that")
-	do("cleanup", "C", "forget the failures of a resource and probe it again")
-	do("refresh", "R", "forget the history of a resource and probe it again")
+	do("cleanup", "C", "clear the failures of a resource and probe it again")
+	do("refresh", "R", "clear the operation history of a resource and probe it again")
 	with("set-parameter", "p", "set a `parameter` (needs -v)")
 	with("delete-parameter", "d", "delete a `parameter`")
-	do("move", "M", "move a resource, to --node or away")
+	do("move", "M", "move a resource to --node, or away from its current node")
 	do("ban", "B", "keep a resource off --node")
-	do("clear", "U", "remove what --move and --ban made")
+	do("clear", "U", "remove the constraints that --move and --ban created")
 	do("delete", "D", "delete a resource from the configuration (needs -t)")
 	do("fail", "F", "tell the cluster that a resource has failed")
 	do("restart", "", "restart a resource and what depends on it")
 	do("wait", "", "wait until the cluster is idle")
 	for _, v := range []string{"stop", "start", "promote", "demote"} {
-		do("force-"+v, "", "do it on this node, past the cluster")
+		do("force-"+v, "", v+" a resource on this node, bypassing the cluster")
 	}
-	maybe("validate", "let an agent validate its parameters, at a `level`: of --resource, or of --class, --agent and --option")
-	maybe("force-check", "check a resource on this node, past the cluster")
+	maybe("validate", "ask an agent to validate the parameters of --resource, or of --class, --agent and --option, "+
+		"at an optional check `level`")
+	maybe("force-check", "check a resource on this node, bypassing the cluster")
 	with("set-property", "S", "")
 	with("get-property", "G", "")
 	o.additional(fs)
@@ -187,18 +187,18 @@ func (o *options) additional(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.resource, "resource", "r", "", "resource `id`")
 	fs.StringVarP(&o.node, "node", "N", "", "node `name`")
 	fs.StringVarP(&o.node, "host-uname", "H", "", "")
-	fs.StringVarP(&o.typ, "resource-type", "t", "", "`element` of a resource (with -D)")
+	fs.StringVarP(&o.typ, "resource-type", "t", "", "XML `element` type of the resource (with -D)")
 	fs.StringVarP(&o.value, "parameter-value", "v", "", "`value` for -p")
 	fs.StringVar(&o.value, "property-value", "", "")
-	fs.BoolVarP(&o.meta, "meta", "m", false, "meta attributes instead of parameters")
-	fs.BoolVarP(&o.utilization, "utilization", "z", false, "utilization instead of parameters")
-	fs.BoolVar(&o.element, "element", false, "attributes of the element instead of parameters")
-	fs.StringVarP(&o.set, "set-name", "s", "", "`id` of the set of attributes")
+	fs.BoolVarP(&o.meta, "meta", "m", false, "operate on meta attributes instead of parameters")
+	fs.BoolVarP(&o.utilization, "utilization", "z", false, "operate on utilization attributes instead of parameters")
+	fs.BoolVar(&o.element, "element", false, "operate on attributes of the resource's XML element instead of parameters")
+	fs.StringVarP(&o.set, "set-name", "s", "", "`id` of the attribute set")
 	fs.StringVarP(&o.id, "nvpair", "i", "", "`id` of the attribute")
 	fs.BoolVar(&o.recursive, "recursive", false, "follow colocations")
-	fs.BoolVar(&o.promoted, "promoted", false, "the promoted role only")
+	fs.BoolVar(&o.promoted, "promoted", false, "limit the command to the promoted role")
 	fs.BoolVar(&o.promoted, "master", false, "")
-	fs.BoolVarP(&o.expired, "expired", "e", false, "with --clear: only what has expired")
+	fs.BoolVarP(&o.expired, "expired", "e", false, "with --clear, remove only expired constraints")
 	fs.StringVarP(&o.lifetime, "lifetime", "u", "", "how long a constraint lasts, an ISO 8601 `duration`")
 	fs.StringVarP(&o.operation, "operation", "n", "", "`operation` whose failures to clear")
 	fs.StringVarP(&o.interval, "interval", "I", "", "`interval` of the operation")
@@ -206,9 +206,9 @@ func (o *options) additional(fs *pflag.FlagSet) {
 	fs.StringVar(&o.provider, "provider", "", "provider of an agent")
 	fs.StringVar(&o.agent, "agent", "", "type of an agent")
 	fs.StringArrayVar(&o.option, "option", nil, "`name=value` parameters")
-	fs.StringVarP(&o.timeout, "timeout", "T", "", "how long to wait at most")
-	fs.BoolVarP(&o.force, "force", "f", false, "do it although it is unsafe")
-	fs.BoolVarP(&o.quiet, "quiet", "Q", false, "show less")
+	fs.StringVarP(&o.timeout, "timeout", "T", "", "maximum time to wait")
+	fs.BoolVarP(&o.force, "force", "f", false, "override safety checks")
+	fs.BoolVarP(&o.quiet, "quiet", "Q", false, "print less output")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show what an agent prints")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.StringP("xml-file", "x", "", "")
@@ -248,7 +248,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	return errors.Join(res.Write(io.Stdout), silent(err))
 }
 
-// takeOverrides reads the parameters that stand after the options.
+// takeOverrides parses the name=value arguments that follow the options.
 func (o *options) takeOverrides() error {
 	o.overrides = map[string]string{}
 	for _, arg := range o.args {
@@ -262,7 +262,8 @@ func (o *options) takeOverrides() error {
 	return nil
 }
 
-// silent keeps the code of an error that has been written.
+// silent returns an error with the same exit code but no text, for use when the text has already
+// been written.
 func silent(err error) error {
 	if err == nil {
 		return nil
@@ -308,8 +309,7 @@ func notFound(format, what string) error {
 	return exit.Errorf(exit.NoSuch, "crm_resource: "+format+"\nError performing operation: %s", what, exit.NoSuch)
 }
 
-// find finds a resource by id; the name of a clone's child finds the clone's
-// first instance.
+// find finds a resource by ID. The ID of a clone's child finds the clone's first instance.
 func (k *call) find(id string) *status.Resource {
 	if r := k.c.FindResource(id, status.MatchExact); r != nil {
 		return r
@@ -342,7 +342,7 @@ func (k *call) load() error {
 	return nil
 }
 
-// cibError words an error of the CIB.
+// cibError converts a CIB error into the tool's message and exit code.
 func cibError(err error) error {
 	code := cibsource.Code(err)
 	var refused *cib.Error
@@ -358,12 +358,12 @@ func cibError(err error) error {
 	return &exit.ErrorCode{Code: code, Err: err, Msg: "Error performing operation: " + err.Error()}
 }
 
-// view shows the cluster in the way of the lists of this tool.
+// view returns a status view of the cluster with the given options.
 func (k *call) view(opts statusview.Options) *statusview.View {
 	return &statusview.View{Cluster: k.c, Options: opts}
 }
 
-// write carries out a change.
+// write sends a change to the CIB.
 func (k *call) write(req cib.Request) error {
 	req.Client = "crm_resource"
 	if _, err := k.store.Do(k.ctx, req); err != nil {
@@ -372,7 +372,7 @@ func (k *call) write(req cib.Request) error {
 	return nil
 }
 
-// duration reads an option that is a time.
+// duration parses the value of an option as a duration.
 func duration(name, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil

@@ -27,23 +27,23 @@ const site = `<cib validate-with="pacemaker-3.8" admin_epoch="0" epoch="1" num_u
 <node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"/>
 <node_state id="2" uname="beta" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-// A bench is a CIB file that the tool works on.
-type bench struct {
+// A fixture is a CIB file that the tool works on.
+type fixture struct {
 	t    *testing.T
 	path string
 }
 
-func newBench(t *testing.T) bench {
+func newFixture(t *testing.T) fixture {
 	t.Helper()
-	b := bench{t, filepath.Join(t.TempDir(), "cib.xml")}
+	b := fixture{t, filepath.Join(t.TempDir(), "cib.xml")}
 	if err := os.WriteFile(b.path, []byte(site), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return b
 }
 
-// call runs the tool; args are separated by blanks.
-func (b bench) call(args string) (stdout string, code exit.Code) {
+// call runs the tool with space-separated arguments.
+func (b fixture) call(args string) (stdout string, code exit.Code) {
 	b.t.Helper()
 	var out, complaints bytes.Buffer
 	got := Run(b.t.Context(), &cli.IO{
@@ -53,7 +53,7 @@ func (b bench) call(args string) (stdout string, code exit.Code) {
 	return out.String(), exit.Code(got)
 }
 
-func (b bench) must(args string) string {
+func (b fixture) must(args string) string {
 	b.t.Helper()
 	out, code := b.call(args)
 	if code != exit.OK {
@@ -62,7 +62,7 @@ func (b bench) must(args string) string {
 	return out
 }
 
-func (b bench) root() *etree.Element {
+func (b fixture) root() *etree.Element {
 	b.t.Helper()
 	text, err := os.ReadFile(b.path)
 	if err != nil {
@@ -76,7 +76,7 @@ func (b bench) root() *etree.Element {
 }
 
 // value returns the value of a name in the resource's own sets, and the id of its set.
-func (b bench) value(rsc, name string) (value, set string) {
+func (b fixture) value(rsc, name string) (value, set string) {
 	for _, tag := range []string{"primitive", "clone"} {
 		for s := range document.Children(document.ByID(b.root(), tag, rsc), "meta_attributes") {
 			if nv := document.ChildWith(s, "nvpair", "name", name); nv != nil {
@@ -87,8 +87,8 @@ func (b bench) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestValueOfAClonesChildIsChanged(t *testing.T) {
-	b := newBench(t)
+func TestChangingACloneUpdatesItsChildsValue(t *testing.T) {
+	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
 	if v, _ := b.value("web", "is-managed"); v != "true" {
@@ -96,16 +96,16 @@ func TestValueOfAClonesChildIsChanged(t *testing.T) {
 	}
 }
 
-func TestRecursiveChangesWhatDependsOnAResource(t *testing.T) {
-	b := newBench(t)
+func TestRecursiveAlsoChangesDependentResources(t *testing.T) {
+	b := newFixture(t)
 	b.must("-r web-clone --meta -p target-role -v Stopped --recursive")
 	if v, _ := b.value("db", "target-role"); v != "Stopped" {
 		t.Errorf("the colocated resource has target-role=%q", v)
 	}
 }
 
-func TestNewValueAlwaysHolds(t *testing.T) {
-	b := newBench(t)
+func TestNewValueIsNotPutIntoASetWithARule(t *testing.T) {
+	b := newFixture(t)
 	b.must("-r night --meta -p priority -v 5")
 	if v, set := b.value("night", "priority"); v != "5" || set == "at-night" {
 		t.Errorf("priority=%s in set %s, which has a rule", v, set)
@@ -113,7 +113,7 @@ func TestNewValueAlwaysHolds(t *testing.T) {
 }
 
 func TestAttributeOfAnElementIsDeleted(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.must("-r db -d description --element")
 	if v, has := document.Lookup(document.ByID(b.root(), "primitive", "db"), "description"); has {
 		t.Errorf("description=%q is still there", v)
@@ -121,7 +121,7 @@ func TestAttributeOfAnElementIsDeleted(t *testing.T) {
 }
 
 func TestSecondMoveReplacesTheFirst(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.must("-r db -M -N alpha")
 	b.must("-r db -M -N beta --lifetime=PT1H")
 	loc := document.ByID(b.root(), "rsc_location", "cli-prefer-db")
@@ -131,7 +131,7 @@ func TestSecondMoveReplacesTheFirst(t *testing.T) {
 }
 
 func TestOneInstanceCannotBeMoved(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	if _, code := b.call("-r web:0 -M -N alpha"); code != exit.InvalidParam {
 		t.Errorf("exit code %d", code)
 	}
@@ -140,7 +140,7 @@ func TestOneInstanceCannotBeMoved(t *testing.T) {
 	}
 }
 
-func TestXMLStandsAlone(t *testing.T) {
+func TestXMLOutputContainsNoPlainText(t *testing.T) {
 	for args, want := range map[string]string{
 		"-r db -a":                  "constraints",
 		"-r db -A":                  "constraints",
@@ -156,7 +156,7 @@ func TestXMLStandsAlone(t *testing.T) {
 		"-r db --meta -p a -v b":    "resource-settings",
 		"-r web -N beta -M -u PT1H": "",
 	} {
-		out := newBench(t).must(args + " --output-as=xml")
+		out := newFixture(t).must(args + " --output-as=xml")
 		root, err := document.Parse([]byte(out))
 		if err != nil {
 			t.Errorf("%s: %v in %s", args, err, out)
@@ -168,8 +168,8 @@ func TestXMLStandsAlone(t *testing.T) {
 	}
 }
 
-func TestTheChildOfAUniqueCloneGoesByItsNameInTheConfiguration(t *testing.T) {
-	b := newBench(t)
+func TestChildOfUniqueCloneIsFoundByItsConfiguredID(t *testing.T) {
+	b := newFixture(t)
 	b.must("-r web-clone --meta -p globally-unique -v true")
 	b.must("-r web -p port -v 80")
 	if got := b.must("-r web -g port"); got != "80\n" {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// why tells which resources run, and of those that do not, what keeps them.
+// why shows which resources are running, and why the others are not.
 func (k *call) why() error {
 	if k.o.as == "xml" {
 		k.body = []*etree.Element{k.whyXML()}
@@ -42,8 +42,8 @@ func (k *call) why() error {
 	return nil
 }
 
-// whyXML is the answer for programs: where resources run, and which settings keep them
-// from it.
+// whyXML returns the XML form of --why: where resources run, and which settings prevent them from
+// running.
 func (k *call) whyXML() *etree.Element {
 	reason := document.New("reason")
 	resource := func(list *etree.Element, r *status.Resource) {
@@ -78,7 +78,8 @@ func (k *call) whyXML() *etree.Element {
 	return reason
 }
 
-// checks has the settings that keep a resource from running, or from being promoted.
+// checks returns an element that lists the settings that prevent a resource from running or being
+// promoted.
 func (k *call) checks(r *status.Resource) *etree.Element {
 	e := document.New("check", "id", r.Top(false).ID)
 	switch role := status.ParseRole(r.Meta["target-role"]); {
@@ -99,7 +100,7 @@ func (k *call) checks(r *status.Resource) *etree.Element {
 	return e
 }
 
-// unhealthy reports whether the health of a node, or of all, forbids resources there.
+// unhealthy reports whether node health bans resources from n or, if n is nil, from all nodes.
 func (k *call) unhealthy(n *status.Node) bool {
 	if n != nil {
 		return k.c.HealthScore(n, 0) <= -status.Infinity
@@ -107,7 +108,7 @@ func (k *call) unhealthy(n *status.Node) bool {
 	return len(k.c.Nodes) > 0 && !slices.ContainsFunc(k.c.Nodes, func(n *status.Node) bool { return !k.unhealthy(n) })
 }
 
-// say prints a line, with names of the configuration in it.
+// say prints a line, escaping any control characters in names from the configuration.
 func (k *call) say(format string, args ...any) {
 	k.io.Printf("%s\n", quote.Line(fmt.Sprintf(format, args...)))
 }
@@ -134,8 +135,7 @@ func (k *call) whyNot(r *status.Resource) {
 	}
 }
 
-// reasons says what keeps a resource from running anywhere, as far as the CIB
-// tells it.
+// reasons returns the reasons why a resource cannot run anywhere, as far as the CIB shows them.
 func (k *call) reasons(r *status.Resource) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
@@ -175,7 +175,7 @@ func (k *call) unclean() string {
 	return ""
 }
 
-// nodeReasons says what keeps a resource off a node.
+// nodeReasons returns the reasons why a resource cannot run on a node.
 func (k *call) nodeReasons(r *status.Resource, n *status.Node) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }

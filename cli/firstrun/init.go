@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	short       = "make a cluster of this machine and others, start it and show it"
+	short       = "create a cluster of this machine and others, start it and show its status"
 	defaultName = "hacluster"
 )
 
-// A Finder returns the tool of a name.
+// A Finder returns the tool with the given name.
 type Finder func(name string) (cli.Tool, bool)
 
 type options struct {
@@ -38,9 +38,10 @@ func Tools(find Finder) []cli.Tool {
 		}}
 		fs := cmd.Flags()
 		fs.StringVarP(&o.name, "name", "n", "", "`name` of the cluster")
-		fs.StringArrayVarP(&o.nodes, "node", "N", nil, "another `host`, which root reaches by ssh")
-		fs.StringArrayVarP(&o.interfaces, "interface", "i", nil, "`interface` or address of a link; by default that of the default route")
-		fs.BoolVarP(&o.yes, "yes", "y", false, "ask nothing")
+		fs.StringArrayVarP(&o.nodes, "node", "N", nil, "another `host` to include; root must be able to reach it by ssh")
+		fs.StringArrayVarP(&o.interfaces, "interface", "i", nil, "`interface` or address of a link (default: the "+
+			"interface of the default route)")
+		fs.BoolVarP(&o.yes, "yes", "y", false, "do not ask any questions")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
 }
@@ -73,7 +74,7 @@ func (o *options) run(ctx context.Context, io *cli.IO, find Finder) error {
 	return nil
 }
 
-// askRest asks for what the command line has left open.
+// askRest asks for the settings that the command line does not give.
 func (o *options) askRest(ctx context.Context, io *cli.IO) error {
 	if o.name == "" {
 		name, err := ask(ctx, io, "Name of the cluster ["+defaultName+"]: ")
@@ -94,5 +95,5 @@ func ask(ctx context.Context, io *cli.IO, question string) (string, error) {
 	if line, ok := io.Ask(ctx, question); ok {
 		return line, nil
 	}
-	return "", exit.Errorf(exit.Usage, "\nquorate init: no answer, nothing was changed; --yes asks nothing")
+	return "", exit.Errorf(exit.Usage, "\nquorate init: no answer, nothing was changed; use --yes to skip the questions")
 }

@@ -15,14 +15,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// schemaDir is where Pacemaker's packages put the schemas of its tools' answers. Clients
-// such as pcs hold each answer against them, and take none with an attribute that is not
-// there.
+// schemaDir is where Pacemaker's packages install the schemas for the tools' XML output. Clients
+// such as pcs validate each result against them and reject unknown attributes.
 const schemaDir = "/usr/share/pacemaker/api"
 
-// younger lists the attributes of answers that came after version 2.25 of the interface,
-// that of Pacemaker 2.1.5, with the minor version that had them first.
-var younger = map[string]map[string]int{
+// addedIn lists the attributes that are newer than API version 2.25 (Pacemaker 2.1.5), by element,
+// with the minor version that introduced each.
+var addedIn = map[string]map[string]int{
 	"resource":         {"maintenance": 28, "description": 29, "removed": 41},
 	"group":            {"maintenance": 28, "description": 29},
 	"clone":            {"maintenance": 28, "description": 29},
@@ -31,10 +30,10 @@ var younger = map[string]map[string]int{
 	"cluster_options":  {"fencing-enabled": 42, "fencing-timeout-ms": 42},
 }
 
-// newest returns the newest minor version of the schemas in a folder. Where there are
-// none, nothing is checked and every version will do.
+// newest returns the highest minor version of the schemas in a directory. If there are no schemas,
+// clients cannot validate, so it returns a version that allows every attribute.
 func newest(dir string) int {
-	files, _ := filepath.Glob(filepath.Join(dir, "*.rng")) // the pattern is good
+	files, _ := filepath.Glob(filepath.Join(dir, "*.rng")) // the pattern is valid
 	schemaName := regexp.MustCompile(`-2\.(\d+)\.rng$`)
 	version := 0
 	for _, f := range files {
@@ -51,11 +50,11 @@ func newest(dir string) int {
 
 var installed = sync.OnceValue(func() int { return newest(schemaDir) })
 
-// Fit takes from an answer what the schemas on this machine do not know.
+// Fit removes the attributes that the schemas installed on this machine do not allow.
 func Fit(root *etree.Element) { fit(root, installed()) }
 
 func fit(e *etree.Element, version int) {
-	for name, since := range younger[e.Tag] { // any order: each name on its own
+	for name, since := range addedIn[e.Tag] { // any order: the attributes are independent
 		if since > version {
 			document.Unset(e, name)
 		}

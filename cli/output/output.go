@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// APIVersion is the version of the XML that Pacemaker 2.1.5 gives.
+// APIVersion is the version of the XML output of Pacemaker 2.1.5.
 const APIVersion = "2.25"
 
-// A Format is the kind of output that a tool was asked for.
+// A Format is an output format, as selected by --output-as.
 type Format string
 
 // The formats.
@@ -29,7 +29,7 @@ const (
 	None Format = "none"
 )
 
-// ParseFormat reads the value of --output-as; allowed lists what the tool knows.
+// ParseFormat parses the value of --output-as. The tool supports the formats in allowed.
 func ParseFormat(s string, allowed ...Format) (Format, error) {
 	if s == "" {
 		return Text, nil
@@ -42,17 +42,17 @@ func ParseFormat(s string, allowed ...Format) (Format, error) {
 	return "", fmt.Errorf("Invalid output format: %s", s) //nolint:staticcheck // shown as it is
 }
 
-// A Result is one answer.
+// A Result is the XML output of one run of a tool.
 type Result struct {
 	// Request is the command line: name and arguments.
 	Request []string
-	// Body are the tool's own elements.
+	// Body holds the tool's own elements.
 	Body []*etree.Element
 	Code exit.Code
-	// Message is the status message; the code's own text where it is empty.
+	// Message is the status message. It defaults to the text of Code.
 	Message string
 	Errors  []string
-	// API is the version of the XML where it is not APIVersion.
+	// API overrides APIVersion if it is not empty.
 	API string
 }
 
@@ -80,7 +80,7 @@ func (r Result) Element() *etree.Element {
 	return root
 }
 
-// quoted joins a command line as a shell would read it.
+// quoted joins arguments into a command line, quoting them for a shell if necessary.
 func quoted(args []string) string {
 	out := make([]string, 0, len(args))
 	for _, a := range args {

@@ -36,7 +36,7 @@ func TestFailureStillGivesTheEnvelope(t *testing.T) {
 	}
 }
 
-func TestBodyStandsBeforeTheStatus(t *testing.T) {
+func TestBodyPrecedesTheStatus(t *testing.T) {
 	var buf bytes.Buffer
 	if err := (Result{Request: []string{"x"}, Body: []*etree.Element{document.New("dc", "node_name", "n1")}}).Write(&buf); err != nil {
 		t.Fatal(err)

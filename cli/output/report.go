@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A Report is what a tool answers, in the format that the command line asks
-// for: lines of text, or elements in the envelope. The tool gives it both, and
-// the format decides which of them are seen.
+// A Report collects a tool's output in the format that the command line selects: lines of text, or
+// elements in the XML envelope. The tool supplies both, and the Report writes only the selected
+// one.
 type Report struct {
 	tool    string
 	args    []string
@@ -32,23 +32,23 @@ type Report struct {
 	verbose int
 }
 
-// NewReport returns the report of a tool that was called with these arguments.
+// NewReport returns a Report for a tool that was called with the given arguments.
 func NewReport(tool string, args []string) *Report { return &Report{tool: tool, args: args} }
 
-// Flags declares the options that decide on the format.
+// Flags declares the options that control the output.
 func (r *Report) Flags(fs *pflag.FlagSet) {
 	fs.StringVar(&r.as, "output-as", "text", "Output `format`: text, xml, none")
 	fs.StringVar(&r.to, "output-to", "", "Write the output to this `file` instead of standard output (-)")
-	fs.CountVarP(&r.verbose, "verbose", "V", "Show more")
+	fs.CountVarP(&r.verbose, "verbose", "V", "Show more detail")
 }
 
-// Verbose reports whether the command line asks for more than usual.
+// Verbose reports whether --verbose was given.
 func (r *Report) Verbose() bool { return r.verbose > 0 }
 
-// XML reports whether the answer is the envelope.
+// XML reports whether the output format is XML.
 func (r *Report) XML() bool { return r.format == XML }
 
-// Printf shows text where the format is text.
+// Printf prints text if the output format is text.
 func (r *Report) Printf(format string, args ...any) {
 	if r.format == Text {
 		fmt.Fprintf(r.stdout, format, args...)
@@ -62,7 +62,7 @@ func (r *Report) Add(e ...*etree.Element) {
 	}
 }
 
-// Complain tells what went wrong: in the envelope, or on standard error.
+// Complain reports a problem, in the XML envelope or on standard error.
 func (r *Report) Complain(format string, args ...any) {
 	switch r.format {
 	case XML:
@@ -72,14 +72,14 @@ func (r *Report) Complain(format string, args ...any) {
 	}
 }
 
-// Log writes a line of the log, which the classic tools have on standard error in
-// each format: the reason behind a complaint, for one.
+// Log writes a log line, such as the cause of an error. As in Pacemaker's tools, it goes to
+// standard error in every output format.
 func (r *Report) Log(level, format string, args ...any) {
 	fmt.Fprintf(r.stderr, "%s \t%s: %s\n", r.tool, level, fmt.Sprintf(format, args...))
 }
 
-// Run lets work answer and ends the report with the code of its error. The
-// error's text, if it has one, is the last complaint, after the tool's name.
+// Run calls work and then completes the report with the exit code of its error. If the error has a
+// text, that is reported last, prefixed with the tool's name.
 func (r *Report) Run(sys *cli.IO, work func() error) error {
 	var err error
 	if r.format, err = ParseFormat(r.as, Text, XML, None); err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// report runs one that says the same in each format, and fails.
+// report runs a tool that reports the same content in each format and then fails.
 func report(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	r := NewReport("tool", args)
@@ -36,7 +36,7 @@ func report(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	return out.String(), complaints.String(), err
 }
 
-func TestReportSaysItInTheFormatAskedFor(t *testing.T) {
+func TestReportUsesTheRequestedFormat(t *testing.T) {
 	const envelope = `<pacemaker-result api-version="2.25" request="tool --output-as=xml">
   <seen/>
   <status code="105" message="No such object">

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// ToFile gives a command that has its function the option --output-to.
+// ToFile adds the --output-to option to a command. The command's RunE must already be set.
 func ToFile(cmd *cobra.Command, sys *cli.IO) {
 	to := cmd.Flags().String("output-to", "", "Write the output to this `file` instead of standard output (-)")
 	run := cmd.RunE

@@ -22,14 +22,14 @@ import (
 
 // A State is a cluster as its CIB shows it.
 type State struct {
-	Text        string // the document
+	Text        string // the CIB as XML
 	Maintenance bool
 
 	root   *etree.Element
 	result *sched.Result // as if maintenance mode were off
 }
 
-// Read validates a CIB and asks the policy engine about it.
+// Read validates a CIB and runs the scheduler on it.
 func Read(text string, now time.Time) (*State, error) {
 	root, lines, err := document.ParseLines([]byte(text))
 	if err != nil {
@@ -53,10 +53,10 @@ func Read(text string, now time.Time) (*State, error) {
 	return s, err
 }
 
-// Schema names the schema of the document.
+// Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent returns those of the nodes that have not joined.
+// Absent returns the given nodes that have not joined the cluster.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
@@ -64,8 +64,8 @@ func (s *State) Absent(nodes []string) []string {
 	})
 }
 
-// Actions lists what the cluster would do without maintenance mode. Fence devices are left
-// out: they live in the stack's memory, and start again with it.
+// Actions lists what the cluster would do without maintenance mode. It omits fence devices, which
+// exist only in the stack's memory and always restart with it.
 func (s *State) Actions() []string {
 	devices := map[string]bool{}
 	for _, r := range s.primitives() {
@@ -76,7 +76,8 @@ func (s *State) Actions() []string {
 	}))
 }
 
-// Agents returns each agent, as in ocf:heartbeat:IPaddr2, with the nodes where it runs something.
+// Agents maps each agent, such as ocf:heartbeat:IPaddr2, to the nodes on which it has active
+// resources.
 func (s *State) Agents() map[string][]string {
 	agents := map[string][]string{}
 	for _, r := range s.primitives() {
@@ -104,7 +105,8 @@ func (s *State) Obstacles() []string {
 	}
 	for t := range document.All(s.root, "ticket_state") {
 		if document.Get(t, "granted") == "true" && document.Get(t, "expires") != "" {
-			out = append(out, "ticket "+document.ID(t)+" may expire while nobody would stop its resources: move it to another site first")
+			out = append(out, "ticket "+document.ID(t)+" may expire while no stack is running to stop its "+
+				"resources: move it to another site first")
 		}
 	}
 	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
@@ -116,7 +118,7 @@ func (s *State) Obstacles() []string {
 	return slices.Compact(out)
 }
 
-// Remarks lists the settings that Quorate does not follow.
+// Remarks lists the settings that Quorate does not honor.
 func (s *State) Remarks() []string {
 	var out []string
 	for _, p := range options.Problems(s.root, s.result.Cluster.Now) {
@@ -125,9 +127,9 @@ func (s *State) Remarks() []string {
 	return out
 }
 
-// Restore returns the commands that give the cluster what an earlier status had and no
-// probe finds: tickets, promotion scores, fail counts and other transient attributes.
-// What has been set since is newer, and stays.
+// Restore returns the commands that restore the parts of an earlier status that probes cannot
+// rediscover: tickets, promotion scores, fail counts and other transient attributes. Values that
+// have been set since then are kept.
 func (s *State) Restore(earlier *State) [][]string {
 	var commands [][]string
 	now, then := s.transient(), earlier.transient()
@@ -145,7 +147,7 @@ func (s *State) Restore(earlier *State) [][]string {
 	return commands
 }
 
-// stackAttributes are about a run of the stack, not about its node.
+// stackAttributes describe one run of the stack rather than the node, so they are not restored.
 var stackAttributes = []string{"#feature-set", "shutdown", "terminate", "probe_complete"}
 
 // transient returns the transient attributes by node and name.
