@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-func (t *trial) device(ctx context.Context, class *fence.Class) error {
+func (t *testRun) device(ctx context.Context, class *fence.Class) error {
 	if _, err := fence.ParseOptions(t.params); err != nil {
 		return exit.Errorf(exit.Usage, "%v", err)
 	}
 	if self, _ := os.Hostname(); t.powerCycle && strings.EqualFold(strings.Split(self, ".")[0], strings.Split(t.node, ".")[0]) {
 		return exit.Errorf(exit.Unsafe, "%s is this machine, and nothing would turn it on again: test from another", t.node)
 	}
-	t.patience = time.Minute
+	t.defaultTimeout = time.Minute
 	t.call = func(ctx context.Context, s step, limit time.Duration) agents.Result {
 		call := fence.Call{Device: t.name, Agent: t.agent.Type, Params: t.params, Action: s.action, Timeout: limit}
 		if s.action != "monitor" && s.action != "list" {
@@ -29,13 +29,13 @@ func (t *trial) device(ctx context.Context, class *fence.Class) error {
 		}
 		return class.Call(ctx, call)
 	}
-	monitor := step{action: "monitor"} // which is also all that the start of a device does
+	monitor := step{action: "monitor"} // starting a fence device only runs a monitor too
 	if !t.steps(ctx, monitor) {
 		return nil
 	}
 	t.ifOffered(ctx, step{action: "list"})
-	// Some devices have one session only, and keep that of a killed agent.
-	if t.cutShort(ctx, monitor, func() {}) {
+	// Some devices allow only one session, and keep the session of a killed agent open.
+	if t.forceTimeout(ctx, monitor, func() {}) {
 		t.steps(ctx, step{action: "monitor", when: "after the timeout"})
 	}
 	switch {
@@ -50,12 +50,12 @@ func (t *trial) device(ctx context.Context, class *fence.Class) error {
 	return nil
 }
 
-func (t *trial) cycle(ctx context.Context) {
+func (t *testRun) cycle(ctx context.Context) {
 	if t.steps(ctx, step{action: "off"}) && t.ifOffered(ctx, step{"status", "after off", powerOff}) {
 		t.steps(ctx, step{action: "off", when: "when off"})
 	}
 	if !t.steps(context.WithoutCancel(ctx), step{action: "on"}) || !t.ifOffered(ctx, step{action: "status", when: "after on"}) ||
 		!t.ifOffered(ctx, step{action: "reboot"}) || !t.ifOffered(ctx, step{action: "status", when: "at the end"}) {
-		t.io.Errorf("%s may be off: look, and turn it on by hand\n", t.node)
+		t.io.Errorf("%s may be off: check, and turn it on by hand\n", t.node)
 	}
 }

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package agenttest is the tool quorate agent test. It takes an agent through its actions
-// on this machine, by the code that lrmd runs it with, and compares each answer with what a
-// cluster relies on. It needs no cluster, and stops what it has started.
+// Package agenttest implements quorate agent test. It runs an agent's actions on this machine,
+// using the same code as lrmd, and checks each result against what a cluster expects. It needs no
+// cluster, and stops whatever it started.
 package agenttest

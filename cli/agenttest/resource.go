@@ -27,14 +27,15 @@ var (
 	stop  = step{action: "stop"}
 )
 
-func (t *trial) resource(ctx context.Context) error {
-	t.call, t.patience = t.callResource, status.DefaultTimeoutMS*time.Millisecond
-	if id := t.twin(ctx); id != "" {
+func (t *testRun) resource(ctx context.Context) error {
+	t.call, t.defaultTimeout = t.callResource, status.DefaultTimeoutMS*time.Millisecond
+	if id := t.findDuplicate(ctx); id != "" {
 		return exit.Errorf(exit.Unsafe, "the cluster runs this as %s, and it would run twice: crm resource stop %[1]s, or test with other parameters", id)
 	}
 	found := t.do(ctx, probe)
 	if start.passed(found) || (step{want: agents.RunningPromoted}).passed(found) {
-		return exit.Errorf(exit.Unsafe, "%s says that it runs already, and the test would stop it: stop it first, or mend its monitor", t.spec)
+		return exit.Errorf(exit.Unsafe, "%s says that it runs already, and the test would stop it: stop it first, "+
+			"or fix its monitor", t.spec)
 	}
 	if !t.judge(probe, found) || t.agent.Class == "ocf" && !t.validate(ctx) {
 		return nil
@@ -44,14 +45,15 @@ func (t *trial) resource(ctx context.Context) error {
 	if started {
 		t.running(ctx)
 	}
-	if t.shutDown(ctx, stop) && started && t.cutShort(ctx, start, func() { t.do(context.WithoutCancel(ctx), stop) }) {
+	if t.shutDown(ctx, stop) && started && t.forceTimeout(ctx, start, func() { t.do(context.WithoutCancel(ctx), stop) }) {
 		t.shutDown(ctx, step{action: "stop", when: "after the timeout"})
 	}
 	return nil
 }
 
-// validate does not go by the metadata: many agents list the action and lack it, or the reverse.
-func (t *trial) validate(ctx context.Context) bool {
+// validate runs validate-all regardless of the metadata, because many agents advertise the action
+// without implementing it, or the reverse.
+func (t *testRun) validate(ctx context.Context) bool {
 	s := step{action: "validate-all"}
 	r := t.do(ctx, s)
 	if r.Exit == agents.Unimplemented {
@@ -61,16 +63,16 @@ func (t *trial) validate(ctx context.Context) bool {
 	return t.judge(s, r)
 }
 
-// shutDown stops the resource, after an interrupt too.
-func (t *trial) shutDown(ctx context.Context, s step) bool {
+// shutDown stops the resource, even after an interrupt.
+func (t *testRun) shutDown(ctx context.Context, s step) bool {
 	ok := t.steps(context.WithoutCancel(ctx), s, probe)
 	if !ok {
-		t.io.Errorf("%s may still be running: look, and stop it by hand\n", t.spec)
+		t.io.Errorf("%s may still be running: check, and stop it by hand\n", t.spec)
 	}
 	return ok
 }
 
-func (t *trial) running(ctx context.Context) {
+func (t *testRun) running(ctx context.Context) {
 	t.steps(ctx, step{action: "start", when: "when started"})
 	if t.agent.Class != "ocf" {
 		return
@@ -86,7 +88,7 @@ func (t *trial) running(ctx context.Context) {
 	}
 }
 
-func (t *trial) callResource(ctx context.Context, s step, limit time.Duration) agents.Result {
+func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration) agents.Result {
 	req := agents.Request{Provider: t.agent.Provider, Type: t.agent.Type, Instance: t.name, Action: s.action, Timeout: limit}
 	if s.action == "monitor" && s != probe {
 		req.Interval = monitorInterval
@@ -108,12 +110,13 @@ func (t *trial) callResource(ctx context.Context, s step, limit time.Duration) a
 	return t.class.Run(ctx, req)
 }
 
-// twin returns a resource that the cluster runs on any node with this agent, and with the
-// test's name, the same parameters, or the same value for one that must be unique.
-func (t *trial) twin(ctx context.Context) string {
+// findDuplicate returns the ID of a running cluster resource that the test could interfere with, or
+// "". Such a resource has the same agent, and also the test's name, the same parameters, or the
+// same value for a unique parameter.
+func (t *testRun) findDuplicate(ctx context.Context) string {
 	root, err := cibsource.Load(ctx, t.io)
 	if err != nil {
-		return "" // this machine is in no cluster now
+		return "" // no cluster is running on this machine
 	}
 	c, err := status.Unpack(root, status.Settings{Now: time.Now()})
 	if err != nil {
@@ -129,9 +132,10 @@ func (t *trial) twin(ctx context.Context) string {
 	return ""
 }
 
-func (t *trial) overlaps(params map[string]string) bool {
+func (t *testRun) overlaps(params map[string]string) bool {
 	return maps.Equal(params, t.params) || slices.ContainsFunc(t.meta.Parameters, func(p metadata.Parameter) bool {
-		// Filesystem does not call its device unique, and two mounts destroy it.
+		// The Filesystem agent does not mark device as unique, but mounting a device twice corrupts
+		// it.
 		return (p.Unique || p.Name == "device") && params[p.Name] != "" && params[p.Name] == t.params[p.Name]
 	})
 }

@@ -34,7 +34,7 @@ type settings struct {
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "agent", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
-		t := &trial{io: io, took: map[step]time.Duration{}}
+		t := &testRun{io: io, took: map[step]time.Duration{}}
 		cmd := &cobra.Command{Use: "agent test AGENT [NAME=VALUE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, words []string) error {
 			if err := t.parse(words); err != nil {
 				return err
@@ -42,17 +42,18 @@ func Tools() []cli.Tool {
 			return t.run(ctx)
 		}}
 		fs := cmd.Flags()
-		fs.StringVarP(&t.name, "name", "n", "agent-test", "`name` of the resource that the agent sees")
-		fs.DurationVarP(&t.timeout, "timeout", "t", 0, "`time` for each action, instead of what the agent advises")
+		fs.StringVarP(&t.name, "name", "n", "agent-test", "resource `name` to pass to the agent")
+		fs.DurationVarP(&t.timeout, "timeout", "t", 0, "`time` limit for each action, instead of the one that the "+
+			"agent advises")
 		fs.BoolVarP(&t.promotable, "promotable", "p", false, "test it as an instance of a promotable clone")
-		fs.StringVarP(&t.node, "node", "N", "", "`node` whose power a fence agent is asked about")
+		fs.StringVarP(&t.node, "node", "N", "", "`node` whose power status a fence agent should query")
 		fs.BoolVar(&t.powerCycle, "power-cycle", false, "really turn that node off and on, and reboot it")
-		fs.BoolVarP(&t.verbose, "verbose", "V", false, "show what the agent prints even where it passes")
+		fs.BoolVarP(&t.verbose, "verbose", "V", false, "show the agent's output even for checks that pass")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
 }
 
-func (t *trial) parse(words []string) error {
+func (t *testRun) parse(words []string) error {
 	if len(words) < 2 || words[0] != "test" {
 		return exit.Errorf(exit.Usage, "usage: quorate agent test AGENT [NAME=VALUE…]")
 	}
@@ -65,13 +66,14 @@ func (t *trial) parse(words []string) error {
 	for _, pair := range words[2:] {
 		name, value, ok := strings.Cut(pair, "=")
 		if !ok || name == "" {
-			return exit.Errorf(exit.Usage, "%q is no parameter: expected NAME=VALUE", pair)
+			return exit.Errorf(exit.Usage, "%q is not a parameter: expected NAME=VALUE", pair)
 		}
 		t.params[name] = value
 	}
 	switch {
 	case t.agent.Type == "":
-		return exit.Errorf(exit.Usage, "%q is no agent: expected one like ocf:heartbeat:nginx, systemd:nginx or stonith:fence_ipmilan", t.spec)
+		return exit.Errorf(exit.Usage, "%q is not an agent: expected one like ocf:heartbeat:nginx, systemd:nginx "+
+			"or stonith:fence_ipmilan", t.spec)
 	case t.timeout < 0:
 		return exit.Errorf(exit.Usage, "--timeout is negative")
 	case t.powerCycle && t.node == "":
@@ -84,7 +86,7 @@ func (t *trial) parse(words []string) error {
 	return nil
 }
 
-func (t *trial) run(ctx context.Context) error {
+func (t *testRun) run(ctx context.Context) error {
 	table := classes.Local(t.io.Paths)
 	var err error
 	if t.meta, err = describe(ctx, table, t.agent); err != nil {
@@ -124,8 +126,9 @@ func describe(ctx context.Context, table *classes.Table, a lrmd.Agent) (metadata
 	return metadata.Parse([]byte(text))
 }
 
-// checkParameters refuses a mistyped name: the agent would act on its default instead.
-func (t *trial) checkParameters() error {
+// checkParameters rejects unknown parameter names. With a misspelled name, the agent would silently
+// use its default.
+func (t *testRun) checkParameters() error {
 	known := []string{"OCF_CHECK_LEVEL", "trace_ra"}
 	for _, p := range t.meta.Parameters {
 		known = append(known, p.Name)

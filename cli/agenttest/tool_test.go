@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// double is a resource agent and a fence agent. The file $s says that the resource runs, or
-// that the node is off. A row's fault comes before the right behaviour.
+// double is a fake that acts as both a resource agent and a fence agent. The file $s exists while
+// the resource is running or the node is off. Each test case injects its bug ahead of the correct
+// behavior.
 const double = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in
@@ -37,7 +38,7 @@ const cib = `<cib><configuration><nodes><node id="2" uname="n2"/></nodes><resour
 <lrm_rsc_op id="web_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:00000000-0000-0000-0000-000000000000"/>
 </lrm_resource></lrm_resources></lrm></node_state></status></cib>`
 
-func TestFaultsOfAgentsAreFound(t *testing.T) {
+func TestBugsInAgentsAreDetected(t *testing.T) {
 	self, _ := os.Hostname()
 	const cycle = "stonith:fence_a --power-cycle -N "
 	for _, row := range []struct {

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// A trial is one run of the tool.
-type trial struct {
+// A testRun holds the state of one run of the tool.
+type testRun struct {
 	settings
 
 	io     *cli.IO
@@ -28,16 +28,17 @@ type trial struct {
 	params map[string]string
 	meta   metadata.Agent
 	class  classes.Class
-	// call runs a step for at most a time.
+	// call runs a step with a timeout.
 	call func(context.Context, step, time.Duration) agents.Result
-	// patience is the time of an action for which the agent advises none.
-	patience time.Duration
+	// defaultTimeout applies to actions for which the agent advises no timeout.
+	defaultTimeout time.Duration
 
 	checks, failed int
 	took           map[step]time.Duration
 }
 
-// A step is an action, the situation that it meets, and the answer that a cluster relies on.
+// A step is an action, a description of the state in which it runs, and the exit code that a
+// cluster expects.
 type step struct {
 	action, when string
 	want         agents.ExitCode
@@ -50,8 +51,8 @@ func (s step) passed(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == s.want || degraded)
 }
 
-// steps runs steps until one fails, and reports whether none did.
-func (t *trial) steps(ctx context.Context, list ...step) bool {
+// steps runs steps until one fails, and reports whether all passed.
+func (t *testRun) steps(ctx context.Context, list ...step) bool {
 	for _, s := range list {
 		if ctx.Err() != nil || !t.judge(s, t.do(ctx, s)) {
 			return false
@@ -60,8 +61,9 @@ func (t *trial) steps(ctx context.Context, list ...step) bool {
 	return true
 }
 
-// ifOffered runs a step of an action that agents need not have.
-func (t *trial) ifOffered(ctx context.Context, s step, then ...step) bool {
+// ifOffered runs a step for an optional action, followed by the steps in then. It skips them all if
+// the agent does not advertise the action.
+func (t *testRun) ifOffered(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
 		t.line("skip", s.String(), "the agent does not offer it")
 		return true
@@ -69,7 +71,7 @@ func (t *trial) ifOffered(ctx context.Context, s step, then ...step) bool {
 	return t.steps(ctx, s) && t.steps(ctx, then...)
 }
 
-func (t *trial) do(ctx context.Context, s step) agents.Result {
+func (t *testRun) do(ctx context.Context, s step) agents.Result {
 	var advised time.Duration
 	for _, a := range t.meta.Actions {
 		if a.Name == s.action {
@@ -77,12 +79,12 @@ func (t *trial) do(ctx context.Context, s step) agents.Result {
 		}
 	}
 	began := time.Now()
-	r := t.call(ctx, s, cmp.Or(t.timeout, advised, t.patience))
+	r := t.call(ctx, s, cmp.Or(t.timeout, advised, t.defaultTimeout))
 	t.took[s] = time.Since(began)
 	return r
 }
 
-func (t *trial) judge(s step, r agents.Result) bool {
+func (t *testRun) judge(s step, r agents.Result) bool {
 	ok, text := s.passed(r), agents.Readable(t.took[s])
 	if r.Status != agents.StatusDone {
 		text = r.Status.String() + ": " + r.Reason
@@ -98,17 +100,17 @@ func (t *trial) judge(s step, r agents.Result) bool {
 	return ok
 }
 
-// powerOff is a fence agent's status for a node that is off.
+// powerOff is the exit code of a fence agent's status action for a node that is off.
 const powerOff = agents.InvalidParam
 
-func (t *trial) words(code agents.ExitCode) string {
+func (t *testRun) words(code agents.ExitCode) string {
 	if t.agent.Class == "stonith" && code == powerOff {
 		return "2 (off)"
 	}
 	return fmt.Sprintf("%d (%s)", code, code.Word())
 }
 
-func (t *trial) verdict(ok bool, what, text string) {
+func (t *testRun) verdict(ok bool, what, text string) {
 	t.checks++
 	if ok {
 		t.line("ok", what, text)
@@ -118,11 +120,11 @@ func (t *trial) verdict(ok bool, what, text string) {
 	t.line("FAIL", what, text)
 }
 
-func (t *trial) line(word, what, text string) { t.io.Printf("%-4s  %-26s  %s\n", word, what, text) }
+func (t *testRun) line(word, what, text string) { t.io.Printf("%-4s  %-26s  %s\n", word, what, text) }
 
-// cutShort lets a step that has run before time out halfway, and reports whether it did.
-// Where the step is quicker this time, undo prepares another try.
-func (t *trial) cutShort(ctx context.Context, s step, undo func()) bool {
+// forceTimeout reruns a step with half the time that it took before, and reports whether it timed
+// out. If the step finishes in time, forceTimeout calls undo and tries again with a shorter limit.
+func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	what := s.action + " that times out"
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {
 		switch r := t.call(ctx, s, limit); {

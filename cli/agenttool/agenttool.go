@@ -11,16 +11,15 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// Tools lists the entries.
+// Tools lists the tools of this package.
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "ocf", Short: "run one of the agents that Quorate ships", Dir: cli.NoLink, Run: ocf},
 	}
 }
 
-// ocf is called by small scripts that lie where agents are looked for, and as
-// the interpreter of files that begin with #!/usr/sbin/quorate ocf. Its
-// exit codes are an agent's.
+// ocf runs a built-in agent. It is called by wrapper scripts in the agent directories, and as the
+// interpreter of files that start with #!/usr/sbin/quorate ocf. It returns the agent's exit code.
 func ocf(ctx context.Context, io *cli.IO, args []string) int {
 	if len(args) == 0 {
 		io.Errorf("usage: quorate ocf NAME ACTION; NAME is one of %s\n", strings.Join(shipped.Names(), ", "))

@@ -22,17 +22,17 @@ import (
 )
 
 const (
-	// patience is how long one node may take.
-	patience = time.Minute
-	// maxParcel bounds what a node takes at once.
-	maxParcel = 64 << 20
+	// nodeTimeout limits the time spent on one node.
+	nodeTimeout = time.Minute
+	// maxUpdate is the maximum size of a received update.
+	maxUpdate = 64 << 20
 )
 
-// A parcel is what one node tells another.
-type parcel struct {
+// An update is the set of changes that one node sends to another.
+type update struct {
 	Set  []item       `json:"set,omitempty"`
 	Gone []secret.Key `json:"gone,omitempty"`
-	// Whole: what is not in the parcel is to go.
+	// Whole is true if secrets that are not in Set must be deleted.
 	Whole bool `json:"whole,omitempty"`
 }
 
@@ -41,14 +41,14 @@ type item struct {
 	Value string `json:"value"`
 }
 
-// take carries out what another node tells.
-func (c *call) take() error {
-	var p parcel
-	if err := json.NewDecoder(io.LimitReader(c.io.Stdin, maxParcel)).Decode(&p); err != nil {
-		return exit.Errorf(exit.DataErr, "cibsecret: what was received is broken: %w", err)
+// receiveUpdate applies an update that another node sends on standard input.
+func (c *call) receiveUpdate() error {
+	var p update
+	if err := json.NewDecoder(io.LimitReader(c.io.Stdin, maxUpdate)).Decode(&p); err != nil {
+		return exit.Errorf(exit.DataErr, "cibsecret: the received data is invalid: %w", err)
 	}
 	if p.Whole {
-		have, err := c.folder.Keys()
+		have, err := c.store.Keys()
 		if err != nil {
 			return exit.Errorf(exit.OSFile, "cibsecret: %w", err)
 		}
@@ -60,10 +60,10 @@ func (c *call) take() error {
 	}
 	var errs []error
 	for _, i := range p.Set {
-		errs = append(errs, c.folder.Set(i.Key, i.Value))
+		errs = append(errs, c.store.Set(i.Key, i.Value))
 	}
 	for _, k := range p.Gone {
-		errs = append(errs, c.folder.Remove(k))
+		errs = append(errs, c.store.Remove(k))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return exit.Errorf(exit.CantCreat, "cibsecret: %w", err)
@@ -71,26 +71,26 @@ func (c *call) take() error {
 	return nil
 }
 
-// sync makes the secrets of all other nodes what they are here.
+// sync replaces the secrets on all other nodes with those on this node.
 func (c *call) sync(ctx context.Context) error {
-	keys, err := c.folder.Keys()
+	keys, err := c.store.Keys()
 	if err != nil {
 		return exit.Errorf(exit.OSFile, "ERROR: %w", err)
 	}
-	p := parcel{Whole: true}
+	p := update{Whole: true}
 	for _, k := range keys {
-		value, err := c.folder.Get(k)
+		value, err := c.store.Get(k)
 		if err != nil {
 			return exit.Errorf(exit.Digest, "ERROR: %s of %s is damaged here, so nothing is copied: %w", k.Param, k.Resource, err)
 		}
 		p.Set = append(p.Set, item{k, value})
 	}
-	c.tell(ctx, p)
+	c.broadcast(ctx, p)
 	return nil
 }
 
-// tell gives a parcel to all other nodes, and names those that did not get it.
-func (c *call) tell(ctx context.Context, p parcel) {
+// broadcast sends an update to all other nodes, and warns about each node that did not get it.
+func (c *call) broadcast(ctx context.Context, p update) {
 	text, err := json.Marshal(p)
 	if err != nil {
 		c.io.Printf("ERROR: %v\n", err)
@@ -101,12 +101,12 @@ func (c *call) tell(ctx context.Context, p parcel) {
 		c.io.Printf("INFO: no other nodes live\n")
 		return
 	}
-	c.io.Printf("INFO: syncing %s to %s ...\n", c.folder, strings.Join(peers, " "))
+	c.io.Printf("INFO: syncing %s to %s ...\n", c.store, strings.Join(peers, " "))
 	errs := make([]error, len(peers))
 	var wait sync.WaitGroup
 	for i, node := range peers {
 		wait.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, patience)
+			ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 			defer cancel()
 			errs[i] = c.shell.Run(ctx, node, bytes.NewReader(text), io.Discard, "cibsecret", "--receive")
 		})
@@ -119,9 +119,9 @@ func (c *call) tell(ctx context.Context, p parcel) {
 	}
 }
 
-// peers are the other nodes of the configuration.
+// peers returns the other cluster nodes in the configuration.
 func (c *call) peers(ctx context.Context) []string {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	own := ""
 	if bus, err := client.Dial(c.io.Socket("messagingd")); err == nil {

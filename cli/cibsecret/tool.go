@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Options are the tools that this one is made of.
+// Options holds the other tools that cibsecret calls.
 type Options struct {
 	// Resource is crm_resource, which reads and writes a resource's parameters.
 	Resource func(ctx context.Context, io *cli.IO, args []string) int
@@ -35,7 +35,7 @@ func Tools(o Options) []cli.Tool {
 type call struct {
 	Options
 	io      *cli.IO
-	folder  secret.Folder
+	store   secret.Folder
 	shell   remote.Shell
 	noCIB   bool
 	receive bool
@@ -43,7 +43,7 @@ type call struct {
 }
 
 func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
-	c := &call{Options: o, io: io, folder: secret.Folder(io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))}
+	c := &call{Options: o, io: io, store: secret.Folder(io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))}
 	cmd := &cobra.Command{
 		Use: "cibsecret {set|get|check|stash|unstash|delete|sync} [RESOURCE PARAMETER [VALUE]]", Short: "manage sensitive information in Pacemaker CIB",
 		Args: cobra.MaximumNArgs(4), RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
@@ -52,26 +52,26 @@ func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
 	fs.BoolVarP(&c.noCIB, "no-cib", "C", false, "Do not read or write the CIB")
 	fs.StringVarP(&c.shell.Command, "rsh", "e", remote.Default, "The `command` that runs commands on the other nodes")
 	fs.BoolVar(&c.receive, "receive", false, "")
-	_ = fs.MarkHidden("receive") // fails only for a name that is none
+	_ = fs.MarkHidden("receive") // fails only for an unknown flag
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// arguments are how many each command takes at least and at most.
+// arguments holds the minimum and maximum number of arguments of each command.
 var arguments = map[string][2]int{
 	"set": {2, 3}, "get": {2, 2}, "check": {2, 2}, "stash": {2, 2}, "unstash": {2, 2}, "delete": {2, 2}, "sync": {0, 0},
 }
 
 func (c *call) run(ctx context.Context, args []string) error {
 	if c.receive {
-		return c.take()
+		return c.receiveUpdate()
 	}
 	if len(args) == 0 {
-		return exit.Errorf(exit.Usage, "cibsecret: say what to do: set, get, check, stash, unstash, delete or sync")
+		return exit.Errorf(exit.Usage, "cibsecret: expected a command: set, get, check, stash, unstash, delete or sync")
 	}
 	verb, args := args[0], args[1:]
 	n, known := arguments[verb]
 	if !known || len(args) < n[0] || len(args) > n[1] {
-		return exit.Errorf(exit.Usage, "cibsecret: %s is not used like this; see cibsecret --help", verb)
+		return exit.Errorf(exit.Usage, "cibsecret: invalid command or arguments: %s; see cibsecret --help", verb)
 	}
 	if verb == "sync" {
 		return c.sync(ctx)
@@ -93,37 +93,38 @@ func (c *call) run(ctx context.Context, args []string) error {
 	case "unstash":
 		return c.unstash(ctx)
 	}
-	// The configuration must never refer to a secret that is gone.
+	// Remove the reference first. The configuration must never refer to a secret that does not
+	// exist.
 	if err := c.configure(ctx, "-d", c.key.Param); err != nil {
 		return err
 	}
-	return c.forget(ctx)
+	return c.removeSecret(ctx)
 }
 
 // crm calls crm_resource for the resource and returns what it prints.
 func (c *call) crm(ctx context.Context, args ...string) (string, exit.Code) {
-	var out, complaint bytes.Buffer
+	var out, stderr bytes.Buffer
 	quiet := *c.io
-	quiet.Stdout, quiet.Stderr, quiet.Tool = &out, &complaint, "crm_resource"
+	quiet.Stdout, quiet.Stderr, quiet.Tool = &out, &stderr, "crm_resource"
 	code := c.Resource(ctx, &quiet, append([]string{"-r", c.key.Resource}, args...))
 	if code != 0 && out.Len() == 0 {
-		return strings.TrimSpace(complaint.String()), exit.Code(code)
+		return strings.TrimSpace(stderr.String()), exit.Code(code)
 	}
 	return strings.TrimSuffix(out.String(), "\n"), exit.Code(code)
 }
 
-// resource refuses one that the configuration does not have.
+// resource returns an error if the resource is not in the configuration.
 func (c *call) resource(ctx context.Context) error {
 	if c.noCIB {
 		return nil
 	}
-	if said, code := c.crm(ctx, "-W"); code != exit.OK {
-		return exit.Errorf(exit.NoSuch, "ERROR: %s", said)
+	if output, code := c.crm(ctx, "-W"); code != exit.OK {
+		return exit.Errorf(exit.NoSuch, "ERROR: %s", output)
 	}
 	return nil
 }
 
-// configured returns the value in the configuration, "" where there is none.
+// configured returns the parameter's value in the configuration, or "" if it is not set.
 func (c *call) configured(ctx context.Context) string {
 	if c.noCIB {
 		return secret.Placeholder
@@ -140,8 +141,8 @@ func (c *call) configure(ctx context.Context, args ...string) error {
 	if c.noCIB {
 		return nil
 	}
-	if said, code := c.crm(ctx, args...); code != exit.OK {
-		return exit.Errorf(code, "ERROR: the configuration is as it was: %s", said)
+	if output, code := c.crm(ctx, args...); code != exit.OK {
+		return exit.Errorf(code, "ERROR: the configuration was not changed: %s", output)
 	}
 	return nil
 }
@@ -164,12 +165,12 @@ func (c *call) set(ctx context.Context, given []string) error {
 	return c.keep(ctx, value)
 }
 
-// keep stores a secret everywhere before the configuration refers to it.
+// keep stores a secret on all nodes and only then makes the configuration refer to it.
 func (c *call) keep(ctx context.Context, value string) error {
-	if err := c.folder.Set(c.key, value); err != nil {
+	if err := c.store.Set(c.key, value); err != nil {
 		return exit.Errorf(exit.CantCreat, "ERROR: %w", err)
 	}
-	c.tell(ctx, parcel{Set: []item{{c.key, value}}})
+	c.broadcast(ctx, update{Set: []item{{c.key, value}}})
 	return c.configure(ctx, "-p", c.key.Param, "-v", secret.Placeholder)
 }
 
@@ -177,7 +178,7 @@ func (c *call) get(ctx context.Context, show bool) error {
 	if c.configured(ctx) != secret.Placeholder {
 		return exit.Errorf(exit.Config, "ERROR: resource %s parameter %s not set as secret, nothing to check", c.key.Resource, c.key.Param)
 	}
-	value, err := c.folder.Get(c.key)
+	value, err := c.store.Get(c.key)
 	switch {
 	case errors.Is(err, secret.ErrDigest):
 		return exit.Errorf(exit.Digest, "ERROR: MD5 hash mismatch for resource %s parameter %s", c.key.Resource, c.key.Param)
@@ -200,9 +201,9 @@ func (c *call) stash(ctx context.Context) error {
 	}
 }
 
-// unstash has the configuration show the value again before the files go.
+// unstash puts the value back into the configuration and then deletes the secret's files.
 func (c *call) unstash(ctx context.Context) error {
-	value, err := c.folder.Get(c.key)
+	value, err := c.store.Get(c.key)
 	if value == "" {
 		return exit.Errorf(exit.NoSuch, "ERROR: nothing to unstash for resource %s parameter %s: %w", c.key.Resource, c.key.Param, err)
 	}
@@ -212,13 +213,13 @@ func (c *call) unstash(ctx context.Context) error {
 	if err := c.configure(ctx, "-p", c.key.Param, "-v", value); err != nil {
 		return err
 	}
-	return c.forget(ctx)
+	return c.removeSecret(ctx)
 }
 
-func (c *call) forget(ctx context.Context) error {
-	if err := c.folder.Remove(c.key); err != nil {
+func (c *call) removeSecret(ctx context.Context) error {
+	if err := c.store.Remove(c.key); err != nil {
 		return exit.Errorf(exit.OSFile, "ERROR: %w", err)
 	}
-	c.tell(ctx, parcel{Gone: []secret.Key{c.key}})
+	c.broadcast(ctx, update{Gone: []secret.Key{c.key}})
 	return nil
 }

@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cibsource gives the tools the CIB that they are to work on: the
-// cluster's, through its daemon, or a file, where CIB_file or CIB_shadow name
-// one. A file is read once, also from a pipe, and written back whole and at
-// once after each change; no daemon is needed for it.
+// Package cibsource opens the CIB that a tool works on. That is the cluster's CIB, through the
+// local daemon, unless CIB_file or CIB_shadow names a file. A file needs no daemon. It is read
+// once, so it may be a pipe, and it is rewritten in full after each change.
 package cibsource

@@ -26,21 +26,22 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// maxFile bounds a CIB file.
+// maxFile is the maximum size of a CIB file.
 const maxFile = 64 << 20
 
 // A file is a CIB in a file.
 type file struct {
 	path string
 	mode fs.FileMode
-	user acl.User // as CIB_user names him; "" may do everything
-	// packed: bzip2 packed the file, as those of the policy engine, and does so again.
+	user acl.User // the user named by CIB_user; the zero value has all permissions
+	// packed is true if the file is compressed with bzip2, like a saved scheduler input. It is
+	// compressed again when it is written.
 	packed bool
 	mu     sync.Mutex
 	root   *etree.Element // guarded by mu; never changed in place
 }
 
-// openFile opens the CIB in a file; that in "-" is read from the standard input.
+// openFile opens the CIB in a file. The path "-" means standard input.
 func openFile(sys *cli.IO, path, user string) (*file, error) {
 	out := &file{path: path, user: userNamed(user)}
 	text := sys.Stdin
@@ -115,7 +116,7 @@ func (f *file) Do(_ context.Context, req cib.Request) (cib.Result, error) {
 		return out.Result, nil
 	}
 	if !f.mode.IsRegular() {
-		return cib.Result{}, exit.Errorf(exit.CantCreat, "%s is no file that can be written back", f.path)
+		return cib.Result{}, exit.Errorf(exit.CantCreat, "%s is not a regular file, so changes cannot be written back", f.path)
 	}
 	text := document.Format(out.Root)
 	if f.packed {
@@ -128,7 +129,7 @@ func (f *file) Do(_ context.Context, req cib.Request) (cib.Result, error) {
 	return out.Result, nil
 }
 
-// Watch implements cib.Store: a file has its present state and no changes.
+// Watch implements cib.Store. It delivers one snapshot of the file and no changes.
 func (f *file) Watch(context.Context) (cib.Watch, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -139,7 +140,7 @@ func (f *file) Watch(context.Context) (cib.Watch, error) {
 	return &fileWatch{first: &cib.Change{Version: operation.VersionOf(f.root), Snapshot: document.Format(seen)}}, nil
 }
 
-// SetAttr implements cib.Store. Nothing is dampened in a file.
+// SetAttr implements cib.Store. Updates to a file are never dampened.
 func (f *file) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	up.Dampen = 0
 	f.mu.Lock()
@@ -177,8 +178,9 @@ func attrWrites(root *etree.Element, up cib.AttrUpdate, id string) ([]cib.Reques
 	return writes, nil
 }
 
-// transientWrites returns a write for each attribute that the pattern of an update fits.
-// A cluster shares them; scripts that test with a file count the updates of it.
+// transientWrites returns one write for each attribute that an update matches. A live cluster
+// batches such writes, but scripts that test against a file expect one version increment per
+// attribute.
 func transientWrites(root *etree.Element, up attrs.Update) ([]cib.Request, error) {
 	var table attrs.Table
 	if _, err := table.Take(root, up); err != nil {

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 )
 
-// Overwrite gives a file new content. It stays the same file, so that its owner and
-// links stay and who has it open sees the change. The content is stored in a spare file
-// before, and left there if the file itself could not be written.
+// Overwrite replaces the content of a file in place, so that its owner and links are kept and
+// processes that have it open see the change. It first saves the content to a backup file, which is
+// left behind if the write fails.
 func Overwrite(path string, text []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -23,13 +23,13 @@ func Overwrite(path string, text []byte) error {
 		return errors.Join(err, f.Close())
 	}
 	if err := fill(f, text); err != nil {
-		return fmt.Errorf("%w; what should be in it is in %s", err, spare)
+		return fmt.Errorf("%w; the intended content is in %s", err, spare)
 	}
 	return os.Remove(spare)
 }
 
-// storeSpare writes a file under a name that nothing has: beside path, or among the
-// temporary files where the user may write to that file and not to its folder.
+// storeSpare writes text to a new file with a unique name, next to path. If the user may not write
+// to that directory, it uses the temporary directory.
 func storeSpare(path string, text []byte) (string, error) {
 	pattern := filepath.Base(path) + ".new-*"
 	f, err := os.CreateTemp(filepath.Dir(path), pattern)
@@ -44,7 +44,7 @@ func storeSpare(path string, text []byte) (string, error) {
 	return f.Name(), nil
 }
 
-// fill makes text the durable content of a file, and closes it.
+// fill replaces the content of a file with text, then syncs and closes it.
 func fill(f *os.File, text []byte) error {
 	_, err := f.Write(text)
 	if err == nil {

@@ -34,8 +34,8 @@ func TestOverwriteTouchesNoOtherFile(t *testing.T) {
 	}
 }
 
-// Not even root can make a file beside an open descriptor.
-func TestOverwriteNeedsNoRightToTheFolder(t *testing.T) {
+// The test uses /proc/self/fd, where not even root can create a file.
+func TestOverwriteNeedsNoWriteAccessToTheDirectory(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "cib.xml"))
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 	packer "github.com/quorate/quorate/internal/bzip2"
 )
 
-func TestAPackedFileStaysPacked(t *testing.T) {
+func TestCompressedFileStaysCompressed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pe-input-1.bz2")
 	if err := os.WriteFile(path, packer.Compress(document.Format(document.Empty(""))), 0o600); err != nil {
 		t.Fatal(err)

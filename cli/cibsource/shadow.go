@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// File gives the file that the environment names instead of the cluster, or "".
-// A shadow copy goes before a CIB_file, as with Pacemaker.
+// File returns the file that the environment selects instead of the cluster, or "". As in
+// Pacemaker, CIB_shadow takes precedence over CIB_file.
 func File(io *cli.IO) string {
 	if name := io.Env("CIB_shadow"); name != "" {
 		return Shadow(io, name)
@@ -22,8 +22,8 @@ func File(io *cli.IO) string {
 	return io.Env("CIB_file")
 }
 
-// Shadow returns the file of the shadow copy with the name. Those of other users than
-// root and the daemons' are in a folder of their own.
+// Shadow returns the path of the named shadow copy. Users other than root and the daemon user keep
+// their copies in ~/.cib.
 func Shadow(io *cli.IO, name string) string {
 	dir := io.Env("CIB_shadow_dir")
 	if dir == "" {
@@ -35,8 +35,8 @@ func Shadow(io *cli.IO, name string) string {
 	return filepath.Join(dir, "shadow."+filepath.Base(name))
 }
 
-// Administrator reports whether the tool runs as root or the daemons' user, for whom no
-// access control list counts.
+// Administrator reports whether the tool runs as root or as the daemon user, to whom ACLs do not
+// apply.
 func Administrator() bool {
 	id := os.Geteuid()
 	if id == 0 {
@@ -46,8 +46,8 @@ func Administrator() bool {
 	return err == nil && u.Username == ipc.UserName
 }
 
-// Real returns the IO of a tool that is to see what the shadow copies are made of:
-// the cluster, or the file that CIB_file names.
+// Real returns a copy of io that ignores CIB_shadow. A tool that uses it sees the cluster, or the
+// file that CIB_file names.
 func Real(io *cli.IO) *cli.IO {
 	real := *io
 	real.Env = func(name string) string {

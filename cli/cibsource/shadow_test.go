@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-func TestFileOfTheEnvironment(t *testing.T) {
+func TestEnvironmentSelectsTheFile(t *testing.T) {
 	for _, c := range []struct {
 		env        map[string]string
 		file, real string

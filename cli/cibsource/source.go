@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// Open returns the CIB to work on, in the name of CIB_user where that is set. A daemon
-// lets only root and the daemons' user name another.
+// Open opens the CIB to work on. If CIB_user is set, requests are made on behalf of that user,
+// which the daemon allows only for root and the daemon user.
 func Open(io *cli.IO) (cib.Store, error) {
 	if path := File(io); path != "" {
 		return openFile(io, path, io.Env("CIB_user"))
@@ -37,7 +37,7 @@ func Read(ctx context.Context, store cib.Store) (*etree.Element, error) {
 	return document.Parse(res.Output)
 }
 
-// Load opens the CIB, reads the whole document and lets go of it.
+// Load opens the CIB, reads the whole document and closes it.
 func Load(ctx context.Context, sys *cli.IO) (*etree.Element, error) {
 	store, err := Open(sys)
 	if err != nil {
@@ -50,7 +50,7 @@ func Load(ctx context.Context, sys *cli.IO) (*etree.Element, error) {
 // Parse reads a document that a user supplies.
 func Parse(r io.Reader) (*etree.Element, error) { return parse(r) }
 
-// Words gives Pacemaker's text for an error of the CIB.
+// Words returns Pacemaker's message for a CIB error.
 func Words(err error) string {
 	if refused, ok := errors.AsType[*cib.Error](err); ok {
 		return refused.Msg
@@ -64,13 +64,13 @@ func Words(err error) string {
 	return err.Error()
 }
 
-// Failed names what could not be done with the CIB, with its exit code and
-// Pacemaker's text for the error.
+// Failed wraps a CIB error with a description of what failed, its exit code and Pacemaker's
+// message.
 func Failed(what string, err error) error {
 	return exit.Errorf(Code(err), "%s: %s", what, strings.TrimPrefix(Words(err), "Could not connect to the CIB: "))
 }
 
-// Code gives the exit code for an error of the CIB.
+// Code returns the exit code for a CIB error.
 func Code(err error) exit.Code {
 	var refused *cib.Error
 	switch {

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// seenFromA returns a converted pair in which a is the home of web and b that of mail.
-// Each argument lists what a node runs; a node without an argument is down.
+// seenFromA returns node a's view of a converted two-node cluster, in which a is the home node of
+// web and b is the home node of mail. Each argument lists the services that one node runs. A node
+// without an argument is down.
 func seenFromA(t *testing.T, runs ...string) view {
 	t.Helper()
 	dir := fstest.MapFS{"ha.cf": {Data: []byte("node a b\nbcast eth0\n")}, "haresources": {Data: []byte("a web\nb mail\n")}}

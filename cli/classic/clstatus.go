@@ -25,10 +25,10 @@ import (
 )
 
 const (
-	clStatusShort = "show the cluster's state in heartbeat's words"
+	clStatusShort = "show the cluster's status in heartbeat's format"
 	clStatusLong  = "Commands: hbstatus, rscstatus, listnodes [-n|-p], nodestatus NODE, nodetype NODE, nodeweight NODE, " +
 		"listhblinks NODE, hblinkstatus NODE DEVICE, clientstatus NODE CLIENT, hbparameter -p DIRECTIVE."
-	// badQuestion is cl_status's exit code for a word that it does not know.
+	// badQuestion is cl_status's exit code for an invalid command or argument.
 	badQuestion exit.Code = 11
 )
 
@@ -53,7 +53,7 @@ func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
 		case args[0] == "hbparameter":
 			return parameter(io, args[1])
 		}
-		err := withCluster(cmd.Context(), io, patience, func(ctx context.Context, c *cluster) error {
+		err := withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {
 			switch args[0] {
 			case "hbstatus":
 				io.Printf("Heartbeat is running on this machine.\n")
@@ -107,7 +107,8 @@ func (v view) peers() []peer {
 		peers = append(peers, p)
 	}
 	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
-		// The conversion keeps heartbeat's name as the description, and names the attribute like the resource.
+		// The conversion stores heartbeat's name for the ping node in the description, and gives
+		// the node attribute the same name as the resource.
 		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
 			p := peer{name: name, kind: "ping", state: "dead"}
 			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {
@@ -119,7 +120,7 @@ func (v view) peers() []peer {
 	return peers
 }
 
-// describe answers a question about a node, and about one of its links or clients.
+// describe answers a query about a node, or about one of its links or clients.
 func (c *cluster) describe(ctx context.Context, question, node, detail string) error {
 	peers := c.peers()
 	i := slices.IndexFunc(peers, func(p peer) bool { return strings.EqualFold(p.name, node) })
@@ -132,7 +133,7 @@ func (c *cluster) describe(ctx context.Context, question, node, detail string) e
 	case "nodetype":
 		c.io.Printf("%s\n", p.kind)
 	case "nodeweight":
-		c.io.Printf("100\n") // ha.cf could not give a node any other
+		c.io.Printf("100\n") // ha.cf cannot set any other weight
 	case "clientstatus":
 		builtIn := slices.Contains([]string{"ccm", "cib", "crmd", "attrd"}, detail) || detail == "ipfail" && len(peers) > len(c.Nodes)
 		c.io.Printf("%s\n", either(builtIn && p.state == "active", "online", "offline"))
@@ -155,13 +156,13 @@ func (c *cluster) describeLinks(ctx context.Context, p peer, list bool, device s
 	}
 	up, known := links[device]
 	if !known {
-		return exit.Errorf(badQuestion, "ERROR: no link to %s is named %s: listhblinks names them", p.name, device)
+		return exit.Errorf(badQuestion, "ERROR: no link to %s is named %s: use listhblinks to list the links", p.name, device)
 	}
 	c.io.Printf("%s\n", either(up, "up", "dead"))
 	return nil
 }
 
-// links reports for each device whether the peer is heard on it.
+// links reports, for each network device, whether the peer is reachable through it.
 func (c *cluster) links(ctx context.Context, p peer) (map[string]bool, error) {
 	if p.kind == "ping" {
 		return map[string]bool{p.name: p.state == "ping"}, nil

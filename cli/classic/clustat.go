@@ -21,9 +21,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-const clustatShort = "show members and services in rgmanager's words"
+const clustatShort = "show members and services in rgmanager's format"
 
-// A listing is what clustat is to show.
+// A listing holds the options that select what clustat shows.
 type listing struct {
 	service, member string
 	xml, quorum     bool
@@ -37,10 +37,10 @@ func runClustat(ctx context.Context, io *cli.IO, args []string) int {
 	f.StringVarP(&l.member, "member", "m", "", "Show only this `NODE`")
 	f.BoolVarP(&l.xml, "xml", "x", false, "Print XML")
 	f.BoolVarP(&l.quorum, "quorum", "Q", false, "Print nothing; exit with 0 if the cluster has quorum, else with 1")
-	every := f.Uint16P("interval", "i", 0, "Print again each so many `SECONDS`")
+	every := f.Uint16P("interval", "i", 0, "Repeat the output every `SECONDS` seconds")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		for {
-			err := withCluster(ctx, io, patience, func(_ context.Context, c *cluster) error {
+			err := withCluster(ctx, io, requestTimeout, func(_ context.Context, c *cluster) error {
 				text, err := c.list(l)
 				io.Printf("%s", text)
 				return err
@@ -113,7 +113,7 @@ func (v view) listXML(name string, nodes []*status.Node, services []*status.Reso
 	document.Add(root, "quorum", "quorate", bit(v.Quorate), "groupmember", bit(slices.Contains(v.ready(), v.self)))
 	list := document.Add(root, "nodes")
 	for _, n := range nodes {
-		id, _ := strconv.ParseUint(string(n.ID), 10, 32) // a remote node has none
+		id, _ := strconv.ParseUint(string(n.ID), 10, 32) // a remote node has no numeric ID
 		document.Add(list, "node", "name", n.Name, "state", bit(n.Online), "local", bit(n.Name == v.self),
 			"rgmanager", bit(slices.Contains(v.ready(), n.Name)), "qdisk", "0", "nodeid", fmt.Sprintf("0x%08x", id))
 	}
@@ -126,7 +126,7 @@ func (v view) listXML(name string, nodes []*status.Node, services []*status.Reso
 	return "<?xml version=\"1.0\"?>\n" + string(document.Format(root))
 }
 
-// title returns a service's name with its kind in front.
+// title returns a service's name with its prefix, "service:" or "vm:".
 func title(s *status.Resource) string {
 	m := members(s)
 	return either(len(m) == 1 && document.Get(m[0].XML, "type") == "VirtualDomain", "vm:", "service:") + s.ID
@@ -173,7 +173,7 @@ func (v view) lastOwner(s *status.Resource) string {
 	for _, n := range v.Nodes {
 		for _, r := range members(s) {
 			for op := range document.Children(v.History(n.Name, r.ID), "lrm_rsc_op") {
-				when, _ := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64) // 0 where it is not known
+				when, _ := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64) // 0 if it is unknown
 				if document.Get(op, "operation") == "stop" && when > latest {
 					name, latest = n.Name, when
 				}

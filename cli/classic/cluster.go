@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// patience bounds a command that only asks or writes.
-const patience = 30 * time.Second
+// requestTimeout limits a command that does not wait for resources to move.
+const requestTimeout = 30 * time.Second
 
 // Tools returns the package's entries for the table of tools.
 func Tools() []cli.Tool {
@@ -31,14 +31,14 @@ func Tools() []cli.Tool {
 	}
 }
 
-// A view is the cluster as this node saw it at one moment.
+// A view is a snapshot of the cluster as seen from this node.
 type view struct {
 	*status.Cluster
 	self string
 	idle bool
 }
 
-// A cluster is the connections to the node's daemons, and the latest view.
+// A cluster holds the connections to the local daemons and the latest view.
 type cluster struct {
 	view
 	io         *cli.IO
@@ -46,7 +46,8 @@ type cluster struct {
 	controller crmd.Controller
 }
 
-// withCluster connects, looks at the cluster, and runs do, all within the limit.
+// withCluster connects to the daemons, reads the cluster status and calls do, all within the time
+// limit.
 func withCluster(ctx context.Context, io *cli.IO, limit time.Duration, do func(context.Context, *cluster) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -109,7 +110,7 @@ func members(service *status.Resource) []*status.Resource {
 	return []*status.Resource{service}
 }
 
-// owner returns the node on which any of a service is active, or "".
+// owner returns the node on which any part of a service is active, or "".
 func owner(service *status.Resource) string {
 	for _, r := range members(service) {
 		if len(r.ActiveOn) > 0 {

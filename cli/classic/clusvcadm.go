@@ -25,16 +25,16 @@ import (
 
 const (
 	clusvcadmShort = "enable, disable and move services, as under rgmanager"
-	// movePatience outlasts a stop and a start with the timeouts of a converted service.
-	movePatience = 30 * time.Minute
-	lookEvery    = 100 * time.Millisecond
+	// moveTimeout is longer than a stop plus a start with the timeouts of a converted service.
+	moveTimeout  = 30 * time.Minute
+	pollInterval = 100 * time.Millisecond
 	// giveUpAfter is how long the cluster must be idle before a request counts as refused.
 	giveUpAfter = 3 * time.Second
 )
 
 var errNotDone = errors.New("the cluster did not do it; crm_mon -1 and crm_resource --why say why")
 
-// An order is one call of clusvcadm.
+// An order is one invocation of clusvcadm.
 type order struct {
 	*cluster
 	verb, name, member string
@@ -44,26 +44,26 @@ func runClusvcadm(ctx context.Context, io *cli.IO, args []string) int {
 	var o order
 	cmd := &cobra.Command{Use: "clusvcadm", Short: clusvcadmShort, Args: cobra.NoArgs}
 	for _, v := range [][3]string{
-		{"enable", "e", "Forget the failures of `SERVICE` and start it"},
+		{"enable", "e", "Clear the failures of `SERVICE` and start it"},
 		{"disable", "d", "Stop `SERVICE` until it is enabled"},
 		{"stop", "s", "Stop `SERVICE`, like --disable"},
 		{"relocate", "r", "Move `SERVICE` to another node"},
-		{"migrate", "M", "Move `SERVICE`, while it runs if it can"},
+		{"migrate", "M", "Move `SERVICE`, using live migration if possible"},
 		{"restart", "R", "Restart `SERVICE` in place"},
-		{"freeze", "Z", "Leave `SERVICE` alone, whatever happens to it"},
+		{"freeze", "Z", "Stop managing `SERVICE`, even if it fails"},
 		{"unfreeze", "U", "Manage `SERVICE` again"},
-		{"lock", "l", "Leave all services alone (maintenance mode)"},
+		{"lock", "l", "Stop managing all services (maintenance mode)"},
 		{"unlock", "u", "Manage all services again"},
 	} {
 		cli.AddVerb(cmd.Flags(), &o.verb, &o.name, v[0], v[1], strings.Contains(v[2], "`"), v[2])
 	}
 	cmd.Flags().StringVarP(&o.member, "member", "m", "", "The `NODE` to start it on")
-	cmd.Flags().BoolP("domain", "F", false, "Start it where its failover domain says; this is the default")
+	cmd.Flags().BoolP("domain", "F", false, "Start the service according to its failover domain (the default)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.verb == "" {
-			return errors.New("clusvcadm: say what to do, such as -r SERVICE -m NODE; --help lists the options")
+			return errors.New("clusvcadm: expected a command, such as -r SERVICE -m NODE; --help lists the options")
 		}
-		return withCluster(cmd.Context(), io, movePatience, o.run)
+		return withCluster(cmd.Context(), io, moveTimeout, o.run)
 	}
 	return cli.Execute(ctx, io, cmd, args)
 }
@@ -89,7 +89,7 @@ func (o *order) run(ctx context.Context, c *cluster) error {
 		o.member = n.Name
 	}
 	o.io.Printf("%s...", o.announcement(title(s)))
-	if err := o.carryOut(ctx, s); err != nil {
+	if err := o.execute(ctx, s); err != nil {
 		o.io.Printf("Failure\n")
 		return fmt.Errorf("clusvcadm: %s %s: %w", o.verb, title(s), err)
 	}
@@ -111,12 +111,12 @@ func (o *order) announcement(service string) string {
 	return who + " " + map[string]string{"disable": "disabling", "stop": "stopping", "freeze": "freezing", "unfreeze": "unfreezing"}[o.verb] + " " + service
 }
 
-func (o *order) carryOut(ctx context.Context, s *status.Resource) error {
+func (o *order) execute(ctx context.Context, s *status.Resource) error {
 	switch {
 	case o.verb == "freeze" || o.verb == "unfreeze":
 		return o.setMeta(ctx, "maintenance", strconv.FormatBool(o.verb == "freeze"))
 	case frozen(s):
-		return errors.New("the service is frozen: -U or -u ends that")
+		return errors.New("the service is frozen: use -U or -u to unfreeze it")
 	case o.verb == "enable":
 		return o.enable(ctx, s)
 	case o.verb == "disable" || o.verb == "stop":
@@ -130,13 +130,13 @@ func (o *order) carryOut(ctx context.Context, s *status.Resource) error {
 }
 
 func (o *order) enable(ctx context.Context, s *status.Resource) error {
-	// A service that runs is not sent home by being enabled once more.
+	// Enabling a service that is already running must not move it back to its preferred node.
 	if o.member != "" || owner(s) == "" {
 		if err := o.pin(ctx, o.member); err != nil {
 			return err
 		}
 	}
-	if err := o.forgive(ctx, ""); err != nil {
+	if err := o.clearFailures(ctx, ""); err != nil {
 		return err
 	}
 	if err := o.setMeta(ctx, "target-role", "Started"); err != nil {
@@ -149,14 +149,15 @@ func (o *order) disable(ctx context.Context) error {
 	if err := o.setMeta(ctx, "target-role", "Stopped"); err != nil {
 		return err
 	}
-	// This is rgmanager's way out of the state failed: the stop is tried again.
-	if err := o.forgive(ctx, ""); err != nil {
+	// As in rgmanager, disabling a failed service retries the stop.
+	if err := o.clearFailures(ctx, ""); err != nil {
 		return err
 	}
 	return o.await(ctx, "disabled", "")
 }
 
-// relocate tries the member, or each other node in turn, and then goes back.
+// relocate moves the service to the requested member, or tries each other node in turn. If no node
+// starts it, the service is pinned to its original node.
 func (o *order) relocate(ctx context.Context, from string) error {
 	targets := []string{o.member}
 	if o.member == "" {
@@ -166,7 +167,7 @@ func (o *order) relocate(ctx context.Context, from string) error {
 		return errors.New("no other member can take it")
 	}
 	for _, to := range targets {
-		if err := errors.Join(o.pin(ctx, to), o.forgive(ctx, to)); err != nil {
+		if err := errors.Join(o.pin(ctx, to), o.clearFailures(ctx, to)); err != nil {
 			return err
 		}
 		if err := o.await(ctx, "started", to); !errors.Is(err, errNotDone) {
@@ -176,7 +177,8 @@ func (o *order) relocate(ctx context.Context, from string) error {
 	return errors.Join(errNotDone, o.pin(ctx, from))
 }
 
-// pin draws the service to a node until that node restarts, or to none.
+// pin makes the service prefer a node until that node restarts. An empty node removes the
+// preference.
 func (o *order) pin(ctx context.Context, node string) error {
 	id := "clusvcadm-" + o.name
 	if node != "" {
@@ -200,8 +202,9 @@ func (o *order) pin(ctx context.Context, node string) error {
 	return err
 }
 
-// forgive forgets the service's failures on a node, or on all: rgmanager kept none.
-func (o *order) forgive(ctx context.Context, node string) error {
+// clearFailures clears the service's failures on one node or, if node is empty, on all. rgmanager
+// did not remember failures.
+func (o *order) clearFailures(ctx context.Context, node string) error {
 	for _, r := range members(o.service(o.name)) {
 		if err := o.controller.Cleanup(ctx, crmd.CleanupRequest{Resource: r.ID, Node: node, FailuresOnly: true}); err != nil {
 			return err
@@ -210,11 +213,11 @@ func (o *order) forgive(ctx context.Context, node string) error {
 	return nil
 }
 
-// await waits until the service has a state, on the node if one is given.
+// await waits until the service reaches a state and, if node is not empty, is on that node.
 func (o *order) await(ctx context.Context, state, node string) error {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	for idle := time.Duration(0); idle < giveUpAfter; idle += lookEvery {
+	for idle := time.Duration(0); idle < giveUpAfter; idle += pollInterval {
 		if err := o.look(ctx); err != nil {
 			return err
 		}
@@ -235,15 +238,15 @@ func (o *order) setMeta(ctx context.Context, name, value string) error {
 	return o.tool(ctx, "crm_resource", "-r", o.name, "--meta", "-p", name, "-v", value)
 }
 
-// tool runs another tool, whose output matters only if it fails.
+// tool runs another tool. Its output is used only in the error if it fails.
 func (o *order) tool(ctx context.Context, name string, args ...string) error {
-	var said bytes.Buffer
+	var output bytes.Buffer
 	io := *o.io
-	io.Tool, io.Stdout, io.Stderr = name, &said, &said
+	io.Tool, io.Stdout, io.Stderr = name, &output, &output
 	for _, t := range quick.Tools() {
 		if t.Name == name && t.Run(ctx, &io, args) == 0 {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s: %s", name, bytes.TrimSpace(said.Bytes()))
+	return fmt.Errorf("%s: %s", name, bytes.TrimSpace(output.Bytes()))
 }

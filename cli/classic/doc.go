@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package classic has the commands that users of heartbeat and rgmanager know: cl_status,
-// hb_standby, hb_takeover, clustat and clusvcadm, with their words and exit codes.
+// Package classic implements the commands of heartbeat and rgmanager, with their original output
+// and exit codes: cl_status, hb_standby, hb_takeover, clustat and clusvcadm.
 //
-// A service is a group or primitive at the top of the CIB, other than a fence device. The
-// commands move services by transient node attributes, which end with the node's restart,
-// so that no forgotten constraint keeps a service from its home for good.
+// A service is a top-level group or primitive other than a fence device. The commands move services
+// with transient node attributes, which disappear when the node restarts. A forgotten constraint
+// therefore cannot keep a service away from its home node forever.
 package classic

@@ -27,10 +27,10 @@ func handOverTool(name, short string, give bool) cli.Tool {
 			if len(args) > 1 || !slices.Contains([]string{"all", "foreign", "local", "failback"}, which) {
 				return errors.New("usage: " + cmd.Use)
 			}
-			if which == "failback" { // services go home, whoever asks
+			if which == "failback" { // services return to their home nodes, whichever node runs the command
 				which = either(give, "foreign", "local")
 			}
-			return withCluster(cmd.Context(), io, patience, func(ctx context.Context, c *cluster) error {
+			return withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {
 				updates, err := c.handOver(which, give)
 				for i := 0; err == nil && i < len(updates); i++ {
 					err = c.store.SetAttr(ctx, updates[i])
@@ -61,8 +61,8 @@ func (v view) homes() map[string]string {
 	return homes
 }
 
-// handOver returns the attributes that move all, the local or the foreign services away
-// from this node, or to it.
+// handOver returns the attribute updates that move the selected services (all, local or foreign)
+// away from this node if give is true, and to this node otherwise.
 func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.homes())))
 	if len(homes) == 0 {
@@ -88,7 +88,7 @@ func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	return updates, nil
 }
 
-// holds says in heartbeat's word which services this node has.
+// holds returns heartbeat's term for the set of services that this node runs.
 func (v view) holds() string {
 	if !v.idle {
 		return "transition"

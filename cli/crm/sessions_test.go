@@ -161,7 +161,7 @@ func TestRsctestStopsWhatItStartedInReverse(t *testing.T) {
 	if string(calls) != "monitor a\nmonitor b\nstart a\nmonitor a\nstart b\nstop b\nstop a\n" || !strings.Contains(d.out.String(), "ERROR: start of b on") {
 		t.Errorf("%s%s", calls, &d.out)
 	}
-	if d.typeIn("commit", "rsctest g "+here); !strings.Contains(d.out.String(), "the cluster runs a, or may start it") {
+	if d.typeIn("commit", "rsctest g "+here); !strings.Contains(d.out.String(), "the cluster is running a or may start it") {
 		t.Errorf("a resource of the cluster is tried:\n%s", &d.out)
 	}
 }

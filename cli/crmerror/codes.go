@@ -12,13 +12,13 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A meaning is the name of a code in Pacemaker's headers and what it says.
+// A meaning holds a code's name in Pacemaker's headers and its description.
 type meaning struct{ name, text string }
 
-// A family is a set of codes in which a number has one meaning.
+// A family is a range of codes within which each number has one meaning.
 type family struct {
 	from, to int
-	// find returns the meaning of a code; known is false where it has no name.
+	// find returns the meaning of a code. The result known is false if the code has no name.
 	find func(code int) (m meaning, known bool)
 }
 
@@ -28,11 +28,11 @@ var (
 		c := exit.Code(code)
 		return meaning{c.Name(), c.String()}, c.Known()
 	}}
-	// returns are the return codes of the functions: errors of the system above
-	// zero, Pacemaker's own below.
+	// returns are the return codes of library functions. Positive codes are errno values, and
+	// negative codes are Pacemaker's own.
 	returns = family{firstReturn - len(own) + 1, lastErrno, returned}
-	// legacies are the return codes of older functions, which have Pacemaker's
-	// own errors among those of the system. The sign does not count.
+	// legacies are the return codes of older functions, in which Pacemaker's own errors share a
+	// range with errno values. The sign is ignored.
 	legacies = family{0, lastErrno, func(code int) (meaning, bool) {
 		code = max(code, -code)
 		for i, row := range own {
@@ -48,12 +48,11 @@ var (
 )
 
 const (
-	firstReturn = -1001 // the code of the first row of own; they go down from there
-	lastErrno   = 256   // no system has a higher error
+	firstReturn = -1001 // the code of own[0]; later entries count down from it
+	lastErrno   = 256   // the upper limit of errno values
 )
 
-// own are the errors of Pacemaker itself, with their number among the legacy
-// codes where they have one.
+// own lists Pacemaker's own errors, each with its legacy code, or -1 if it has none.
 var own = [...]struct {
 	name, text string
 	legacy     int
@@ -103,7 +102,7 @@ var own = [...]struct {
 	{"digest_mismatch", "Digest does not match expected value", -1},
 }
 
-// returned finds the meaning of a return code.
+// returned returns the meaning of a return code.
 func returned(code int) (meaning, bool) {
 	if i := firstReturn - code; i >= 0 && i < len(own) {
 		return meaning{"pcmk_rc_" + own[i].name, own[i].text}, true
@@ -117,13 +116,13 @@ func returned(code int) (meaning, bool) {
 	return systemError(syscall.Errno(code))
 }
 
-// systemError finds the meaning of an error of the system.
+// systemError returns the meaning of an errno value.
 func systemError(code syscall.Errno) (meaning, bool) {
 	name := unix.ErrnoName(code)
 	switch {
 	case name == "":
 		return meaning{"Unknown", fmt.Sprintf("Unknown error %d", int(code))}, false
-	case code == unix.EOPNOTSUPP: // names of the same number
+	case code == unix.EOPNOTSUPP: // these numbers have two names; use Pacemaker's
 		name = "EOPNOTSUPP"
 	case code == unix.EDEADLOCK:
 		name = "EDEADLOCK"

@@ -20,7 +20,7 @@ func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_error", Short: "explain an error code", Run: Run}}
 }
 
-// Run is crm_error.
+// Run is the entry point of crm_error.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	var kind string
 	var names, list bool
@@ -43,10 +43,10 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	fs := cmd.Flags()
-	fs.BoolVarP(&names, "name", "n", false, "Show the name that the code has in Pacemaker's source, too")
-	fs.BoolVarP(&list, "list", "l", false, "List all known codes (also without any CODE)")
-	cli.AddVerb(fs, &kind, nil, "exit", "X", false, "Take the codes for exit codes of tools")
-	cli.AddVerb(fs, &kind, nil, "rc", "r", false, "Take the codes for return codes of functions")
+	fs.BoolVarP(&names, "name", "n", false, "Also show the code's name in Pacemaker's source")
+	fs.BoolVarP(&list, "list", "l", false, "List all known codes (the default if no CODE is given)")
+	cli.AddVerb(fs, &kind, nil, "exit", "X", false, "Interpret the codes as exit codes of tools")
+	cli.AddVerb(fs, &kind, nil, "rc", "r", false, "Interpret the codes as return codes of functions")
 	out.Flags(fs)
 	return cli.Execute(ctx, io, cmd, args)
 }
@@ -65,7 +65,7 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 	for _, text := range codes {
 		code, err := strconv.ParseInt(text, 10, 32)
 		if err != nil {
-			return exit.Errorf(exit.Usage, "%q is no code: it must be a whole number", text)
+			return exit.Errorf(exit.Usage, "%q is not a code: it must be an integer", text)
 		}
 		m, _ := f.find(int(code))
 		show(out, int(code), m, names, out.Verbose())
@@ -73,7 +73,7 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 	return nil
 }
 
-// show prints a code's meaning, for a list or with -V in columns.
+// show prints the meaning of a code. Lists and -V use columns.
 func show(out *output.Report, code int, m meaning, name, columns bool) {
 	switch {
 	case columns && name:

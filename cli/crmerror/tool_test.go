@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// call runs the tool; args are separated by blanks.
+// call runs the tool with space-separated arguments.
 func call(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
 	t.Helper()
 	var out, complaints bytes.Buffer
@@ -37,7 +37,7 @@ func TestCodesAreExplained(t *testing.T) {
 		"-rn 9999":         "Unknown - Unknown error 9999\n",
 		"-n -- -203":       "pcmk_err_schema_validation - Update does not conform to the configured schema\n",
 		"211 62":           "Schema is already the latest available\nTimer expired\n",
-		"-r -X 1":          "Error occurred\n", // the last one counts
+		"-r -X 1":          "Error occurred\n", // the last option wins
 	} {
 		got, complaints, code := call(t, args)
 		if d := cmp.Diff(want, got); d != "" || complaints != "" || code != exit.OK {
@@ -46,7 +46,7 @@ func TestCodesAreExplained(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoNumberIsRefused(t *testing.T) {
+func TestNonNumericCodeIsRejected(t *testing.T) {
 	for _, args := range []string{"EINVAL", "99999999999", "1.5"} {
 		if out, complaints, code := call(t, args); code != exit.Usage || out != "" || !strings.HasPrefix(complaints, "crm_error: ") {
 			t.Errorf("%s: exit code %d, %q, %q", args, code, out, complaints)
@@ -54,8 +54,8 @@ func TestWhatIsNoNumberIsRefused(t *testing.T) {
 	}
 }
 
-// Each list has the codes with a name, once, in order, and says of each what the
-// tool says of it alone.
+// Each list must contain every named code once, in order, with the same text that the tool prints
+// for that code alone.
 func TestListsHoldAllNamedCodes(t *testing.T) {
 	for _, c := range []struct {
 		option  string

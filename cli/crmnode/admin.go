@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// adminOptions are the command line of crmadmin.
+// adminOptions holds the parsed command line of crmadmin.
 type adminOptions struct {
 	verb, arg, timeout, as string
 	quiet, bash            bool
@@ -30,14 +30,14 @@ type adminOptions struct {
 	body                   []*etree.Element
 }
 
-// RunAdmin is crmadmin.
+// RunAdmin is the entry point of crmadmin.
 func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
 	o := adminOptions{request: append([]string{"crmadmin"}, args...)}
 	cmd := &cobra.Command{
-		Use: "crmadmin", Short: "ask the controllers", Args: cobra.ArbitraryArgs,
+		Use: "crmadmin", Short: "query the cluster's controllers", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.verb == "nodes" && o.arg == "all" && len(args) > 0 {
-				o.arg = args[0] // -N TYPE in two words
+				o.arg = args[0] // -N TYPE was given as two words
 			}
 			return o.run(cmd.Context(), io)
 		},
@@ -48,8 +48,8 @@ func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
 	cli.AddVerb(fs, &o.verb, &o.arg, "dc_lookup", "D", false, "show which node is the designated controller")
 	cli.AddVerb(fs, &o.verb, &o.arg, "nodes", "N", true, "list nodes, of a `type`: all, cluster, guest, remote").NoOptDefVal = "all"
 	fs.StringVarP(&o.timeout, "timeout", "t", "30s", "`time` to wait for an answer")
-	fs.BoolVarP(&o.bash, "bash-export", "B", false, "with -N: as shell exports")
-	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show the answer alone")
+	fs.BoolVarP(&o.bash, "bash-export", "B", false, "with -N, print the nodes as shell export commands")
+	fs.BoolVarP(&o.quiet, "quiet", "q", false, "print only the value")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.BoolP("ipc-name", "i", false, "accepted for compatibility")
 	fs.BoolP("health", "H", false, "accepted for compatibility")
@@ -104,7 +104,8 @@ func (o *adminOptions) ask(ctx context.Context, io *cli.IO, timeout time.Duratio
 	})
 }
 
-// commandFailed adds the line with which the tool ends when a command failed.
+// commandFailed converts an error into the message that Pacemaker's crmadmin prints when a command
+// fails.
 func commandFailed(err error, waited time.Duration) error {
 	code := exit.Of(err)
 	switch {
@@ -150,7 +151,7 @@ func (o *adminOptions) state(ctx context.Context, io *cli.IO, c crmd.Controller,
 	if !strings.EqualFold(o.arg, st.Node) {
 		var err error
 		if st, err = c.NodeStatus(ctx, o.arg); errors.Is(err, crmd.ErrNoNode) {
-			err = context.DeadlineExceeded // the classic tool waits for an answer in vain
+			err = context.DeadlineExceeded // Pacemaker's crmadmin times out in this case
 		}
 		if err != nil {
 			return err
@@ -199,8 +200,8 @@ func (o *adminOptions) nodes(ctx context.Context, io *cli.IO) error {
 // A node is one that the configuration names.
 type node struct{ kind, name, id string }
 
-// configured lists the nodes that the configuration names, by kind. Those that bundles
-// make are not among them.
+// configured lists the nodes in the configuration, grouped by kind. It omits the nodes that bundles
+// create.
 func configured(root *etree.Element) []node {
 	var list []node
 	for n := range document.Children(document.Section(root, "nodes"), "node") {

@@ -18,14 +18,15 @@ import (
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
 	return []cli.Tool{
-		{Name: "crm_node", Short: "show what membership knows of the nodes", Run: RunNode},
-		{Name: "crmadmin", Short: "ask the controllers", Run: RunAdmin},
+		{Name: "crm_node", Short: "show the cluster's nodes and membership", Run: RunNode},
+		{Name: "crmadmin", Short: "query the cluster's controllers", Run: RunAdmin},
 	}
 }
 
 const defaultTimeout = 30 * time.Second
 
-// withController runs f with the node's controller and words what goes wrong.
+// withController calls f with the local controller, and converts connection errors into the tools'
+// messages.
 func withController(ctx context.Context, io *cli.IO, timeout time.Duration, f func(context.Context, crmd.Controller) error) error {
 	c, err := cibsource.Controller(io)
 	if err != nil {

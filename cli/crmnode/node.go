@@ -23,18 +23,19 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// nodeOptions are the command line of crm_node; the last verb given counts.
+// nodeOptions holds the parsed command line of crm_node. If several commands are given, the last
+// one wins.
 type nodeOptions struct {
 	verb, arg, as string
 	force         bool
-	body          *etree.Element // of the answer as XML
+	body          *etree.Element // the body of the XML result
 }
 
-// RunNode is crm_node.
+// RunNode is the entry point of crm_node.
 func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	var o nodeOptions
 	cmd := &cobra.Command{
-		Use: "crm_node", Short: "show what membership knows of the nodes", Args: cobra.ArbitraryArgs,
+		Use: "crm_node", Short: "show the cluster's nodes and membership", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.answer(cmd.Context(), io, args) },
 	}
 	fs := cmd.Flags()
@@ -44,8 +45,8 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	cli.AddVerb(fs, &o.verb, &o.arg, "partition", "p", false, "list the members of this partition")
 	cli.AddVerb(fs, &o.verb, &o.arg, "quorum", "q", false, "show 1 if the partition has quorum, else 0")
 	cli.AddVerb(fs, &o.verb, &o.arg, "name-for-id", "N", true, "show the name of the node with this `id`")
-	cli.AddVerb(fs, &o.verb, &o.arg, "remove", "R", true, "forget the stopped node with this `name`")
-	fs.BoolVarP(&o.force, "force", "f", false, "do it although it is dangerous")
+	cli.AddVerb(fs, &o.verb, &o.arg, "remove", "R", true, "remove the stopped node with this `name` from the cluster")
+	fs.BoolVarP(&o.force, "force", "f", false, "allow dangerous commands")
 	fs.CountP("verbose", "V", "accepted for compatibility")
 	fs.BoolP("quiet", "Q", false, "accepted for compatibility")
 	fs.BoolP("corosync", "C", false, "accepted for compatibility")
@@ -55,7 +56,7 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// answer runs the command and shows what it gives in the format that is wanted.
+// answer runs the command and prints its result in the requested format.
 func (o *nodeOptions) answer(ctx context.Context, io *cli.IO, args []string) error {
 	as, err := output.ParseFormat(o.as, output.Text, output.XML)
 	if err != nil {
@@ -105,7 +106,7 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 	})
 }
 
-// self answers about this node.
+// self runs the queries about the local node.
 func (o *nodeOptions) self(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	st, err := c.Status(ctx)
 	if err != nil {
@@ -129,7 +130,7 @@ func (o *nodeOptions) self(ctx context.Context, io *cli.IO, c crmd.Controller) e
 	return nil
 }
 
-// peers answers about all nodes.
+// peers runs the queries about all nodes.
 func (o *nodeOptions) peers(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	peers, err := c.Peers(ctx)
 	if err != nil {

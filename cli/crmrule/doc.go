@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crmrule is crm_rule, which says whether a rule of the configuration is in
-// effect at a time. It answers for the rules of which that can be said for good:
-// those with a single condition on the date that does not come round again.
+// Package crmrule implements crm_rule, which reports whether a rule in the configuration is in
+// effect at a given time. It supports only rules with exactly one date expression that does not
+// recur indefinitely.
 package crmrule

@@ -24,10 +24,10 @@ import (
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "crm_rule", Short: "say whether a rule is in effect", Run: Run}}
+	return []cli.Tool{{Name: "crm_rule", Short: "check whether a rule is in effect", Run: Run}}
 }
 
-// options are the command line.
+// options holds the parsed command line.
 type options struct {
 	check bool
 	rules []string
@@ -36,7 +36,7 @@ type options struct {
 	out   *output.Report
 }
 
-// Run is crm_rule.
+// Run is the entry point of crm_rule.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{out: output.NewReport("crm_rule", args)}
 	cmd := &cobra.Command{
@@ -46,7 +46,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	fs := cmd.Flags()
-	fs.BoolVarP(&o.check, "check", "c", false, "Say whether rules are in effect")
+	fs.BoolVarP(&o.check, "check", "c", false, "Check whether rules are in effect")
 	fs.StringArrayVarP(&o.rules, "rule", "r", nil, "The `id` of a rule to check; may be given more than once")
 	fs.StringVarP(&o.date, "date", "d", "", "Check for this `date` instead of now")
 	fs.StringVarP(&o.xml, "xml-text", "X", "", "Look for the rules in this `XML` instead of the CIB; - is standard input")
@@ -116,14 +116,13 @@ func (o *options) show(id string, v verdict) {
 	o.out.Printf("Rule %s %s\n", id, v.text)
 }
 
-// A verdict is what can be said of a rule, or the problem that keeps from it.
+// A verdict is the result of checking a rule, or the problem that prevented the check.
 type verdict struct {
 	code          exit.Code
 	text, problem string
 }
 
-// judge finds a rule and says whether it is in effect. Only its condition on the
-// date counts.
+// judge finds a rule and determines whether it is in effect. Only its date expression is evaluated.
 func judge(root *etree.Element, id string, now time.Time) verdict {
 	var found []*etree.Element
 	for r := range document.All(root, "rule") {

@@ -27,7 +27,7 @@ const constraints = `<cib><configuration><constraints>
 <rsc_location id="l7" rsc="a"><rule id="twin" score="1"/></rsc_location><rsc_location id="l8" rsc="a"><rule id="twin" score="1"/></rsc_location>
 </constraints></configuration><status/></cib>`
 
-// call runs the tool on a CIB file with constraints; args are separated by blanks.
+// call runs the tool with space-separated arguments on a CIB file that has constraints.
 func call(t *testing.T, stdin, args string) (stdout, stderr string, code exit.Code) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "cib.xml")
@@ -42,7 +42,7 @@ func call(t *testing.T, stdin, args string) (stdout, stderr string, code exit.Co
 	return out.String(), complaints.String(), exit.Code(got)
 }
 
-func TestRulesAreJudged(t *testing.T) {
+func TestRulesAreEvaluatedAtTheGivenDate(t *testing.T) {
 	for _, c := range []struct {
 		args, text string
 		code       exit.Code
@@ -59,7 +59,7 @@ func TestRulesAreJudged(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeJudgedIsNamed(t *testing.T) {
+func TestUnsupportedRulesAreReported(t *testing.T) {
 	for id, want := range map[string]exit.Code{
 		"gone": exit.NoSuch, "nights": exit.UnimplementFeature, "here": exit.UnimplementFeature,
 		"both": exit.UnimplementFeature, "odd": exit.Config, "twin": exit.Multiple,
@@ -71,7 +71,7 @@ func TestWhatCannotBeJudgedIsNamed(t *testing.T) {
 	}
 }
 
-func TestRulesFromElsewhere(t *testing.T) {
+func TestRulesFromStdinAndInvalidInput(t *testing.T) {
 	const text = `<rule id="r"><date_expression id="d" operation="lt" end="2020"/></rule>`
 	if out, _, code := call(t, text, "-c -r r -X -"); code != exit.Expired {
 		t.Errorf("from standard input: exit code %d, %q", code, out)
@@ -88,7 +88,7 @@ func TestRulesFromElsewhere(t *testing.T) {
 	}
 }
 
-func TestAnswerInXML(t *testing.T) {
+func TestXMLOutput(t *testing.T) {
 	got, _, _ := call(t, "", "--output-as=xml -c -r leap -r gone -d 2024-03-15")
 	want := `<pacemaker-result api-version="2.25" request="crm_rule --output-as=xml -c -r leap -r gone -d 2024-03-15">
   <rule-check rule-id="leap" rc="0"/>

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// system returns the exit code for an error of the file system.
+// system returns the exit code for a file system error.
 func system(err error) exit.Code {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -33,7 +33,7 @@ func system(err error) exit.Code {
 	return exit.Error
 }
 
-// exists refuses to go on where the copy has no file.
+// exists returns an error if the copy's file does not exist.
 func (c *call) exists() error {
 	if _, err := os.Stat(c.file()); err != nil {
 		return exit.Errorf(system(err), "Could not access shadow instance '%s': %s", c.name, exit.Reason(err))
@@ -59,7 +59,7 @@ func (c *call) read() (*etree.Element, error) {
 	return root, nil
 }
 
-// show answers with the name, the file or the contents of the active copy.
+// show prints the name, the path or the contents of the active copy.
 func (c *call) show() error {
 	e := document.New("shadow", "instance", c.name)
 	switch c.verb {
@@ -102,10 +102,10 @@ func (c *call) diff(ctx context.Context) error {
 	}
 	c.out.Printf("%s", patch.Text(changes))
 	document.Add(e, "xml-patchset").SetCData(string(document.Format(changes)))
-	return exit.Silent(exit.Error) // there are differences
+	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// cluster returns the document that copies are made of.
+// cluster returns the real CIB, from which copies are made.
 func (c *call) cluster(ctx context.Context) (*etree.Element, error) {
 	root, err := cibsource.Load(ctx, c.real)
 	if err != nil {
@@ -114,7 +114,7 @@ func (c *call) cluster(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// create makes a copy, or makes it again.
+// create creates a copy, or resets an existing one.
 func (c *call) create(ctx context.Context) error {
 	if !c.force {
 		if c.verb == "reset" {
@@ -130,7 +130,7 @@ func (c *call) create(ctx context.Context) error {
 			return exit.Errorf(exit.Usage, "no schema is named %q; the newest is %s", c.schema, schema.Newest())
 		}
 		root = document.Empty(c.schema)
-		for _, name := range []string{"epoch", "num_updates"} { // behind admin_epoch, as with Pacemaker 3
+		for _, name := range []string{"epoch", "num_updates"} { // move these after admin_epoch, as in Pacemaker 3
 			v := document.Get(root, name)
 			document.Unset(root, name)
 			document.Set(root, name, v)
@@ -149,8 +149,8 @@ func (c *call) create(ctx context.Context) error {
 	return c.enter("A new shadow instance was created. To begin using it")
 }
 
-// write stores the copy where only its user can read it: it has the secrets of the
-// configuration.
+// write saves the copy so that only its owner can read it, because it contains the configuration's
+// secrets.
 func (c *call) write(root *etree.Element) error {
 	if dir := filepath.Dir(c.file()); filepath.Base(dir) == ".cib" {
 		if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -160,7 +160,7 @@ func (c *call) write(root *etree.Element) error {
 	return atomicfile.WriteFile(c.file(), document.Format(root), 0o600)
 }
 
-// commit brings the copy to the cluster.
+// commit replaces the cluster's configuration with the copy's.
 func (c *call) commit(ctx context.Context) error {
 	if !c.force {
 		return c.dangerous(exit.Usage, c.mismatch("The commit command overwrites the active cluster configuration"), "cluster")
@@ -191,7 +191,7 @@ func (c *call) commit(ctx context.Context) error {
 	return nil
 }
 
-// delete removes the copy; one that is not there is removed already.
+// delete removes the copy. It is not an error if the copy does not exist.
 func (c *call) delete() error {
 	if !c.force {
 		return c.dangerous(exit.Usage, c.mismatch("The delete command removes the specified shadow file"), "shadow file")

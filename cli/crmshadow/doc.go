@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crmshadow is crm_shadow, which makes copies of the configuration to try
-// changes on. The other tools work on a copy while CIB_shadow has its name; nothing
-// reaches the cluster before the copy is committed.
+// Package crmshadow implements crm_shadow, which manages copies of the configuration for trying out
+// changes. While CIB_shadow names a copy, the other tools work on that copy. Nothing reaches the
+// cluster until the copy is committed.
 package crmshadow

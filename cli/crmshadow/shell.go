@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// prompt is that of a shell that works on the copy.
+// prompt returns the prompt of a shell that works on the copy.
 func (c *call) prompt() string { return "shadow[" + c.name[:min(len(c.name), 40)] + "] # " }
 
 // instruct tells the user what to do next.
@@ -26,27 +26,27 @@ func (c *call) instruct(text string) {
 	c.out.Add(e)
 }
 
-// enter starts a shell that works on the copy, or says how to get there.
+// enter starts a shell that works on the copy, or prints instructions for setting one up.
 func (c *call) enter(how string) error {
 	shell := c.io.Env("SHELL")
 	switch {
 	case c.active == c.name && c.io.Env("PS1") == c.prompt():
-		return nil // this is such a shell
+		return nil // already inside such a shell
 	case c.batch || shell == "" || c.out.XML():
 		c.instruct(how + ", enter the following into your shell:\n\texport CIB_shadow=" + quote.Shell(c.name))
 		return nil
 	}
 	c.out.Printf("Setting up shadow instance\n")
 	c.instruct("Press Ctrl+D to exit the crm_shadow shell")
-	cmd := exec.Command(shell) //nolint:gosec,noctx // it is the user's own, who ends it himself
+	cmd := exec.Command(shell) //nolint:gosec,noctx // the user chooses the program and decides when it exits
 	if filepath.Base(shell) == "bash" {
-		cmd.Args = append(cmd.Args, "--norc", "--noprofile") // which would set another prompt
+		cmd.Args = append(cmd.Args, "--norc", "--noprofile") // the startup files would override the prompt
 	}
 	cmd.Env = append(os.Environ(), "PS1="+c.prompt(), "CIB_shadow="+c.name)
 	return c.interact(cmd, "Failed to launch shell '"+shell+"'")
 }
 
-// leave reminds the user that a copy which is gone is still the active one.
+// leave reminds the user if the deleted copy is still the active one.
 func (c *call) leave() {
 	switch {
 	case c.active != c.name:
@@ -57,7 +57,7 @@ func (c *call) leave() {
 	}
 }
 
-// edit opens the active copy.
+// edit opens the active copy in the user's editor.
 func (c *call) edit() error {
 	if err := c.exists(); err != nil {
 		return err
@@ -66,11 +66,11 @@ func (c *call) edit() error {
 	if len(editor) == 0 {
 		return exit.Errorf(exit.NotConfigured, "No value for EDITOR defined")
 	}
-	cmd := exec.Command(editor[0], append(editor[1:], c.file())...) //nolint:gosec,noctx // it is the user's own, who ends it himself
+	cmd := exec.Command(editor[0], append(editor[1:], c.file())...) //nolint:gosec,noctx // the user chooses the program and decides when it exits
 	return c.interact(cmd, "Could not invoke EDITOR ("+strings.Join(cmd.Args, " ")+")")
 }
 
-// interact runs a program that talks to the user. How it ends is his affair.
+// interact runs an interactive program. It ignores the program's exit status.
 func (c *call) interact(cmd *exec.Cmd, failure string) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.io.Stdin, c.io.Stdout, c.io.Stderr
 	err := cmd.Run()

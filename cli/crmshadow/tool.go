@@ -23,17 +23,17 @@ func Tools() []cli.Tool {
 
 // A call is one run of the tool.
 type call struct {
-	io, real *cli.IO // the real one sees no shadow copies
+	io, real *cli.IO // real ignores CIB_shadow
 	out      *output.Report
 	verb     string
-	name     string // of the copy that the call is about
+	name     string // the name of the copy to operate on
 	active   string // the copy that other tools work on now, or ""
 
 	force, batch, all bool
 	schema            string
 }
 
-// Run is crm_shadow.
+// Run is the entry point of crm_shadow.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &call{io: io, real: cibsource.Real(io), active: io.Env("CIB_shadow"), out: output.NewReport("crm_shadow", args)}
 	cmd := &cobra.Command{
@@ -52,17 +52,17 @@ func (c *call) flags(fs *pflag.FlagSet) {
 	do("which", "w", "Show the name of the active copy")
 	do("display", "p", "Show the contents of the active copy")
 	do("diff", "d", "Show how the active copy differs from the cluster")
-	do("file", "F", "Show the file of the active copy")
-	with("create", "c", "Make a copy with this `name` of the configuration of the cluster")
-	with("create-empty", "e", "Make a copy with this `name` and an empty configuration")
-	with("commit", "C", "Bring the copy with this `name` to the cluster (needs --force)")
+	do("file", "F", "Show the path of the active copy")
+	with("create", "c", "Create a copy of the cluster's configuration with this `name`")
+	with("create-empty", "e", "Create an empty configuration with this `name`")
+	with("commit", "C", "Commit the copy with this `name` to the cluster (needs --force)")
 	with("delete", "D", "Delete the copy with this `name` (needs --force)")
 	do("edit", "E", "Open the active copy with $EDITOR")
-	with("reset", "r", "Make the copy with this `name` again from the cluster (needs --force)")
-	with("switch", "s", "Work on the copy with this `name`")
-	fs.BoolVarP(&c.force, "force", "f", false, "Do it although it overwrites or deletes something")
-	fs.BoolVarP(&c.batch, "batch", "b", false, "Start no shell that works on the copy")
-	fs.BoolVarP(&c.all, "all", "a", false, "With --commit, bring the status to the cluster, too")
+	with("reset", "r", "Overwrite the copy with this `name` with the cluster's configuration (needs --force)")
+	with("switch", "s", "Switch to the copy with this `name`")
+	fs.BoolVarP(&c.force, "force", "f", false, "Allow commands that overwrite or delete data")
+	fs.BoolVarP(&c.batch, "batch", "b", false, "Do not start a shell that works on the copy")
+	fs.BoolVarP(&c.all, "all", "a", false, "With --commit, also commit the status section")
 	fs.StringVarP(&c.schema, "validate-with", "v", "", "With --create-empty, the `schema` of the configuration")
 	c.out.Flags(fs)
 }
@@ -78,7 +78,7 @@ func (c *call) run(ctx context.Context) error {
 		c.name = c.active
 	default:
 		if c.name == "" || strings.ContainsAny(c.name, "/\x00") {
-			return exit.Errorf(exit.Usage, "%q is no name for a shadow copy", c.name)
+			return exit.Errorf(exit.Usage, "%q is not a valid name for a shadow copy", c.name)
 		}
 	}
 	switch c.verb {
@@ -101,15 +101,15 @@ func (c *call) run(ctx context.Context) error {
 	return c.create(ctx)
 }
 
-// file is where the copy is.
+// file returns the path of the copy.
 func (c *call) file() string { return cibsource.Shadow(c.io, c.name) }
 
-// dangerous refuses what wants --force.
+// dangerous returns the error for a command that requires --force.
 func (c *call) dangerous(code exit.Code, reason, victim string) error {
 	return exit.Errorf(code, "%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// mismatch adds to a reason that another copy is active.
+// mismatch appends a note to reason if a different copy is active.
 func (c *call) mismatch(reason string) string {
 	if c.active == "" || c.active == c.name {
 		return reason

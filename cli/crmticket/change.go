@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// changes are what the command line wants of the attributes of a ticket. Each name
-// of -S belongs to the value of -v at the same place.
+// changes holds the requested changes to a ticket's attributes. The nth -S name is paired with the
+// nth -v value.
 type changes struct {
 	grant, revoke, standby, activate bool
 	names, values, remove            []string
@@ -29,8 +29,9 @@ type changes struct {
 func (w *changes) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&w.grant, "grant", "g", false, "Grant a ticket to this site (needs --force)")
 	fs.BoolVarP(&w.revoke, "revoke", "r", false, "Revoke a ticket from this site (needs --force)")
-	fs.BoolVarP(&w.standby, "standby", "s", false, "Stop what depends on a ticket in an orderly way, as before it is revoked")
-	fs.BoolVarP(&w.activate, "activate", "a", false, "Take back --standby")
+	fs.BoolVarP(&w.standby, "standby", "s", false, "Stop the resources that depend on a ticket cleanly, in "+
+		"preparation for revoking it")
+	fs.BoolVarP(&w.activate, "activate", "a", false, "Undo --standby")
 	fs.StringArrayVarP(&w.names, "set-attr", "S", nil, "Set this `attribute` of a ticket to the value of -v")
 	fs.StringArrayVarP(&w.values, "attr-value", "v", nil, "The `value` for -S")
 	fs.StringArrayVarP(&w.remove, "delete-attr", "D", nil, "Delete this `attribute` of a ticket")
@@ -71,12 +72,12 @@ func (w *changes) update(current *etree.Element, now time.Time) *etree.Element {
 	return e
 }
 
-// dangerous reports whether the changes decide who holds the ticket.
+// dangerous reports whether the changes affect which site holds the ticket.
 func (w *changes) dangerous() bool {
 	return w.grant || w.revoke || slices.Contains(w.names, "granted") || slices.Contains(w.remove, "granted")
 }
 
-// grants reports whether the ticket is granted afterwards by these changes.
+// grants reports whether the changes grant the ticket.
 func (w *changes) grants() bool {
 	i := slices.Index(w.names, "granted")
 	return w.grant || i >= 0 && value.True(w.values[i])
@@ -86,7 +87,7 @@ func (w *changes) grants() bool {
 func (c *call) change(ctx context.Context) error {
 	if !c.force && c.state.dangerous() {
 		if c.state.grants() {
-			c.out.Complain("Another site may hold '%s': this command does not ask there. With --force it is granted all the same.", c.ticket)
+			c.out.Complain("Another site may hold '%s': this command does not check. Use --force to grant it anyway.", c.ticket)
 		} else {
 			c.warnOfLoss()
 		}
@@ -115,11 +116,13 @@ func (c *call) change(ctx context.Context) error {
 	return c.write(ctx, "modify ticket", cib.Request{Op: cib.OpReplace, Data: document.Compact(e)})
 }
 
-// warnOfLoss says what happens when a ticket is gone.
+// warnOfLoss explains the consequences of losing a ticket.
 func (c *call) warnOfLoss() {
-	c.out.Complain("Without '%[1]s' the resources that depend on it are treated as their loss-policy says: stopped, demoted, frozen, or their nodes fenced.\n"+
-		"crm_ticket --ticket %[1]s --constraints shows them; crm_ticket --ticket %[1]s --standby stops them in an orderly way first.\n"+
-		"With --force it is done all the same.", c.ticket)
+	c.out.Complain("Without '%[1]s' the resources that depend on it are treated as their loss-policy says: "+
+		"stopped, demoted, frozen, or their nodes fenced.\n"+
+		"crm_ticket --ticket %[1]s --constraints shows them; crm_ticket --ticket %[1]s --standby stops them in "+
+		"an orderly way first.\n"+
+		"Use --force to proceed anyway.", c.ticket)
 }
 
 // cleanup deletes the state of a ticket.

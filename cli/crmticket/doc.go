@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crmticket is crm_ticket: it shows the tickets of a cluster that is one site
-// of several, and grants, revokes and marks them. Arbitrators between sites, such as
-// booth, call it. A ticket is a ticket_state in the status section; one that only
-// constraints name is there too, and not granted.
+// Package crmticket implements crm_ticket, which shows, grants and revokes the tickets of one site
+// in a multi-site cluster. Ticket managers such as booth call it. A ticket is stored as a
+// ticket_state element in the status section. A ticket that appears only in constraints also
+// exists, and is not granted.
 package crmticket

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// states returns the ticket_state of each ticket, or of --ticket, by id. Where only
-// constraints name a ticket it has no attributes.
+// states returns the ticket_state of every ticket, or of the one that --ticket names, sorted by ID.
+// A ticket that appears only in constraints gets an element with just an ID.
 func (c *call) states() []*etree.Element {
 	var all []*etree.Element
 	add := func(id string, e *etree.Element) {
@@ -39,14 +39,14 @@ func (c *call) states() []*etree.Element {
 	return all
 }
 
-// recorded returns the ticket_state elements of the CIB itself.
+// recorded returns the ticket_state elements that actually exist in the CIB.
 func (c *call) recorded() []*etree.Element {
 	return slices.DeleteFunc(c.states(), func(e *etree.Element) bool { return e.Parent() == nil })
 }
 
 func granted(e *etree.Element) bool { return value.True(document.Get(e, "granted")) }
 
-// list shows what is known of tickets.
+// list shows the tickets and their status.
 func (c *call) list(context.Context) error {
 	states := c.states()
 	if len(states) == 0 {
@@ -74,7 +74,7 @@ func (c *call) line(e *etree.Element) string {
 		text += " [standby]"
 	}
 	if c.verb != "details" {
-		if at := moment(document.Get(e, "last-granted")); at != "" {
+		if at := formatTime(document.Get(e, "last-granted")); at != "" {
 			text += ` last-granted="` + at + `"`
 		}
 		return text
@@ -86,7 +86,7 @@ func (c *call) line(e *etree.Element) string {
 		case "id":
 			continue
 		case "last-granted", "expires":
-			if at := moment(v); at != "" {
+			if at := formatTime(v); at != "" {
 				v = at
 			}
 		}
@@ -105,8 +105,8 @@ func status(e *etree.Element) string {
 	return "revoked"
 }
 
-// moment shows a time in seconds since 1970 as people read it, "" if it is none.
-func moment(s string) string {
+// formatTime formats a Unix time for display. It returns "" if s is not a valid time.
+func formatTime(s string) string {
 	n, ok := value.Int(s)
 	if !ok || n < 0 {
 		return ""
@@ -118,7 +118,7 @@ func moment(s string) string {
 func summary(e *etree.Element) *etree.Element {
 	out := document.New("ticket", "id", document.ID(e), "status", status(e),
 		"standby", strconv.FormatBool(value.True(document.Get(e, "standby"))))
-	if at := moment(document.Get(e, "last-granted")); at != "" {
+	if at := formatTime(document.Get(e, "last-granted")); at != "" {
 		document.Set(out, "last-granted", at)
 	}
 	for _, a := range e.Attr {
@@ -176,7 +176,8 @@ func (c *call) constraints(context.Context) error {
 	return nil
 }
 
-// refer lists a resource once: the schema wants each that a constraint names.
+// refer adds a resource to the list unless it is already there. The output schema requires every
+// resource that a constraint names to be listed.
 func refer(resources *etree.Element, id string) {
 	if id != "" && document.ChildWith(resources, "resource", "id", id) == nil {
 		document.Add(resources, "resource", "id", id)

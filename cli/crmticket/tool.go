@@ -37,7 +37,7 @@ type call struct {
 	root        *etree.Element
 }
 
-// Run is crm_ticket.
+// Run is the entry point of crm_ticket.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &call{out: output.NewReport("crm_ticket", args)}
 	cmd := &cobra.Command{
@@ -59,13 +59,13 @@ func (c *call) flags(fs *pflag.FlagSet) {
 	do("query-xml", "q", "Show the state of tickets as XML")
 	do("constraints", "c", "Show the constraints that depend on tickets")
 	cli.AddVerb(fs, &c.verb, &c.arg, "get-attr", "G", true, "Show this `attribute` of a ticket")
-	do("cleanup", "C", "Forget all that is known of a ticket at this site")
+	do("cleanup", "C", "Delete all state of a ticket at this site")
 	c.state.flags(fs)
 	fs.StringVarP(&c.ticket, "ticket", "t", "", "The `id` of the ticket")
-	fs.StringVarP(&c.fallback, "default", "d", "", "With --get-attr, the `value` to show where there is none")
-	fs.BoolVarP(&c.force, "force", "f", false, "Change whether a ticket is granted although nobody asks the other sites")
+	fs.StringVarP(&c.fallback, "default", "d", "", "With --get-attr, the `value` to show if the attribute is not set")
+	fs.BoolVarP(&c.force, "force", "f", false, "Grant or revoke a ticket without checking the other sites")
 	fs.StringVarP(&c.file, "xml-file", "x", "", "Show the tickets of this `file` instead of the CIB")
-	// What these chose is gone from the CIB, or always so.
+	// These options are obsolete. They are accepted and ignored.
 	fs.StringP("set-name", "n", "", "")
 	fs.StringP("nvpair", "i", "", "")
 	fs.BoolP("quiet", "Q", false, "")
@@ -75,10 +75,10 @@ func (c *call) flags(fs *pflag.FlagSet) {
 	c.out.Flags(fs)
 }
 
-// verbs are what the tool does besides changing attributes.
+// verbs maps each command to its implementation. The empty command changes attributes.
 var verbs = map[string]struct {
 	run      func(*call, context.Context) error
-	noTicket exit.Code // how it ends without --ticket, where it needs one
+	noTicket exit.Code // the exit code if --ticket is required but missing
 }{
 	"info":        {run: (*call).list},
 	"details":     {run: (*call).list},
@@ -131,7 +131,7 @@ func (c *call) document(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// noSuch ends a question without an answer, in Pacemaker's words for it.
+// noSuch returns Pacemaker's error for a query that finds nothing.
 func noSuch(what string) error {
 	return exit.Errorf(exit.NoSuch, "Could not %s: No such device or address", what)
 }

@@ -26,34 +26,34 @@ const site = `<cib validate-with="pacemaker-3.8" admin_epoch="0" epoch="1" num_u
 </configuration><status><tickets><ticket_state id="west" granted="true" last-granted="1700000000" owner="booth"/>
 <ticket_state id="east" granted="false" standby="on"/></tickets></status></cib>`
 
-// A bench is a CIB file that the tool works on.
-type bench struct {
+// A fixture is a CIB file that the tool works on.
+type fixture struct {
 	t    *testing.T
 	path string
 }
 
-func newBench(t *testing.T) bench {
+func newFixture(t *testing.T) fixture {
 	t.Helper()
-	b := bench{t, filepath.Join(t.TempDir(), "cib.xml")}
+	b := fixture{t, filepath.Join(t.TempDir(), "cib.xml")}
 	if err := os.WriteFile(b.path, []byte(site), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return b
 }
 
-// call runs the tool; args are separated by blanks.
-func (b bench) call(args string) (stdout, stderr string, code exit.Code) {
+// call runs the tool with space-separated arguments.
+func (b fixture) call(args string) (stdout, stderr string, code exit.Code) {
 	b.t.Helper()
-	var out, complaints bytes.Buffer
+	var out, errOut bytes.Buffer
 	got := Run(b.t.Context(), &cli.IO{
-		Stdout: &out, Stderr: &complaints,
+		Stdout: &out, Stderr: &errOut,
 		Env: func(name string) string { return map[string]string{"CIB_file": b.path}[name] },
 	}, strings.Fields(args))
-	return out.String(), complaints.String(), exit.Code(got)
+	return out.String(), errOut.String(), exit.Code(got)
 }
 
-// state returns the attributes of a ticket in the CIB file, nil where it has none.
-func (b bench) state(id string) map[string]string {
+// state returns the attributes of a ticket in the CIB file, or nil if the ticket has no state.
+func (b fixture) state(id string) map[string]string {
 	b.t.Helper()
 	text, err := os.ReadFile(b.path)
 	if err != nil {
@@ -75,7 +75,7 @@ func (b bench) state(id string) map[string]string {
 }
 
 func TestTicketsAreShown(t *testing.T) {
-	b, at := newBench(t), time.Unix(1700000000, 0).Format(time.ANSIC)
+	b, at := newFixture(t), time.Unix(1700000000, 0).Format(time.ANSIC)
 	for args, want := range map[string]string{
 		"--raw":                        "east\nnorth\nwest\n",
 		"--info":                       "east\trevoked [standby]\nnorth\trevoked\nwest\tgranted last-granted=\"" + at + "\"\n",
@@ -85,15 +85,15 @@ func TestTicketsAreShown(t *testing.T) {
 		"-t west -G last-granted -Q":   "1700000000\n",
 		"-t north -G granted -d never": "never\n",
 	} {
-		out, complaints, code := b.call(args)
-		if d := cmp.Diff(want, out); d != "" || complaints != "" || code != exit.OK {
-			t.Errorf("%s: exit code %d, %q\n%s", args, code, complaints, d)
+		out, errOut, code := b.call(args)
+		if d := cmp.Diff(want, out); d != "" || errOut != "" || code != exit.OK {
+			t.Errorf("%s: exit code %d, %q\n%s", args, code, errOut, d)
 		}
 	}
 }
 
 func TestConstraintsInXMLNameEachResourceOnce(t *testing.T) {
-	out, _, code := newBench(t).call("-c --output-as=xml")
+	out, _, code := newFixture(t).call("-c --output-as=xml")
 	root, err := document.Parse([]byte(out))
 	if err != nil || code != exit.OK {
 		t.Fatal(code, err)
@@ -108,15 +108,15 @@ func TestConstraintsInXMLNameEachResourceOnce(t *testing.T) {
 	}
 }
 
-func TestGrantAndRevokeWantForce(t *testing.T) {
-	b := newBench(t)
+func TestGrantAndRevokeRequireForce(t *testing.T) {
+	b := newFixture(t)
 	for _, args := range []string{"-t east -g", "-t west -r", "-t west -D granted", "-t east -S granted -v true"} {
-		if _, complaints, code := b.call(args); code != exit.Unsafe || !strings.Contains(complaints, "--force") {
-			t.Errorf("%s: exit code %d, %q", args, code, complaints)
+		if _, errOut, code := b.call(args); code != exit.Unsafe || !strings.Contains(errOut, "--force") {
+			t.Errorf("%s: exit code %d, %q", args, code, errOut)
 		}
 	}
-	if _, complaints, code := b.call("-t west --cleanup"); code != exit.InsufficientPriv || !strings.Contains(complaints, "--force") {
-		t.Errorf("cleanup of a granted ticket: exit code %d, %q", code, complaints)
+	if _, errOut, code := b.call("-t west --cleanup"); code != exit.InsufficientPriv || !strings.Contains(errOut, "--force") {
+		t.Errorf("cleanup of a granted ticket: exit code %d, %q", code, errOut)
 	}
 	if !value.True(b.state("west")["granted"]) || value.True(b.state("east")["granted"]) {
 		t.Error("a ticket changed hands without --force")
@@ -125,10 +125,10 @@ func TestGrantAndRevokeWantForce(t *testing.T) {
 
 // An arbitrator grants a ticket with its own attributes in one call.
 func TestTicketIsGrantedWithAttributes(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	before := time.Now().Unix()
-	if _, complaints, code := b.call("-t south --force -g -S owner -v 42 -v 7 -S term"); code != exit.OK {
-		t.Fatal(code, complaints)
+	if _, errOut, code := b.call("-t south --force -g -S owner -v 42 -v 7 -S term"); code != exit.OK {
+		t.Fatal(code, errOut)
 	}
 	got := b.state("south")
 	if at, ok := value.Int(got["last-granted"]); !ok || at < before || at > time.Now().Unix() {
@@ -138,13 +138,13 @@ func TestTicketIsGrantedWithAttributes(t *testing.T) {
 	if d := cmp.Diff(map[string]string{"id": "south", "granted": "true", "owner": "42", "term": "7"}, got); d != "" {
 		t.Error(d)
 	}
-	if _, complaints, code := b.call("-t west -g -f"); code != exit.OK || b.state("west")["last-granted"] != "1700000000" {
-		t.Errorf("granted a second time: exit code %d, %q, %v", code, complaints, b.state("west"))
+	if _, errOut, code := b.call("-t west -g -f"); code != exit.OK || b.state("west")["last-granted"] != "1700000000" {
+		t.Errorf("granted a second time: exit code %d, %q, %v", code, errOut, b.state("west"))
 	}
 }
 
 func TestAttributesAreChangedAndDeleted(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	for _, c := range []struct {
 		args string
 		want map[string]string
@@ -154,8 +154,8 @@ func TestAttributesAreChangedAndDeleted(t *testing.T) {
 		{"-t east -D term -D granted --force", map[string]string{"id": "east"}},
 		{"-t east --cleanup", nil},
 	} {
-		if _, complaints, code := b.call(c.args); code != exit.OK {
-			t.Errorf("%s: exit code %d, %q", c.args, code, complaints)
+		if _, errOut, code := b.call(c.args); code != exit.OK {
+			t.Errorf("%s: exit code %d, %q", c.args, code, errOut)
 		}
 		if d := cmp.Diff(c.want, b.state("east")); d != "" {
 			t.Errorf("%s: %s", c.args, d)
@@ -163,16 +163,16 @@ func TestAttributesAreChangedAndDeleted(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotThereOrNotAsked(t *testing.T) {
-	b := newBench(t)
+func TestUnknownTicketsAndInvalidOptionsAreRejected(t *testing.T) {
+	b := newFixture(t)
 	for args, want := range map[string]exit.Code{
 		"-t gone -l": exit.NoSuch, "-t gone -q": exit.NoSuch, "-t north -q": exit.NoSuch, "-t gone -c": exit.NoSuch, "-t gone -C": exit.NoSuch,
 		"-t gone -D x": exit.NoSuch, "-t west -G gone": exit.NoSuch, "-G granted": exit.NoSuch, "-t gone -C --force": exit.OK,
 		"": exit.Usage, "-t west": exit.Usage, "-s": exit.Usage, "-C": exit.Usage, "-t west -S a": exit.Usage, "-t west -v a": exit.Usage,
 		"-t west -S id -v other": exit.Usage, "-t west -S 1<2 -v x": exit.DataErr, "-l -x /nowhere": exit.NoInput,
 	} {
-		if _, complaints, code := b.call(args); code != want {
-			t.Errorf("%s: exit code %d, want %d; %q", args, code, want, complaints)
+		if _, errOut, code := b.call(args); code != want {
+			t.Errorf("%s: exit code %d, want %d; %q", args, code, want, errOut)
 		}
 	}
 }

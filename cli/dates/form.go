@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/iso8601"
 )
 
-// A form is how times are written.
+// A form holds the options that control how times are formatted.
 type form struct {
 	seconds, epoch, local, ordinal, week bool
 }
@@ -20,7 +20,7 @@ type form struct {
 // yearOne is the number of seconds between the beginning of year 1 and 1970.
 const yearOne = 62135596800
 
-// format writes a time, in UTC unless the form wants its own zone.
+// format formats a time. It uses UTC unless f.local is set.
 func (f form) format(t time.Time) string {
 	switch {
 	case f.seconds:
@@ -45,8 +45,8 @@ func (f form) format(t time.Time) string {
 	return date + t.Format(" 15:04:05 -07:00")
 }
 
-// words writes a duration in the columns that the classic tool has.
-func words(d iso8601.Duration) string {
+// formatDuration formats a duration with the same column widths as Pacemaker's iso8601.
+func formatDuration(d iso8601.Duration) string {
 	var b strings.Builder
 	column := func(width, n int, unit string) {
 		if n != 0 {

@@ -20,10 +20,10 @@ import (
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "iso8601", Short: "show how dates and durations are read", Run: Run}}
+	return []cli.Tool{{Name: "iso8601", Short: "show how dates and durations are interpreted", Run: Run}}
 }
 
-// options are the command line.
+// options holds the parsed command line.
 type options struct {
 	form
 	now                              bool
@@ -34,7 +34,7 @@ type options struct {
 	clock                            time.Time
 }
 
-// Run is iso8601.
+// Run is the entry point of iso8601.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{
 		out: output.NewReport("iso8601", args), clock: time.Now(),
@@ -80,7 +80,7 @@ func (o *options) run() error {
 		if length, err = iso8601.ParseDuration(o.duration); err != nil {
 			return o.invalid("duration", o.duration, err)
 		}
-		o.show("Duration", "duration", words(length))
+		o.show("Duration", "duration", formatDuration(length))
 	}
 	if o.given("period") {
 		if err := o.showPeriod(); err != nil {
@@ -135,7 +135,7 @@ func (o *options) show(label, tag, text string) {
 	o.out.Add(e)
 }
 
-// invalid names a text that cannot be read; the reason goes to the log.
+// invalid logs the reason why a text cannot be parsed, and returns the error to report.
 func (o *options) invalid(what, text string, reason error) error {
 	o.out.Log("error", "%s", strings.TrimSuffix(reason.Error(), ": "+iso8601.ErrSyntax.Error()))
 	return exit.Errorf(exit.InvalidParam, "Invalid %s specified: %s", what, text)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// call runs the tool; args are separated by blanks.
+// call runs the tool with space-separated arguments.
 func call(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
 	t.Helper()
 	var out, complaints bytes.Buffer
@@ -22,7 +22,7 @@ func call(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
 	return out.String(), complaints.String(), exit.Code(got)
 }
 
-func TestTimesAreShownAsAskedFor(t *testing.T) {
+func TestTimesUseTheRequestedFormat(t *testing.T) {
 	for args, want := range map[string]string{
 		"-d 2024-12-30T01:00+02:30":                "Date: 2024-12-29 22:30:00Z\n",
 		"-L -d 2024-12-30T01:00+02:30":             "Date: 2024-12-30 01:00:00 +02:30\n",
@@ -32,7 +32,7 @@ func TestTimesAreShownAsAskedFor(t *testing.T) {
 		"--seconds -d 0001-01-01T00:01Z":           "Date: 60\n",
 		"-p 2024-001T00Z/P2W":                      "Period: 2024-01-01 00:00:00Z to 2024-01-15 00:00:00Z\n",
 		"-d 2024-02-29T12+01 -D P-1Y":              "Date: 2024-02-29 11:00:00Z\nDuration:   -1 years \nDuration ends at: 2023-03-01 12:00:00 +01:00\n",
-		"-d epoch -W -E 1970-w01-4":                "Date: 1970-W01-4 00:00:00Z\n", // which is not all of it
+		"-d epoch -W -E 1970-w01-4":                "Date: 1970-W01-4 00:00:00Z\n", // -E must match the whole text
 		"-S -D PT1M -d epoch --expected 60":        "Date: 0\nDuration: 60 seconds (1 minute)\nDuration ends at: 60\n",
 		"--duration P1Y14M1W1DT25H61M1S":           "Duration:    1 year 14 months  8 days 93661 seconds (26 hours 1 minute 1 second)\n",
 		"--duration PT0S":                          "Duration: 0 seconds\n",
@@ -50,7 +50,7 @@ func TestTimesAreShownAsAskedFor(t *testing.T) {
 	}
 }
 
-func TestNowIsTheClock(t *testing.T) {
+func TestNowShowsTheCurrentTime(t *testing.T) {
 	for _, args := range []string{"--now", "-d now"} {
 		if out, _, code := call(t, args); code != exit.OK || !strings.HasPrefix(out, "Current date/time: 2") {
 			t.Errorf("%s: exit code %d, %q", args, code, out)
@@ -58,7 +58,7 @@ func TestNowIsTheClock(t *testing.T) {
 	}
 }
 
-func TestAnswerInXML(t *testing.T) {
+func TestXMLOutput(t *testing.T) {
 	got, _, _ := call(t, "--output-as=xml -d 2024-01-31T00Z -D P1M -p 2024-01-01T00Z/P1D")
 	want := `<pacemaker-result api-version="2.25" request="iso8601 --output-as=xml -d 2024-01-31T00Z -D P1M -p 2024-01-01T00Z/P1D">
   <date>2024-01-31 00:00:00Z</date>
@@ -76,7 +76,7 @@ func TestAnswerInXML(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReadIsNamedWithTheReason(t *testing.T) {
+func TestInvalidInputIsReportedWithTheReason(t *testing.T) {
 	for args, want := range map[string]string{
 		"-d 2024-14-01": "iso8601 \terror: \"2024-14-01\": there is no month 14\niso8601: Invalid date/time specified: 2024-14-01\n",
 		"-D P1X":        "iso8601 \terror: \"P1X\": unknown unit\niso8601: Invalid duration specified: P1X\n",

@@ -15,56 +15,56 @@ import (
 // A Code is an exit code of a tool.
 type Code int
 
-// The codes, with what a tool says by them. Those of agents are among them.
+// These are the exit codes. They include the exit codes of OCF agents.
 const (
-	OK                 Code = Code(outcome.OK)               // everything went well
-	Error              Code = Code(outcome.GenericError)     // an error without a code of its own; of crm_diff: there are differences
+	OK                 Code = Code(outcome.OK)               // success
+	Error              Code = Code(outcome.GenericError)     // a generic error; for crm_diff, differences
 	InvalidParam       Code = Code(outcome.InvalidParam)     // an OCF agent was given a bad parameter
-	UnimplementFeature Code = Code(outcome.Unimplemented)    // an OCF agent does not know the action
-	InsufficientPriv   Code = Code(outcome.InsufficientPriv) // the caller may not do this
-	NotInstalled       Code = Code(outcome.NotInstalled)     // a program that is needed is missing
-	NotConfigured      Code = Code(outcome.NotConfigured)    // the configuration is not usable anywhere
+	UnimplementFeature Code = Code(outcome.Unimplemented)    // the action is not implemented
+	InsufficientPriv   Code = Code(outcome.InsufficientPriv) // the caller lacks permission
+	NotInstalled       Code = Code(outcome.NotInstalled)     // a required program is missing
+	NotConfigured      Code = Code(outcome.NotConfigured)    // the configuration is not usable on any node
 	NotRunning         Code = Code(outcome.NotRunning)       // the resource is not running
 	Promoted           Code = Code(outcome.RunningPromoted)  // the resource runs in the promoted role
 	FailedPromoted     Code = Code(outcome.FailedPromoted)   // the resource has failed in the promoted role
-	Usage              Code = 64                             // the command line is wrong
-	DataErr            Code = 65                             // the data given is wrong
+	Usage              Code = 64                             // the command line is invalid
+	DataErr            Code = 65                             // the input data is invalid
 	NoInput            Code = 66                             // an input file cannot be read
 	NoUser             Code = 67                             // there is no such user
 	NoHost             Code = 68                             // there is no such host
-	Unavailable        Code = 69                             // a service that is needed is not there
-	Software           Code = 70                             // a fault of the program itself
-	OSErr              Code = 71                             // the operating system refused something
-	OSFile             Code = 72                             // a file of the system is missing
-	CantCreat          Code = 73                             // an output file cannot be made
-	IOErr              Code = 74                             // reading or writing went wrong
-	TempFail           Code = 75                             // it may work later
-	Protocol           Code = 76                             // the other side broke the protocol
-	NoPerm             Code = 77                             // the system denies the permission
+	Unavailable        Code = 69                             // a required service is unavailable
+	Software           Code = 70                             // an internal error occurred
+	OSErr              Code = 71                             // an operating system call failed
+	OSFile             Code = 72                             // a system file is missing
+	CantCreat          Code = 73                             // an output file cannot be created
+	IOErr              Code = 74                             // an I/O error occurred
+	TempFail           Code = 75                             // the failure is temporary
+	Protocol           Code = 76                             // the peer violated the protocol
+	NoPerm             Code = 77                             // the system denied permission
 	Config             Code = 78                             // the configuration is invalid
-	Fatal              Code = 100                            // a daemon must not be started again
+	Fatal              Code = 100                            // a daemon must not be restarted
 	Panic              Code = 101                            // the node must be reset
 	Disconnect         Code = 102                            // the cluster is not reachable
-	Old                Code = 103                            // the update is older than what is there
+	Old                Code = 103                            // the update is older than the existing configuration
 	Digest             Code = 104                            // a digest does not match
 	NoSuch             Code = 105                            // there is no such object
-	Quorum             Code = 106                            // it needs quorum
-	Unsafe             Code = 107                            // it needs --force
-	Exists             Code = 108                            // it is there already
+	Quorum             Code = 106                            // the operation requires quorum
+	Unsafe             Code = 107                            // the operation requires --force
+	Exists             Code = 108                            // the object already exists
 	Multiple           Code = 109                            // more than one object matches
 	Expired            Code = 110                            // the object has expired
 	NotYetInEffect     Code = 111                            // the object is not yet in effect
-	Indeterminate      Code = 112                            // the state could not be found out
-	Unsatisfied        Code = 113                            // the state does not allow it
-	NoDC               Code = 114                            // no designated controller is elected yet
-	Timeout            Code = 124                            // it took too long
-	Degraded           Code = Code(outcome.Degraded)         // the resource runs and might fail soon
-	DegradedPromoted   Code = Code(outcome.DegradedPromoted) // the resource runs promoted and might fail soon
+	Indeterminate      Code = 112                            // the state could not be determined
+	Unsatisfied        Code = 113                            // the request does not apply in the current state
+	NoDC               Code = 114                            // no DC has been elected yet
+	Timeout            Code = 124                            // the operation timed out
+	Degraded           Code = Code(outcome.Degraded)         // the resource is running but may fail soon
+	DegradedPromoted   Code = Code(outcome.DegradedPromoted) // the resource is promoted but may fail soon
 	None               Code = Code(outcome.NoExitCode)       // no exit code is known
-	Max                Code = 255                            // the highest code that an operating system carries
+	Max                Code = 255                            // the highest possible exit code
 )
 
-// unnamed is the name of all codes without one.
+// unnamed is the name reported for codes that have no name.
 const unnamed = "CRM_EX_UNKNOWN"
 
 var names = map[Code]struct{ name, text string }{
@@ -112,10 +112,10 @@ var names = map[Code]struct{ name, text string }{
 	Degraded:           {"CRM_EX_DEGRADED", outcome.Degraded.String()},
 	DegradedPromoted:   {"CRM_EX_DEGRADED_PROMOTED", outcome.DegradedPromoted.String()},
 	None:               {"CRM_EX_NONE", outcome.NoExitCode.String()},
-	Max:                {unnamed, outcome.ExitCode(255).String()}, // a bound, which no tool means to give
+	Max:                {unnamed, outcome.ExitCode(255).String()}, // only a limit; no tool returns it deliberately
 }
 
-// String gives the text that the tools print for the code.
+// String returns the text that the tools print for the code.
 func (c Code) String() string {
 	if row, ok := names[c]; ok {
 		return row.text
@@ -123,7 +123,7 @@ func (c Code) String() string {
 	return outcome.ExitCode(c).String()
 }
 
-// Name gives the constant's name in Pacemaker's headers, CRM_EX_OK for one.
+// Name returns the code's name in Pacemaker's headers, such as CRM_EX_OK.
 func (c Code) Name() string {
 	if row, ok := names[c]; ok {
 		return row.name
@@ -134,9 +134,8 @@ func (c Code) Name() string {
 // Known reports whether the code has a name.
 func (c Code) Known() bool { return c.Name() != unnamed }
 
-// An ErrorCode is an error that decides the exit code. Msg is printed on
-// standard error as it is; an empty one ends the tool without a word, where all
-// has been said.
+// An ErrorCode is an error that determines the exit code. Msg is printed unchanged to standard
+// error. If Msg is empty, the tool exits without printing anything more.
 type ErrorCode struct {
 	Code Code
 	Msg  string
@@ -149,16 +148,16 @@ func (e *ErrorCode) Error() string { return e.Msg }
 // Unwrap returns the cause.
 func (e *ErrorCode) Unwrap() error { return e.Err }
 
-// Errorf makes an error with a code. Its text is for people and is printed as it is.
+// Errorf returns an error with an exit code. Its text is printed to the user unchanged.
 func Errorf(c Code, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	return &ErrorCode{Code: c, Msg: err.Error(), Err: errors.Unwrap(err)}
 }
 
-// Silent makes an error that sets the exit code and prints nothing.
+// Silent returns an error that sets the exit code and prints nothing.
 func Silent(c Code) error { return &ErrorCode{Code: c} }
 
-// Of returns the code of an error: OK for nil, Error where it carries none.
+// Of returns the exit code of an error: OK for nil, and Error if it carries no code.
 func Of(err error) Code {
 	var e *ErrorCode
 	switch {
@@ -170,8 +169,8 @@ func Of(err error) Code {
 	return Error
 }
 
-// Reason returns what the system has against something, in the words of the C
-// library: No such file or directory.
+// Reason returns the text of a system error as the C library words it, such as "No such file or
+// directory".
 func Reason(err error) string {
 	if no, ok := errors.AsType[syscall.Errno](err); ok {
 		text := no.Error()

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestTextsAreThoseClientsKnow(t *testing.T) {
+func TestTextsMatchPacemaker(t *testing.T) {
 	for code, want := range map[Code]string{
 		0: "OK", 1: "Error occurred", 64: "Incorrect usage", 102: "Not connected",
 		105: "No such object", 108: "Requested item already exists", 124: "Timeout occurred", 99: "Unknown exit status",
@@ -35,7 +35,7 @@ func TestCodeSurvivesWrapping(t *testing.T) {
 	}
 }
 
-func TestReasonIsThatOfTheSystem(t *testing.T) {
+func TestReasonUsesTheCLibraryWording(t *testing.T) {
 	_, err := os.Open("/nowhere")
 	for err, want := range map[error]string{fmt.Errorf("read: %w", err): "No such file or directory", io.EOF: "EOF"} {
 		if got := Reason(err); got != want {

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package install is quorate install: it makes a whole installation of the running
-// program, whose links are then the tools and the daemons. It unpacks the script of make
-// install and runs it, so that there is one list of what goes where.
+// Package install implements quorate install, which creates a complete installation from the
+// running program. The tools and daemons are installed as links to it. The package unpacks and runs
+// the same script as make install, so there is only one list of installed files.
 package install

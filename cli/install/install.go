@@ -28,8 +28,8 @@ type installer struct {
 	remove, list    bool
 }
 
-// Tools lists the tools of this package, for a program that has these files of the source
-// tree and answers to the names of these daemons.
+// Tools lists the tools of this package. The program supplies the embedded files of the source tree
+// and the names of the daemons that it contains.
 func Tools(files fs.FS, daemons []string) []cli.Tool {
 	return []cli.Tool{{Name: "install", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		in := installer{files: files, daemons: daemons}
@@ -40,10 +40,10 @@ func Tools(files fs.FS, daemons []string) []cli.Tool {
 			return nil
 		}}
 		flags := cmd.Flags()
-		flags.StringVar(&in.destdir, "destdir", "", "install into the image in this `folder`, not into the machine")
-		flags.StringVar(&in.prefix, "prefix", "/usr", "`folder` that programs and documents go below")
-		flags.BoolVar(&in.remove, "remove", false, "take the installation away; the cluster's files stay")
-		flags.BoolVar(&in.list, "list", false, "print the files, and change nothing")
+		flags.StringVar(&in.destdir, "destdir", "", "install into the image in this `directory` instead of on this machine")
+		flags.StringVar(&in.prefix, "prefix", "/usr", "installation prefix: the `directory` for programs and documentation")
+		flags.BoolVar(&in.remove, "remove", false, "uninstall; the cluster's configuration and data are kept")
+		flags.BoolVar(&in.list, "list", false, "list the files without changing anything")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
 }
@@ -59,7 +59,7 @@ func (in installer) mode() string {
 }
 
 func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
-	// The prefix is written into units as it is.
+	// The prefix is written into systemd units without quoting.
 	if !regexp.MustCompile(`^/[\w./+-]*$`).MatchString(in.prefix) {
 		return fmt.Errorf("--prefix %q is not an absolute path of letters, digits and ._+-", in.prefix)
 	}
@@ -68,7 +68,8 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 			return err
 		}
 	} else if !in.list && (os.Geteuid() != 0 || io.Paths.Root != "") {
-		return errors.New("it changes the machine: run it as root without QUORATE_ROOT, or name an image with --destdir")
+		return errors.New("this command changes the machine: run it as root without QUORATE_ROOT, or name an image " +
+			"with --destdir")
 	}
 	tree, err := os.MkdirTemp("", "quorate-install-")
 	if err != nil {
@@ -90,7 +91,8 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 	return nil
 }
 
-// unpack makes a built source tree in which each program is a link to this one.
+// unpack creates what looks like a built source tree, in which each program is a link to the
+// running one.
 func (in installer) unpack(tree string) error {
 	self, err := os.Executable()
 	if err != nil {

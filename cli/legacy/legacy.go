@@ -20,17 +20,18 @@ const dir = "lib/pacemaker"
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	tools := []cli.Tool{{Name: "pacemakerd", Short: "tell version and state under Pacemaker's name", Run: runPacemakerd}}
+	tools := []cli.Tool{{Name: "pacemakerd", Short: "report the version, or shut down the node, under Pacemaker's " +
+		"daemon name", Run: runPacemakerd}}
 	for _, d := range daemons {
 		tools = append(tools, cli.Tool{
-			Name: d.name, Short: "tell version and options under Pacemaker's name", Dir: dir,
+			Name: d.name, Short: "report the version and options under Pacemaker's daemon name", Dir: dir,
 			Run: func(_ context.Context, io *cli.IO, args []string) int { return d.run(io, args) },
 		})
 	}
 	return tools
 }
 
-// A program is a daemon of Pacemaker's that documents some of the options.
+// A program stands in for a Pacemaker daemon that provides metadata for some of the options.
 type program struct {
 	name, short string
 	documents   options.Daemon
@@ -43,7 +44,7 @@ var daemons = []program{
 	{"pacemaker-fenced", "Parameters that every fence device has", options.Fenced},
 }
 
-// build stands for the changeset in version texts.
+// build replaces Pacemaker's commit hash in version strings.
 const build = "quorate-" + cli.Release
 
 func (p program) run(io *cli.IO, args []string) int {
@@ -64,7 +65,7 @@ func (p program) run(io *cli.IO, args []string) int {
 	return int(exit.Usage)
 }
 
-// runPacemakerd answers what agents and clients ask pacemakerd.
+// runPacemakerd handles the pacemakerd options that agents and clients use.
 func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 	if len(args) == 0 {
 		io.Errorf("pacemakerd: start the stack with systemctl start quorate.target, or quorate run\n")
@@ -94,7 +95,7 @@ func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 	return int(exit.Usage)
 }
 
-// shutdown drains this node.
+// shutdown asks the controller to stop this node's resources and shut down.
 func shutdown(ctx context.Context, io *cli.IO) int {
 	c, err := cibsource.Controller(io)
 	if err == nil {

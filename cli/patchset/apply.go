@@ -20,11 +20,11 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// ErrMismatch says that a patchset does not fit the document.
+// ErrMismatch is returned if a patchset does not apply to the document.
 var ErrMismatch = errors.New("Application of update diff failed") //nolint:staticcheck // Pacemaker's text, shown as it is
 
-// Apply returns the document that a patchset leads to. Where the patchset has a digest,
-// the result has to have it too.
+// Apply applies a patchset and returns the new document. If the patchset has a digest, the result
+// must match it.
 func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	if f := document.Get(diff, "format"); f != "2" {
 		return nil, fmt.Errorf("%w: unknown format %q", ErrMismatch, f)
@@ -42,7 +42,7 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	top.AddChild(document.Clone(root))
 	var late []placement
 	for change := range document.Children(diff, "change") {
-		at, err := carryOut(top, change)
+		at, err := applyChange(top, change)
 		if err != nil {
 			return nil, err
 		}
@@ -70,8 +70,8 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// sequential reports whether a patchset is one of cib/patch, as crm_diff once made them:
-// it deletes something after another change.
+// sequential reports whether a patchset is in the format of cib/patch, which earlier versions of
+// our crm_diff wrote. Only that format can have a deletion after another kind of change.
 func sequential(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -84,15 +84,16 @@ func sequential(diff *etree.Element) bool {
 	return false
 }
 
-// A placement puts something where it is to be in the result.
+// A placement is the final position of a created or moved node.
 type placement struct {
 	parent   *etree.Element
 	position int
 	what     etree.Token
 }
 
-// carryOut does what can be done at once. What is created or moved is placed later.
-func carryOut(top, change *etree.Element) (placement, error) {
+// applyChange applies a deletion or a modification immediately. For a creation or a move, it
+// returns the placement to apply later.
+func applyChange(top, change *etree.Element) (placement, error) {
 	operation, path := document.Get(change, "operation"), document.Get(change, "path")
 	position, err := strconv.Atoi(document.Get(change, "position"))
 	if err != nil || position < 0 {
@@ -105,7 +106,7 @@ func carryOut(top, change *etree.Element) (placement, error) {
 	target := find(top, path, commentAt)
 	if target == nil {
 		if operation == "delete" {
-			return placement{}, nil // it is gone
+			return placement{}, nil // already deleted
 		}
 		return placement{}, ErrMismatch
 	}
@@ -117,7 +118,7 @@ func carryOut(top, change *etree.Element) (placement, error) {
 	case "move":
 		parent := target.Parent()
 		parent.RemoveChildAt(target.Index())
-		parent.AddChild(target) // behind those that stay
+		parent.AddChild(target) // for now, after the siblings that do not move
 		return placement{parent, max(position, 0), target}, nil
 	case "create":
 		if what := nodes(change); isElement && len(what) > 0 {
@@ -135,8 +136,8 @@ func carryOut(top, change *etree.Element) (placement, error) {
 	return placement{}, ErrMismatch
 }
 
-// find follows a path of tags and ids to the first that fits. A comment may be asked for
-// by its number.
+// find returns the first node that matches a path of tags and IDs. If commentAt is not negative, it
+// selects a comment by its position.
 func find(top *etree.Element, path string, commentAt int) etree.Token {
 	var found etree.Token = top
 	for rest := strings.TrimPrefix(path, "/"); ; {
@@ -160,7 +161,7 @@ func find(top *etree.Element, path string, commentAt int) etree.Token {
 	}
 }
 
-// cutStep cuts the first step off a path; an id may have slashes in it.
+// cutStep splits the first step off a path. An ID may contain slashes.
 func cutStep(path string) (first, after string, more bool) {
 	end := strings.IndexAny(path, "/[")
 	if end >= 0 && path[end] == '[' {
@@ -184,11 +185,11 @@ func fits(t etree.Token, want string) bool {
 	return has == want
 }
 
-// notCounted are attributes that say who wrote last. They are no part of the digest.
+// notCounted lists the attributes that record the last writer. They are excluded from the digest.
 var notCounted = []string{"crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"}
 
-// Digest returns the digest of a document as patchsets have it, in the way of the release
-// of Pacemaker that the document names.
+// Digest returns a document's digest for use in a patchset. It escapes attribute values like the
+// Pacemaker release that the document's feature set indicates.
 func Digest(root *etree.Element) string {
 	ways := opdigest.Escapes()
 	if version := document.Get(root, "crm_feature_set"); version != "" && rule.CompareVersions(version, "3.19.5") < 0 {
@@ -197,7 +198,7 @@ func Digest(root *etree.Element) string {
 	return digest(root, ways[2])
 }
 
-// An escaper writes the value of an attribute.
+// An escaper writes an escaped attribute value.
 type escaper = func(*strings.Builder, string)
 
 func digest(root *etree.Element, escape escaper) string {
@@ -207,7 +208,7 @@ func digest(root *etree.Element, escape escaper) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// write writes an element on one line without what is not counted.
+// write serializes an element on one line, omitting the attributes in notCounted.
 func write(b *strings.Builder, e *etree.Element, escape escaper) {
 	b.WriteString("<" + e.FullTag())
 	for _, a := range e.Attr {
@@ -232,8 +233,8 @@ func write(b *strings.Builder, e *etree.Element, escape escaper) {
 	b.WriteString("</" + e.FullTag() + ">")
 }
 
-// Native returns the patchset of cib/patch, which the cluster takes, that does to a
-// document what one of this kind does; nil where it changes nothing.
+// Native converts a patchset in Pacemaker's format to the format of cib/patch, which the cluster
+// accepts. It returns nil if the patchset does not change the document.
 func Native(root, diff *etree.Element) (*etree.Element, error) {
 	result, err := Apply(root, diff)
 	if err != nil {

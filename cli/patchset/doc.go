@@ -1,14 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package patchset makes and applies patchsets as Pacemaker's tools do, for those that
-// people save and exchange with them.
+// Package patchset creates and applies patchsets in the same way as Pacemaker's tools, so that
+// users can exchange saved patchsets with them.
 //
-// They look like those of cib/patch, and differ in what a position means. There, changes
-// are carried out one after the other. Here, deletions and changed attributes come first,
-// wherever they stand; elements are created and moved after that, by rising position,
-// which is that in the result. A patchset of one kind that is applied as the other can put
-// siblings, such as the members of a group, in another order.
+// These patchsets have the same syntax as those of cib/patch, but positions have a different
+// meaning. In cib/patch, changes are applied in order. Here, deletions and attribute changes are
+// applied first, wherever they appear. Elements are then created and moved in order of increasing
+// position, and a position refers to the final document. Applying a patchset with the wrong
+// semantics can reorder siblings, such as the members of a group.
 //
-// [Native] makes one of cib/patch of one of these.
+// [Native] converts a patchset to the format of cib/patch.
 package patchset

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Make returns the patchset that leads from a to b, nil where they are the same. The
-// order of attributes counts as a difference unless anyOrder is set.
+// Make returns the patchset that turns a into b, or nil if they are equal. The order of attributes
+// counts as a difference unless anyOrder is set.
 func Make(a, b *etree.Element, anyOrder bool) *etree.Element {
 	m := maker{anyOrder: anyOrder, modified: map[*etree.Element]*etree.Element{}, state: map[etree.Token]state{}}
 	m.compare(a, b, step("", b))
@@ -45,7 +45,7 @@ func Make(a, b *etree.Element, anyOrder bool) *etree.Element {
 
 var versionNames = []string{"admin_epoch", "epoch", "num_updates"}
 
-// state is what became of an element or comment of the new document.
+// A state records how an element or comment of the new document relates to the old one.
 type state int
 
 const (
@@ -57,7 +57,7 @@ const (
 type maker struct {
 	anyOrder        bool
 	deletes, others []*etree.Element
-	modified        map[*etree.Element]*etree.Element // the change of its attributes
+	modified        map[*etree.Element]*etree.Element // the attribute change of each modified element
 	state           map[etree.Token]state
 }
 
@@ -73,8 +73,8 @@ func step(path string, t etree.Token) string {
 	return path
 }
 
-// An item is an attribute or a child with its neighbours. One that is skipped does not
-// count when those behind it are numbered.
+// An item is an attribute or a child in a list of siblings. Skipped items are not counted when the
+// positions of later items are computed.
 type item[T any] struct {
 	it   T
 	skip bool
@@ -90,8 +90,9 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// shifted reports whether an item has another number than its partner. From then on the
-// one with the higher number is skipped, so that one move does not shift all others too.
+// shifted reports whether an item's position differs between the old and the new list. If so, the
+// item with the higher position is skipped from then on, so that one move does not make all the
+// others appear moved too.
 func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
@@ -102,7 +103,7 @@ func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	return from != to
 }
 
-// nodes are the elements and comments in an element. Nothing else counts in a CIB.
+// nodes returns an element's child elements and comments. Other nodes are not significant in a CIB.
 func nodes(e *etree.Element) []item[etree.Token] {
 	var out []item[etree.Token]
 	for _, t := range e.Child {
@@ -114,7 +115,8 @@ func nodes(e *etree.Element) []item[etree.Token] {
 	return out
 }
 
-// compare notes what became of an element and all in it. Deletions are listed at once.
+// compare records the differences between two versions of an element and its descendants. It emits
+// deletions immediately.
 func (m *maker) compare(a, b *etree.Element, path string) {
 	if change := m.attributes(a, b, path); change != nil {
 		m.modified[b] = change
@@ -145,8 +147,8 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 	}
 }
 
-// pair finds for each old child the new one that it became, and back; -1 is none.
-// Elements are known by tag and id, comments by place and text.
+// pair matches old children to new ones and returns the indexes in both directions, with -1 for no
+// match. Elements match by tag and ID, and comments by position and text.
 func pair(old, now []item[etree.Token]) (partner, back []int) {
 	free := map[string][]int{}
 	back = make([]int, len(now))
@@ -172,7 +174,7 @@ func name(t etree.Token, i int) string {
 	return step("", t)
 }
 
-// attributes returns the change of an element's attributes, nil where there is none.
+// attributes returns the change to an element's attributes, or nil if there is none.
 func (m *maker) attributes(a, b *etree.Element, path string) *etree.Element {
 	old, now := make([]item[etree.Attr], len(a.Attr)), make([]item[etree.Attr], len(b.Attr))
 	set := make([]bool, len(now))
@@ -211,7 +213,7 @@ func (m *maker) attributes(a, b *etree.Element, path string) *etree.Element {
 	return change
 }
 
-// emit lists the changes of an element and all in it, in the order of the new document.
+// emit appends the changes to an element and its descendants, in the order of the new document.
 func (m *maker) emit(e *etree.Element, path string) {
 	if change := m.modified[e]; change != nil {
 		m.others = append(m.others, change)

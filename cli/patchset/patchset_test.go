@@ -25,7 +25,8 @@ func parsed(t interface{ Fatal(...any) }, text string) *etree.Element {
 	return root
 }
 
-// group makes a document with a group of these members; a star is a comment.
+// group returns a document with a group that has the given members. An asterisk stands for a
+// comment.
 func group(members string) string {
 	var b strings.Builder
 	b.WriteString(`<cib epoch="1" num_updates="0" admin_epoch="0"><group id="g">`)
@@ -39,12 +40,12 @@ func group(members string) string {
 	return b.String() + "</group></cib>"
 }
 
-// A patchset that Pacemaker's crm_diff made of the group b a c, which is to be a c d b.
+// foreign is a patchset from Pacemaker's crm_diff that turns the group "b a c" into "a c d b".
 const foreign = `<diff format="2"><version><source admin_epoch="0" epoch="1" num_updates="0"/><target admin_epoch="0" epoch="1" num_updates="0"/></version>
 <change operation="create" path="/cib/group[@id='g']" position="2"><primitive id="d"/></change>
 <change operation="move" path="/cib/group[@id='g']/primitive[@id='b']" position="3"/></diff>`
 
-func TestPositionsAreThoseOfTheResult(t *testing.T) {
+func TestPositionsReferToTheFinalDocument(t *testing.T) {
 	got, err := Apply(parsed(t, group("bac")), parsed(t, foreign))
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +55,7 @@ func TestPositionsAreThoseOfTheResult(t *testing.T) {
 	}
 }
 
-func TestNativePatchsetLeadsToTheSame(t *testing.T) {
+func TestNativePatchsetGivesTheSameResult(t *testing.T) {
 	root := parsed(t, group("bac"))
 	own, err := Native(root, parsed(t, foreign))
 	if err != nil {
@@ -69,7 +70,7 @@ func TestNativePatchsetLeadsToTheSame(t *testing.T) {
 	}
 }
 
-func TestDigestHasToFit(t *testing.T) {
+func TestDigestMustMatch(t *testing.T) {
 	a, b := parsed(t, group("ab")), parsed(t, group("abc"))
 	diff := Make(a, b, true)
 	document.Set(diff, "digest", Digest(b))
@@ -81,8 +82,8 @@ func TestDigestHasToFit(t *testing.T) {
 	}
 }
 
-// The digest is that which Pacemaker 2.1.5 gives the document: it writes &apos;.
-func TestDigestOfAnotherReleaseFits(t *testing.T) {
+// The digest is the one that Pacemaker 2.1.5 computes, which escapes an apostrophe as &apos;.
+func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" motto="it's"/>`)
 	diff := Make(a, b, true)
 	sum := md5.Sum([]byte(`<cib epoch="1" motto="it&apos;s"/>`))
@@ -92,14 +93,14 @@ func TestDigestOfAnotherReleaseFits(t *testing.T) {
 	}
 }
 
-func TestWhoWroteIsNoPartOfTheDigest(t *testing.T) {
+func TestDigestIgnoresTheLastWriter(t *testing.T) {
 	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" update-user="root" cib-last-written="today"/>`)
 	if Digest(a) != Digest(b) {
 		t.Error("the digests differ")
 	}
 }
 
-func TestPatchsetLeadsFromOneToTheOther(t *testing.T) {
+func TestApplyOfMakeReproducesTheTarget(t *testing.T) {
 	members := rapid.Custom(func(t *rapid.T) string {
 		return string(rapid.Permutation([]rune("abcdef*")).Draw(t, "order"))[:rapid.IntRange(0, 7).Draw(t, "length")]
 	})

@@ -9,12 +9,13 @@ import (
 	"runtime/debug"
 )
 
-// lateGC makes the heap 32 MiB before the first collection, instead of 4.
+// lateGC is the GC percentage that lets the heap reach 32 MiB, instead of 4 MiB, before the first
+// collection.
 const lateGC = 800
 
-// collectLate puts the first collection of garbage off, unless the environment sets the
-// pace. Most of what a tool allocates is the CIB that it reads and keeps, so early
-// collections free nothing, and take a fifth of its time.
+// collectLate delays the first garbage collection, unless GOGC is set. Most of what a tool
+// allocates is the CIB, which it keeps, so early collections free nothing and take a fifth of the
+// run time.
 func collectLate() {
 	if os.Getenv("GOGC") != "" {
 		return

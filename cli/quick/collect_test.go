@@ -15,11 +15,12 @@ func gcPercent() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// A tool that goes on, as crm_mon's screen does, must not keep nine times its heap.
+// A long-running tool, such as crm_mon, must not keep growing its heap ninefold between
+// collections.
 func TestOnlyTheFirstCollectionIsLate(t *testing.T) {
 	t.Setenv("GOGC", "")
 	usual := gcPercent()
-	runtime.GC() // so that none is due
+	runtime.GC() // so that no collection is imminent
 	collectLate()
 	if got := gcPercent(); got != lateGC {
 		t.Fatalf("GC percent = %d, want %d", got, lateGC)

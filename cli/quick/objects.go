@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// objects names the nodes or resources of the CIB that the tools work on. It is for
-// somebody who waits at a prompt.
+// objects returns the names of the nodes or resources in the CIB, for shell completion. It uses a
+// short timeout because a user is waiting.
 func objects(ctx context.Context, io *cli.IO, kind string) []string {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

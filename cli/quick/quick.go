@@ -43,7 +43,7 @@ func Tools() []cli.Tool {
 	)
 }
 
-// CarryOut runs a tool as this process and returns its exit code.
+// CarryOut sets up the process for a tool, runs the tool and returns its exit code.
 func CarryOut(ctx context.Context, tool cli.Tool, stdio *cli.IO, args []string) int {
 	if tool.Computes {
 		signal.Reset(syscall.SIGTERM, syscall.SIGINT)

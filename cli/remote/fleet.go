@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	// patience bounds a command whose caller has set no deadline.
-	patience = 2 * time.Minute
+	// defaultTimeout limits a command whose context has no deadline.
+	defaultTimeout = 2 * time.Minute
 	// maxOutput bounds the output that is held in memory, in bytes.
 	maxOutput = 64 << 20
-	// atOnce bounds the nodes that work at the same time.
-	atOnce = 32
+	// maxParallel limits how many nodes run a command at the same time.
+	maxParallel = 32
 
 	exitNoFile      = 66
-	exitUnreachable = 255 // ssh's own failures
+	exitUnreachable = 255 // the exit code when ssh itself fails
 )
 
-// A Fleet runs commands and handles files on all nodes alike, on its own one without
-// ssh. Paths of files are relative to each node's QUORATE_ROOT.
+// A Fleet runs commands and accesses files on any node. It uses ssh for all nodes except the local
+// one. File paths are relative to each node's QUORATE_ROOT.
 type Fleet struct {
 	Shell Shell
 	Self  string // this node's name
@@ -42,7 +42,7 @@ type Fleet struct {
 func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer, argv ...string) error {
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, patience)
+		ctx, cancel = context.WithTimeout(ctx, defaultTimeout)
 		defer cancel()
 	}
 	var err error
@@ -59,7 +59,7 @@ func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	return err
 }
 
-// Output returns what a command prints on a node, also when it fails.
+// Output runs a command on a node and returns its standard output, even if the command fails.
 func (f Fleet) Output(ctx context.Context, node string, argv ...string) (string, error) {
 	var out bounded
 	err := f.Run(ctx, node, nil, &out, argv...)
@@ -69,13 +69,14 @@ func (f Fleet) Output(ctx context.Context, node string, argv ...string) (string,
 	return out.text.String(), err
 }
 
-// Script returns the command that runs a shell script. The arguments reach it as $1 and
-// so on, and are never read as code.
+// Script returns the command line that runs a shell script. The arguments become $1, $2 and so on,
+// and are never interpreted as code.
 func Script(text string, args ...string) []string {
 	return append([]string{"sh", "-ec", text, "sh"}, args...)
 }
 
-// ReadFile returns a file of a node. The error for a missing one is [fs.ErrNotExist].
+// ReadFile returns the content of a file on a node. If the file does not exist, the error wraps
+// [fs.ErrNotExist].
 func (f Fleet) ReadFile(ctx context.Context, node, path string) (string, error) {
 	text, err := f.Output(ctx, node, Script(`f=$QUORATE_ROOT$1; [ -e "$f" ] || exit "$2"; cat "$f"`, path, fmt.Sprint(exitNoFile))...)
 	if exitCode(err) == exitNoFile {
@@ -96,7 +97,7 @@ chmod "$2" "$t"
 sync "$t"
 mv -fT "$t" "$f"`
 
-// WriteFile replaces a file of a node in one step. A file that exists keeps its owner.
+// WriteFile atomically replaces a file on a node. An existing file keeps its owner.
 func (f Fleet) WriteFile(ctx context.Context, node, path, text string, mode fs.FileMode) error {
 	return f.Run(ctx, node, strings.NewReader(text), nil, Script(writeScript, path, fmt.Sprintf("%o", mode.Perm()), fmt.Sprint(len(text)))...)
 }
@@ -104,7 +105,7 @@ func (f Fleet) WriteFile(ctx context.Context, node, path, text string, mode fs.F
 // Each calls do for all nodes concurrently, and returns their errors in the nodes' order.
 func Each(nodes []string, do func(i int, node string) error) error {
 	var g errgroup.Group
-	g.SetLimit(atOnce)
+	g.SetLimit(maxParallel)
 	errs := make([]error, len(nodes))
 	for i, node := range nodes {
 		g.Go(func() error {
@@ -123,7 +124,7 @@ func exitCode(err error) int {
 	return 0
 }
 
-// bounded is a buffer that takes no more than maxOutput.
+// bounded is a buffer that holds at most maxOutput bytes.
 type bounded struct {
 	text bytes.Buffer
 	full bool

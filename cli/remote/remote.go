@@ -16,25 +16,26 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// Default is the command where the user names none. It asks for no password: nobody
-// could tell which of several nodes wants it.
+// Default is the default remote shell command. It never prompts for a password, because the user
+// could not tell which of several nodes is asking.
 const Default = "ssh -T -o BatchMode=yes -o ConnectTimeout=10"
 
 // A Shell runs commands on other machines.
 type Shell struct {
-	Command string // with options, parted by blanks; "" is Default
-	User    string // "" is the caller's
-	// Stderr also gets what commands write to their standard error; it may be nil.
+	Command string // the command and its options, separated by spaces; "" means Default
+	User    string // the remote user; "" means the current user
+	// Stderr, if not nil, receives a copy of the commands' standard error.
 	Stderr io.Writer
 }
 
-// maxComplaint bounds what is kept of a command's complaints.
-const maxComplaint = 4 << 10
+// maxStderr limits how much of a command's standard error is kept.
+const maxStderr = 4 << 10
 
-// Run carries out a command on a node. The error has the last line that it complained with.
+// Run runs a command on a node. If the command fails, the error includes the last line of its
+// standard error.
 func (s Shell) Run(ctx context.Context, node string, in io.Reader, out io.Writer, argv ...string) error {
 	if node == "" || strings.HasPrefix(node, "-") {
-		return fmt.Errorf("remote: %q is no name of a node", node)
+		return fmt.Errorf("remote: %q is not a valid node name", node)
 	}
 	command := strings.Fields(s.Command)
 	if len(command) == 0 {
@@ -51,20 +52,20 @@ func (s Shell) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	return s.finish(cmd, node, in, out)
 }
 
-// finish runs a prepared command on behalf of a node.
+// finish runs a prepared command and prefixes any error with the node's name.
 func (s Shell) finish(cmd *exec.Cmd, node string, in io.Reader, out io.Writer) error {
 	cmd.WaitDelay = time.Second
-	var complaint tail
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, &complaint
+	var stderr tail
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, &stderr
 	if s.Stderr != nil {
-		cmd.Stderr = io.MultiWriter(&complaint, s.Stderr)
+		cmd.Stderr = io.MultiWriter(&stderr, s.Stderr)
 	}
 	err := cmd.Run()
 	if err == nil {
 		return nil
 	}
-	if said := complaint.err(); said != nil {
-		return fmt.Errorf("%s: %w (%w)", node, said, err)
+	if lastLine := stderr.err(); lastLine != nil {
+		return fmt.Errorf("%s: %w (%w)", node, lastLine, err)
 	}
 	return fmt.Errorf("%s: %w", node, err)
 }
@@ -74,7 +75,7 @@ type tail struct{ b []byte }
 
 func (t *tail) Write(p []byte) (int, error) {
 	t.b = append(t.b, p...)
-	t.b = t.b[max(0, len(t.b)-maxComplaint):]
+	t.b = t.b[max(0, len(t.b)-maxStderr):]
 	return len(p), nil
 }
 

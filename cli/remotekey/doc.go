@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package remotekey is quorate remote: the keys by which cluster nodes and remote nodes
-// know each other.
+// Package remotekey implements quorate remote, which manages the keys with which cluster nodes and
+// remote nodes authenticate each other.
 package remotekey

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-const short = "make the keys of remote nodes"
+const short = "create the keys for remote nodes"
 
 const authkeyBytes = 256
 
@@ -37,7 +37,7 @@ func Tools() []cli.Tool {
 			case "fingerprint":
 				return failed(printFingerprint(io, files))
 			}
-			return exit.Errorf(exit.Usage, "quorate remote: say authkey or fingerprint")
+			return exit.Errorf(exit.Usage, "quorate remote: expected authkey or fingerprint")
 		}}
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
@@ -50,7 +50,8 @@ func failed(err error) error {
 	return nil
 }
 
-// makeAuthkey keeps a key that is there: other machines may have it.
+// makeAuthkey creates the key file. It keeps an existing key, because other machines may already
+// use it.
 func makeAuthkey(io *cli.IO, path string) error {
 	if _, err := os.Stat(path); err == nil {
 		io.Printf("%s is kept\n", path)
@@ -74,8 +75,8 @@ func printFingerprint(io *cli.IO, files link.Files) error {
 	return giveToDaemons(files.Key)
 }
 
-// giveToDaemons lets the controller read a key, and no operator: who has it is root on the
-// remote nodes.
+// giveToDaemons makes a key readable only by the daemon user. Operators must not read it, because
+// the key grants root access to the remote nodes.
 func giveToDaemons(path string) error {
 	if u, err := user.Lookup(ipc.UserName); err == nil && os.Geteuid() == 0 {
 		uid, _ := strconv.Atoi(u.Uid)

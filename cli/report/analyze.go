@@ -20,16 +20,16 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// suspicious are the lines of the logs that the analysis lists.
+// suspicious holds the patterns of the log lines that analysis.txt lists.
 var suspicious = []string{`CRIT:`, `ERROR:`, `level=ERROR`, `\b(crit|error):`}
 
-// remarkable are the lines that tell what the cluster went through.
+// remarkable matches the log lines that record cluster events, for events.txt.
 var remarkable = lazy.Regexp(`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|Transition \d+ \(|Initiating |Result of |panic:`)
 
-// maxLines bounds each of the two lists.
+// maxLines limits the number of lines in events.txt.
 const maxLines = 100_000
 
-// analyze compares what the nodes have and lists what stands out in their logs.
+// analyze compares the nodes' configurations and extracts the notable lines from their logs.
 func analyze(base string, patterns []string) error {
 	bad, err := regexp.Compile(strings.Join(append(slices.Clone(suspicious), patterns...), "|"))
 	if err != nil {
@@ -56,7 +56,7 @@ func analyze(base string, patterns []string) error {
 			})
 		}
 	}
-	// The journals' lines begin with the date: this is the order in time.
+	// Journal lines start with the date, so sorting puts them in chronological order.
 	slices.Sort(timeline)
 	for _, line := range slices.Compact(timeline) {
 		events.WriteString(line + "\n")
@@ -65,7 +65,7 @@ func analyze(base string, patterns []string) error {
 		os.WriteFile(filepath.Join(base, "events.txt"), events.Bytes(), 0o600))
 }
 
-// eachLine calls f for the lines of a file, as far as there is one.
+// eachLine calls f for each line of a file. It does nothing if the file cannot be opened.
 func eachLine(path string, f func(string)) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -79,7 +79,7 @@ func eachLine(path string, f func(string)) {
 	}
 }
 
-// differences tells where the nodes do not have the same configuration.
+// differences describes how each node's configuration differs from the first node's.
 func differences(base string, nodes []os.DirEntry) string {
 	var b strings.Builder
 	for i, n := range nodes[min(1, len(nodes)):] {
@@ -95,7 +95,7 @@ func differences(base string, nodes []os.DirEntry) string {
 	return b.String()
 }
 
-// compare returns how two files differ, "" if they do not.
+// compare describes how two files differ, or returns "" if they are equal.
 func compare(a, b string) string {
 	if filepath.Base(a) == "cib.xml" {
 		was, err1 := disk.Read(a)

@@ -24,29 +24,30 @@ import (
 )
 
 const (
-	// maxFile bounds one file of the report; of a longer log the end is kept.
+	// maxFile is the maximum size of one file in the report. A longer log is truncated at the
+	// beginning.
 	maxFile = 64 << 20
-	// patience is how long one source may take.
-	patience = 30 * time.Second
+	// sourceTimeout limits the time to collect from one source.
+	sourceTimeout = 30 * time.Second
 )
 
-// A request is what one node is asked for.
+// A request specifies what to collect on a node.
 type request struct {
 	span    span
-	secrets []string // patterns of names
-	logs    []string // files beside those that are found
-	search  bool     // look for logs
-	quick   bool     // leave out the present state, and the logs of other programs
+	secrets []string // patterns for the names of secret values
+	logs    []string // additional log files
+	search  bool     // search for log files
+	quick   bool     // omit the current status and the logs of other programs
 }
 
-// collector writes what one node knows into an archive.
+// A collector writes one node's data to an archive.
 type collector struct {
 	request
 	io   *cli.IO
 	to   *tar.Writer
 	mask *mask
 	now  time.Time
-	err  error // of the archive
+	err  error // the first error from writing the archive
 }
 
 // collect writes the archive of this node.
@@ -66,9 +67,9 @@ func collect(ctx context.Context, sys *cli.IO, req request, now time.Time, to io
 	return errors.Join(c.err, c.to.Close())
 }
 
-// configuration returns the present configuration, nil where the node is not running.
+// configuration returns the current CIB, or nil if the cluster is not running on this node.
 func (c *collector) configuration(ctx context.Context) *etree.Element {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
 	store, err := cibsource.Open(cibsource.Real(c.io))
 	if err != nil {
@@ -82,7 +83,7 @@ func (c *collector) configuration(ctx context.Context) *etree.Element {
 	return root
 }
 
-// put adds a text, without its secrets.
+// put masks the secrets in a text and adds it to the archive.
 func (c *collector) put(name string, text []byte, changed time.Time) {
 	if len(text) > maxFile {
 		text = append([]byte("(the beginning is left out)\n"), text[len(text)-maxFile:]...)
@@ -100,7 +101,7 @@ func (c *collector) raw(name string, data []byte, changed time.Time) {
 	}
 }
 
-// run adds what a command prints.
+// run adds the output of a command to the archive.
 func (c *collector) run(ctx context.Context, name string, argv ...string) {
 	out, err := output(ctx, argv[0], argv...)
 	if err != nil {
@@ -109,7 +110,7 @@ func (c *collector) run(ctx context.Context, name string, argv ...string) {
 	c.put(name, out, c.now)
 }
 
-// tool adds what one of our own tools prints.
+// tool adds the output of one of our own tools to the archive.
 func (c *collector) tool(ctx context.Context, name string, argv ...string) {
 	out, err := own(ctx, argv...)
 	if err != nil {
@@ -118,7 +119,7 @@ func (c *collector) tool(ctx context.Context, name string, argv ...string) {
 	c.put(name, out, c.now)
 }
 
-// own returns what a tool of this program prints.
+// own runs a tool of this program and returns its output.
 func own(ctx context.Context, argv ...string) ([]byte, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -127,16 +128,17 @@ func own(ctx context.Context, argv ...string) ([]byte, error) {
 	return output(ctx, self, append([]string{"quorate"}, argv...)...)
 }
 
-// output returns what a program prints; argv begins with its name.
+// output runs a program and returns its combined output. The list argv starts with the program's
+// name.
 func output(ctx context.Context, program string, argv ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program) //nolint:gosec // a fixed list
 	cmd.Args, cmd.WaitDelay = argv, time.Second
 	return cmd.CombinedOutput()
 }
 
-// state adds what the daemons and the machine say now.
+// state adds the current status of the daemons and the machine.
 func (c *collector) state(ctx context.Context, live *etree.Element) {
 	if live != nil {
 		c.raw("RUNNING", []byte("\n"), c.now)
@@ -162,7 +164,7 @@ func (c *collector) state(ctx context.Context, live *etree.Element) {
 	c.metrics(ctx)
 }
 
-// files adds the configuration files, and what was stored in the span of time.
+// files adds the configuration files, and the state files that were written during the time range.
 func (c *collector) files(live *etree.Element) {
 	p := c.io.Paths
 	if live != nil {
@@ -186,7 +188,7 @@ func (c *collector) files(live *etree.Element) {
 	}
 }
 
-// file adds a file; one that is timed only if it was written in the span.
+// file adds a file. If timed is true, it skips a file that was last modified before the time range.
 func (c *collector) file(name, path string, timed bool) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || timed && info.ModTime().Before(c.span.from)) {
@@ -209,7 +211,7 @@ func (c *collector) file(name, path string, timed bool) {
 	c.put(name, data, info.ModTime())
 }
 
-// readEnd reads a file, of a longer one the last n bytes.
+// readEnd returns at most the last n bytes of a file.
 func readEnd(path string, n int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

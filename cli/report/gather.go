@@ -25,15 +25,15 @@ import (
 
 const (
 	ending = ".tar.gz"
-	// nodePatience is how long one node may take for all that it has.
-	nodePatience = 10 * time.Minute
-	// atOnce bounds the nodes that collect at the same time.
-	atOnce = 16
-	// maxNode bounds what one node sends.
+	// nodeTimeout limits the time to collect all data from one node.
+	nodeTimeout = 10 * time.Minute
+	// maxParallel limits how many nodes collect at the same time.
+	maxParallel = 16
+	// maxNode limits the number of bytes accepted from one node.
 	maxNode = 4 << 30
 )
 
-// stored returns the configuration that a folder has, nil where there is none.
+// stored returns the CIB stored in a directory, or nil if there is none.
 func stored(dir string) *etree.Element {
 	root, err := disk.Read(filepath.Join(dir, "cib.xml"))
 	if err != nil {
@@ -54,13 +54,14 @@ func (c *call) self(ctx context.Context) string {
 	return name
 }
 
-// gather has all nodes collect, each into a folder of its name, and returns how many did.
+// gather collects from all nodes, each into a directory named after the node, and returns how many
+// succeeded.
 func (c *call) gather(ctx context.Context, base, self string, nodes []string) int {
 	var wait sync.WaitGroup
 	errs := make([]error, len(nodes))
-	slots := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, maxParallel)
 	if c.rsh != remote.Default {
-		slots = make(chan struct{}, 1) // it may ask for passwords
+		slots = make(chan struct{}, 1) // a custom remote shell may prompt for passwords
 	}
 	for i, node := range nodes {
 		wait.Go(func() {
@@ -81,9 +82,9 @@ func (c *call) gather(ctx context.Context, base, self string, nodes []string) in
 	return got
 }
 
-// fetch brings what one node has into a folder.
+// fetch collects one node's data into a directory.
 func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
-	ctx, cancel := context.WithTimeout(ctx, nodePatience)
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	r, w := io.Pipe()
 	go func() {
@@ -107,11 +108,11 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 		w.CloseWithError(remote.Shell{Command: c.rsh, User: c.user}.Run(ctx, node, nil, w, argv...))
 	}()
 	err := unpack(io.LimitReader(r, maxNode), dir)
-	_ = r.CloseWithError(errors.New("no more is read")) // ends the sender where this side failed
+	_ = r.CloseWithError(errors.New("no more is read")) // stops the sender if unpacking failed
 	return err
 }
 
-// Extract unpacks the archive of a report into a folder.
+// Extract unpacks a report archive into a directory.
 func Extract(archive, dir string) error {
 	f, err := os.Open(archive)
 	if err != nil {
@@ -128,7 +129,7 @@ func Extract(archive, dir string) error {
 	return nil
 }
 
-// unpack writes the files of an archive below a folder, and nothing anywhere else.
+// unpack extracts an archive into a directory. It never writes outside that directory.
 func unpack(r io.Reader, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -141,7 +142,7 @@ func unpack(r io.Reader, dir string) error {
 	for t := tar.NewReader(r); ; {
 		head, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			_, err := io.Copy(io.Discard, r) // how the sender ended comes last
+			_, err := io.Copy(io.Discard, r) // the sender's error, if any, arrives after the archive
 			return err
 		}
 		if err != nil {
@@ -151,7 +152,7 @@ func unpack(r io.Reader, dir string) error {
 			continue
 		}
 		if head.Typeflag != tar.TypeReg {
-			return fmt.Errorf("%q is no plain file", head.Name)
+			return fmt.Errorf("%q is not a regular file", head.Name)
 		}
 		if err := write(root, head, t); err != nil {
 			return err
@@ -173,7 +174,7 @@ func write(root *os.Root, head *tar.Header, from io.Reader) error {
 	return errors.Join(err, f.Close(), root.Chtimes(head.Name, head.ModTime, head.ModTime))
 }
 
-// pack makes one archive of a folder and removes the folder.
+// pack archives a directory and then removes it.
 func pack(base string) (string, error) {
 	f, err := os.OpenFile(base+ending, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// journals adds the logs of the span.
+// journals adds the logs for the time range.
 func (c *collector) journals(ctx context.Context) {
 	since, until := fmt.Sprintf("--since=@%d", c.span.from.Unix()), fmt.Sprintf("--until=@%d", c.span.to.Unix()+1)
 	argv := []string{"journalctl", "--no-pager", "--quiet", "--output=short-iso-precise", since, until}
@@ -45,8 +45,8 @@ func (c *collector) journals(ctx context.Context) {
 	}
 }
 
-// changes adds the changes of the configuration in the span as lines like the journal's,
-// so that both can be read as one log.
+// changes adds the configuration changes in the time range. They are formatted like journal lines,
+// so that both can be merged into one log.
 func (c *collector) changes() {
 	var lines []string
 	for ch, err := range disk.Changes(c.io.Paths.CIBDir()) {
@@ -68,7 +68,7 @@ func (c *collector) changes() {
 	c.put("changes.log", []byte(strings.Join(lines, "")), c.now)
 }
 
-// logFiles are the log files that the configuration names, and Pacemaker's usual ones.
+// logFiles returns the log files that corosync.conf names, and Pacemaker's default ones.
 func (c *collector) logFiles() []string {
 	found, _ := filepath.Glob(filepath.Join(c.io.Paths.LogDir(), "*.log")) // fails only for a bad pattern
 	text, err := os.ReadFile(c.io.Paths.CorosyncConf())
@@ -83,7 +83,7 @@ func (c *collector) logFiles() []string {
 	return found
 }
 
-// logfile is the line of a log file in corosync.conf.
+// logfile matches a logfile setting in corosync.conf.
 var logfile = lazy.Regexp(`(?m)^\s*logfile\s*:\s*(/\S+)`)
 
 func exists(path string) bool {
@@ -91,15 +91,16 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// endpoint is where a daemon serves its metrics, in the units and in /etc/default/quorate.
+// endpoint matches the setting for a daemon's metrics address, in a systemd unit or in
+// /etc/default/quorate.
 var endpoint = lazy.Regexp(`METRICS_(CRMD|MESSAGINGD|CIBD|LRMD|PENGINED|TRANSITIOND)=(\S*)`)
 
-// metrics adds what the daemons count.
+// metrics adds the daemons' metrics.
 func (c *collector) metrics(ctx context.Context) {
 	at := map[string]string{}
 	units, _ := filepath.Glob(c.io.Paths.Abs("/usr/lib/systemd/system/quorate-*.service"))
 	for _, f := range append(units, c.io.Paths.Abs("/etc/default/quorate")) {
-		text, _ := os.ReadFile(f) // without it nothing is served
+		text, _ := os.ReadFile(f) // a missing file defines no endpoints
 		for _, m := range endpoint().FindAllSubmatch(text, -1) {
 			at[strings.ToLower(string(m[1]))] = string(m[2])
 		}

@@ -23,23 +23,24 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// maxInput bounds what one compressed input of the policy engine may become.
+// maxInput is the maximum size of a scheduler input after decompression.
 const maxInput = 128 << 20
 
-// mask takes secrets out of what a node has.
+// A mask removes secrets from collected data.
 type mask struct {
-	names  *regexp.Regexp // of variables whose values are secrets
+	names  *regexp.Regexp // matches the names of variables whose values are secret
 	values secret.Blanker
 }
 
-// A variable with its value in a configuration file or a log: passwd=x, "passwd": "x".
+// These match a variable and its value in a configuration file or a log, such as passwd=x or
+// "passwd": "x".
 var (
 	variable = lazy.Regexp(`([\w.-]+)["']?\s*[=:]\s*`)
 	value    = lazy.Regexp(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
 )
 
-// newMask learns the secrets of a node: those of the configuration, live is the present
-// one or nil, of its older versions, and those that are kept apart from it.
+// newMask collects a node's secrets from the current configuration (live, which may be nil), from
+// its older versions, and from cibsecret's files.
 func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, error) {
 	names, err := regexp.Compile(`(?i)^(?:` + strings.Join(patterns, "|") + `)$`)
 	if err != nil {
@@ -77,7 +78,7 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 	return m, nil
 }
 
-// text returns a text without secrets.
+// text returns text with its secrets masked.
 func (m *mask) text(text []byte) []byte {
 	text = m.values.Blank(text)
 	var out []byte
@@ -95,7 +96,7 @@ func (m *mask) text(text []byte) []byte {
 	return append(out, text[from:]...)
 }
 
-// packed does so with what bzip2 compressed. A file without secrets stays as it is.
+// packed masks the secrets in bzip2-compressed data. Data without secrets is returned unchanged.
 func (m *mask) packed(data []byte) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(bzip2.NewReader(bytes.NewReader(data)), maxInput))
 	if err != nil {

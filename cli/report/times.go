@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// span is the time that the report is about.
+// A span is the time range that the report covers.
 type span struct{ from, to time.Time }
 
 func (s span) has(t time.Time) bool { return !t.Before(s.from) && !t.After(s.to) }
@@ -23,10 +23,10 @@ var (
 	today = []string{"15:04:05", "15:04"}
 )
 
-// ago is a time before now, as in 12H or -30M; the units are those of crmsh.
+// ago matches a relative time such as 12H or -30M, using crmsh's units.
 var ago = lazy.Regexp(`^-?(\d{1,5})([YmdHhM])$`)
 
-// ParseTime reads a time as users give it; without a date it is today's.
+// ParseTime parses a time given by a user. A time without a date refers to today.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
 	if m := ago().FindStringSubmatch(text); m != nil {
@@ -54,11 +54,11 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	if text == "now" {
 		return now, nil
 	}
-	return time.Time{}, fmt.Errorf(`%q is no time such as "2026-12-24 13:05:00", 2026-12-24, 13:05 or 2H (two hours ago)`, text)
+	return time.Time{}, fmt.Errorf(`%q is not a time such as "2026-12-24 13:05:00", 2026-12-24, 13:05 or 2H (two hours ago)`, text)
 }
 
-// stamps are the beginnings of lines in log files, as syslog, corosync and pacemaker
-// write them. The first three have no year.
+// stamps are the layouts of the timestamps at the start of syslog, corosync and Pacemaker log
+// lines. The first three have no year.
 var stamps = []string{
 	"Jan _2 15:04:05", "Jan 02 15:04:05", "Jan 2 15:04:05",
 	"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006/01/02_15:04:05", "2006/01/02 15:04:05",
@@ -78,7 +78,7 @@ func stamp(line []byte, near time.Time) (time.Time, bool) {
 		if i < 3 {
 			t = t.AddDate(near.Year(), 0, 0)
 			if t.After(near.AddDate(0, 0, 2)) {
-				t = t.AddDate(-1, 0, 0) // a log of the year before
+				t = t.AddDate(-1, 0, 0) // the line is from the previous year
 			}
 		}
 		return t, true
@@ -86,8 +86,8 @@ func stamp(line []byte, near time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// within returns the lines of a log whose time is in the span. A line without a time
-// belongs to the one before it.
+// within returns the log lines whose time is in the span. A line without a timestamp has the time
+// of the previous line.
 func within(log []byte, s span) []byte {
 	var out []byte
 	keep := false

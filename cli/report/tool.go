@@ -23,7 +23,7 @@ import (
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "crm_report", Short: "collect what explains a cluster's trouble, from all nodes", Run: Run}}
+	return []cli.Tool{{Name: "crm_report", Short: "collect troubleshooting data from all nodes", Run: Run}}
 }
 
 type call struct {
@@ -41,7 +41,7 @@ type call struct {
 	cluster, depth string
 }
 
-// Run is crm_report.
+// Run is the entry point of crm_report.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &call{io: io, now: time.Now()}
 	cmd := &cobra.Command{
@@ -59,31 +59,34 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (c *call) flags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVarP(&c.from, "from", "f", "", `The time before the trouble began, as "2026-12-24 13:05:00", 2026-12-24, 13:05, or 30M, 2H, 3d ago (required)`)
-	fs.StringVarP(&c.to, "to", "t", "now", "The time when it was over")
-	fs.StringArrayVarP(&c.nodes, "nodes", "n", nil, "The `nodes` to ask, if the cluster does not run here; may be repeated")
-	fs.StringArrayVar(&c.nodes, "node", nil, "Another name of --nodes")
-	fs.BoolVarP(&c.single, "single-node", "S", false, "Ask this node only")
-	fs.BoolVarP(&c.quick, "quick", "Q", false, "Collect only the cluster's own log, configuration and policy inputs")
+	fs.StringVarP(&c.from, "from", "f", "", `Start of the period to collect, such as "2026-12-24 13:05:00", 2026-12-24, 13:05, or 30M, 2H, 3d ago (required)`)
+	fs.StringVarP(&c.to, "to", "t", "now", "End of the period to collect")
+	fs.StringArrayVarP(&c.nodes, "nodes", "n", nil, "The `nodes` to collect from, if the cluster is not running "+
+		"here; may be repeated")
+	fs.StringArrayVar(&c.nodes, "node", nil, "Alias for --nodes")
+	fs.BoolVarP(&c.single, "single-node", "S", false, "Collect from this node only")
+	fs.BoolVarP(&c.quick, "quick", "Q", false, "Collect only the cluster's own log, configuration and scheduler inputs")
 	fs.BoolVarP(&c.noSearch, "no-search", "M", false, "Do not look for log files")
-	fs.StringArrayVarP(&c.logs, "logfile", "l", nil, "A log `file` to collect beside those that are found; may be repeated")
-	fs.StringArrayVarP(&c.secrets, "sanitize", "p", nil, "Another regular `expression` for names of variables whose values are left out, beside passw.*; may be repeated")
-	fs.StringArrayVarP(&c.patterns, "pattern", "L", nil, "Another regular `expression` for lines of the logs that the analysis lists; may be repeated")
+	fs.StringArrayVarP(&c.logs, "logfile", "l", nil, "An additional log `file` to collect; may be repeated")
+	fs.StringArrayVarP(&c.secrets, "sanitize", "p", nil, "A regular `expression` for names of variables whose "+
+		"values are masked, in addition to passw.*; may be repeated")
+	fs.StringArrayVarP(&c.patterns, "pattern", "L", nil, "An additional regular `expression` for log lines to list "+
+		"in the analysis; may be repeated")
 	fs.StringVarP(&c.user, "user", "u", "root", "The user on the other nodes")
 	fs.StringVarP(&c.rsh, "rsh", "e", remote.Default, "The `command` that runs commands on the other nodes")
-	fs.BoolVarP(&c.asIs, "as-directory", "d", false, "Leave a folder instead of an archive")
-	fs.StringVar(&c.dest, "dest", "", "The `name` of the archive without its ending, or of the folder")
-	fs.BoolVar(&c.single, "sos-mode", false, "What sosreport asks for: this node only")
+	fs.BoolVarP(&c.asIs, "as-directory", "d", false, "Leave a directory instead of an archive")
+	fs.StringVar(&c.dest, "dest", "", "The `name` of the archive without its extension, or of the directory")
+	fs.BoolVar(&c.single, "sos-mode", false, "Collect from this node only (used by sosreport)")
 	fs.BoolVar(&c.collect, "collect", false, "Write what this node has to standard output as a tar archive")
 	fs.BoolP("version", "v", false, "Display software version and exit")
-	// What other programs pass and what needs no choice here.
+	// Other programs pass these options. They are accepted and ignored.
 	fs.StringVarP(&c.cluster, "cluster", "c", "", "")
 	fs.BoolP("corosync", "C", false, "")
 	fs.StringVarP(&c.depth, "max-depth", "D", "", "")
 	fs.CountP("verbose", "V", "")
 	fs.BoolP("hb-report", "s", false, "")
 	for _, name := range []string{"node", "collect", "cluster", "corosync", "max-depth", "verbose", "hb-report"} {
-		_ = fs.MarkHidden(name) // fails only for a name that is none
+		_ = fs.MarkHidden(name) // fails only for an unknown flag
 	}
 }
 
@@ -110,12 +113,12 @@ func (c *call) run(ctx context.Context) error {
 	if c.collect {
 		return collect(ctx, c.io, c.request, c.now, c.io.Stdout)
 	}
-	base, err := c.folder()
+	base, err := c.makeDir()
 	if err != nil {
 		return err
 	}
 	own := c.self(ctx)
-	nodes := c.whom(ctx, own)
+	nodes := c.targetNodes(ctx, own)
 	c.io.Printf("Collecting data from %s (%s to %s)\n", strings.Join(nodes, " "), c.span.from.Format(time.DateTime), c.span.to.Format(time.DateTime))
 	if got := c.gather(ctx, base, own, nodes); got == 0 {
 		return exit.Errorf(exit.Error, "crm_report: nothing was collected")
@@ -133,8 +136,8 @@ func (c *call) run(ctx context.Context) error {
 	return nil
 }
 
-// folder makes the folder of the report.
-func (c *call) folder() (string, error) {
+// makeDir creates the report's directory.
+func (c *call) makeDir() (string, error) {
 	base := c.dest
 	if base == "" {
 		home := c.io.Env("HOME")
@@ -158,8 +161,8 @@ func (c *call) folder() (string, error) {
 	return base, nil
 }
 
-// whom returns the nodes to ask.
-func (c *call) whom(ctx context.Context, own string) []string {
+// targetNodes returns the nodes to collect from.
+func (c *call) targetNodes(ctx context.Context, own string) []string {
 	if c.single {
 		return []string{own}
 	}
@@ -170,7 +173,7 @@ func (c *call) whom(ctx context.Context, own string) []string {
 	if len(nodes) > 0 {
 		return nodes
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
 	root, err := cibsource.Load(ctx, cibsource.Real(c.io))
 	if err != nil {

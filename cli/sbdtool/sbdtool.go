@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package sbdtool is the tool quorate sbd, which formats and shows the disks of package
-// agents/sbd and sends messages through them. Its options and listings are those of sbd.
+// Package sbdtool implements quorate sbd, which formats and inspects the disks of package
+// agents/sbd and sends messages through them. Its options and output match those of sbd.
 package sbdtool
 
 import (
@@ -23,9 +23,10 @@ import (
 )
 
 const (
-	short = "manage the mailboxes on shared disks through which nodes are fenced"
+	short = "manage the shared disks that SBD uses to fence nodes"
 	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
-	// failUnit is the exit code with which a unit's ExecCondition fails it; 1 skips it.
+	// failUnit is the exit code with which ExecCondition fails a unit. Exit code 1 only skips the
+	// unit.
 	failUnit = 255
 )
 
@@ -46,8 +47,8 @@ func Tools() []cli.Tool {
 		fs := cmd.Flags()
 		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; up to three times")
 		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()), "create: `seconds` after which the watchdog resets a node")
-		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()), "create: `seconds` until a claim to a slot counts")
-		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()), "create: `seconds` between two looks at a mailbox, at most")
+		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()), "create: `seconds` to wait before a claim to a slot takes effect")
+		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()), "create: maximum `seconds` between two reads of a node's slot")
 		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "create: `seconds` until a node counts as fenced (default twice the watchdog's)")
 		fs.BoolVar(&t.force, "force", false, "create: overwrite a disk that is not empty")
 		return cli.Execute(ctx, io, cmd, args)
@@ -148,14 +149,15 @@ func (t *tool) list(_ string, table sbd.Table) {
 	}
 }
 
-// beside is the condition of sbd.service.
+// beside implements the ExecCondition of sbd.service, which decides whether sbd may run alongside
+// Quorate.
 func (t *tool) beside() error {
 	its, err1 := disks.Theirs(t.Paths)
 	ours, err2 := disks.Ours(t.Paths)
 	if err := errors.Join(err1, err2); err != nil {
 		return exit.Errorf(failUnit, "%v", err)
 	}
-	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 { // from a drop-in of the unit
+	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 { // set by a drop-in file of the unit
 		its = sbd.Variables{"SBD_DEVICE": devices}
 	}
 	runs, remarks := sbd.Beside(its, ours)

@@ -22,7 +22,7 @@ type List struct {
 	agent, title, text string
 }
 
-// The lists.
+// These are the lists that --list-options accepts.
 var (
 	Cluster = List{
 		"cluster", options.OfCluster, "cluster-options", "Cluster options",
@@ -38,11 +38,11 @@ var (
 	}
 )
 
-// OfResource are the kinds of options that meta_attributes have.
+// OfResource lists the kinds of options that can appear in meta_attributes.
 var OfResource = []options.Kind{options.OfPrimitive, options.OfCollection}
 
-// Doubt is what to tell people who set an option that does not do what they seem to
-// want; "" where it does.
+// Doubt returns a warning if setting an option to value will not have the apparent effect, and ""
+// otherwise.
 func Doubt(name, value string, kinds ...options.Kind) string {
 	if p, bad := options.Check("", name, value, kinds...); bad {
 		return p.Text
@@ -50,8 +50,7 @@ func Doubt(name, value string, kinds ...options.Kind) string {
 	return ""
 }
 
-// Text is the list for people, with the options for those who know why where all is
-// set.
+// Text formats the list for users. It includes the advanced options if all is true.
 func (l List) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%s\n", l.title, l.text)
@@ -83,7 +82,7 @@ func describe(b *strings.Builder, indent string, o *options.Option) {
 	fmt.Fprintf(b, "%s  * Possible values%s: %s\n", indent, by, possible(o))
 }
 
-// possible are the values of an option with its default.
+// possible describes the allowed values of an option and its default.
 func possible(o *options.Option) string {
 	if o.Type != options.Select {
 		if o.Default == "" {
@@ -102,8 +101,8 @@ func possible(o *options.Option) string {
 	return strings.Join(words, ", ")
 }
 
-// remarks are further sentences on an option: its other name, and that it has no
-// effect.
+// remarks returns additional sentences about an option: its name in Pacemaker 3, and whether it has
+// no effect.
 func remarks(o *options.Option) string {
 	var list []string
 	if o.Newer != "" {
@@ -115,8 +114,8 @@ func remarks(o *options.Option) string {
 	return strings.Join(list, " ")
 }
 
-// Element is the whole list as XML in the form of an agent's metadata. An option is there
-// under each of its names, so that programs which check names know them all.
+// Element returns the list as XML in the form of agent metadata. An option appears under each of
+// its names, so that programs that validate names accept them all.
 func (l List) Element() *etree.Element {
 	root, params := agent(l.agent, l.title, l.text)
 	for _, o := range options.Of(l.kind) {
@@ -139,7 +138,7 @@ func digit(on bool) string {
 	return "0"
 }
 
-// agent begins metadata; parameters go into the second element.
+// agent returns the skeleton of agent metadata, and the element to add parameters to.
 func agent(name, short, long string) (root, params *etree.Element) {
 	root = document.New("resource-agent", "name", name, "version", cli.PacemakerVersion)
 	document.Add(root, "version").SetText("1.1")
@@ -162,7 +161,7 @@ func content(p *etree.Element, o *options.Option, typ string) {
 	}
 }
 
-// Metadata is what one of Pacemaker's daemons answers to metadata.
+// Metadata returns the output of the metadata command of one of Pacemaker's daemons.
 func Metadata(daemon options.Daemon, name, short string) *etree.Element {
 	root, params := agent(name, short, short)
 	for _, k := range []options.Kind{options.OfCluster, options.OfDevice} {
@@ -186,7 +185,7 @@ func Metadata(daemon options.Daemon, name, short string) *etree.Element {
 	return root
 }
 
-// classicType is a type as the daemons of Pacemaker 2.1.5 call it.
+// classicType returns the name that the daemons of Pacemaker 2.1.5 use for a type.
 func classicType(t options.Type) string {
 	switch t {
 	case options.Duration, options.Timeout:

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// chapters are the parts of both pages, in order.
+// chapters lists the sections of the manual page and of the Markdown page, in order.
 var chapters = []struct {
 	title string
 	kind  options.Kind
@@ -24,8 +24,7 @@ var chapters = []struct {
 	{"Parameters of fence devices", options.OfDevice},
 }
 
-// Page adds the tables of all options to the text that is written by hand, in
-// Markdown.
+// Page returns a Markdown page that consists of head followed by tables of all options.
 func Page(head string) string {
 	var b strings.Builder
 	b.WriteString(head)
@@ -38,12 +37,12 @@ func Page(head string) string {
 	return b.String()
 }
 
-// others are the names of an option beside that which most people write.
+// others returns the alternative names of an option.
 func others(o *options.Option) []string {
 	return slices.DeleteFunc(o.Names(), func(n string) bool { return n == o.Name })
 }
 
-// code quotes words for Markdown.
+// code formats words as Markdown code spans.
 func code(words ...string) string {
 	var out []string
 	for _, w := range words {
@@ -62,7 +61,7 @@ func cell(o *options.Option) string {
 	return text
 }
 
-// takes says what values an option takes; words are put between quotes.
+// takes describes the values that an option accepts. Literal values are enclosed in quote.
 func takes(o *options.Option, quote string) string {
 	switch {
 	case len(o.Values) > 0:
@@ -73,8 +72,8 @@ func takes(o *options.Option, quote string) string {
 	return string(o.Type)
 }
 
-// Manual is the manual page of all options as man(7) source around the sections
-// written by hand.
+// Manual returns the manual page of all options in man(7) format, including the hand-written
+// sections in head.
 func Manual(head string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH QUORATE\\-OPTIONS 7 \"\" \"Quorate %s\" \"Quorate\"\n", cli.Release)

@@ -28,7 +28,7 @@ func TestListsHaveEveryOption(t *testing.T) {
 	}
 }
 
-// TestDaemonsDocumentWhatClientsLookFor has some of the names that crmsh and pcs take
+// TestDaemonsDocumentWhatClientsLookFor checks some of the option names that crmsh and pcs expect
 // from each daemon.
 func TestDaemonsDocumentWhatClientsLookFor(t *testing.T) {
 	for daemon, names := range map[options.Daemon][]string{

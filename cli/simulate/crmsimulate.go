@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// apiVersion is that of the XML output: crm_simulate speaks like the scheduler
-// that it is, Pacemaker's of July 2026.
+// apiVersion is the version of the XML output. It matches the version of Pacemaker that the
+// scheduler follows, from July 2026.
 const apiVersion = "2.42"
 
 // Tools lists the tools of this package.
@@ -33,19 +33,19 @@ func Tools() []cli.Tool {
 	}
 }
 
-// flags are the command line of crm_simulate.
+// flags holds the parsed command line of crm_simulate.
 type flags struct {
 	o               simulate.Options
 	args            []string
 	run, inPlace    bool
 	allActions      bool
-	live            bool           // the last source named is the running cluster
-	file            string         // else this file, "-" for standard input
-	inputFile       string         // of the shadow copy that stands for the running cluster
-	given           *etree.Element // the state as it was read
+	live            bool           // read the live cluster
+	file            string         // otherwise read this file; "-" is standard input
+	inputFile       string         // the path of the shadow copy that replaces the live cluster
+	given           *etree.Element // the CIB as it was read
 	date            string
 	dot, graph      string
-	input, output   string // where to save
+	input, output   string // the paths for --save-input and --save-output
 	profile         string
 	repeat, verbose int
 	as, to          string
@@ -110,7 +110,7 @@ func (f *flags) artifacts(fs *pflag.FlagSet) {
 	fs.BoolVarP(&f.allActions, "all-actions", "a", false, "Display all possible actions in DOT graph (even if not part of transition)")
 }
 
-// sources are the flags of which the last one given counts.
+// sources declares the flags that select the input. The last one given wins.
 func (f *flags) sources(fs *pflag.FlagSet) {
 	fs.BoolFuncP("live-check", "L", "Connect to CIB manager and use the current CIB contents as input", func(string) error {
 		f.live = true
@@ -126,7 +126,7 @@ func (f *flags) sources(fs *pflag.FlagSet) {
 	})
 }
 
-// execute checks the form of the answer and gives it.
+// execute sets up the output format and runs the command.
 func (f *flags) execute(ctx context.Context, stdio *cli.IO) error {
 	as, err := output.ParseFormat(f.as, output.Text, output.XML, output.None)
 	if err != nil {
@@ -163,12 +163,12 @@ func (f *flags) execute(ctx context.Context, stdio *cli.IO) error {
 	return f.answer(ctx, stdio)
 }
 
-// defaults works out what options imply.
+// defaults sets the options that other options imply.
 func (f *flags) defaults() {
 	f.o.Clock = time.Now()
 	f.o.Now, f.o.Date = f.o.Clock, f.date
 	if f.date != "" {
-		// What is no date changes nothing, as with the classic tool.
+		// An invalid date is ignored, as in Pacemaker's crm_simulate.
 		if at, err := iso8601.ParseTime(f.date, time.Local, f.o.Now); err == nil { //nolint:gosmopolitan // the user's clock is local
 			f.o.Now = at
 		}
@@ -178,13 +178,14 @@ func (f *flags) defaults() {
 	f.o.Pending, f.o.Sanitized = true, !f.live
 }
 
-// answer profiles or simulates.
+// answer runs either the profile or the simulation.
 func (f *flags) answer(ctx context.Context, stdio *cli.IO) error {
 	if f.profile != "" {
 		return f.profileDir(stdio)
 	}
 	if i := &f.o.Inject; i.Quorum != "" && !i.Any() {
-		stdio.Errorf("crm_simulate: --quorum has an effect only together with another event, --watchdog or --node-up for one\n")
+		stdio.Errorf("crm_simulate: --quorum has an effect only together with another event, such as --watchdog or " +
+			"--node-up\n")
 	}
 	root, err := f.read(ctx, stdio)
 	if err != nil {
@@ -196,7 +197,7 @@ func (f *flags) answer(ctx context.Context, stdio *cli.IO) error {
 	return f.simulate(root, func(line string) { stdio.Errorf("%s\n", line) })
 }
 
-// simulate does what is asked for with the CIB and saves what is to be saved.
+// simulate runs the simulation on the CIB and writes the requested files.
 func (f *flags) simulate(root *etree.Element, warn func(string)) error {
 	if f.inPlace || f.output != "" || f.input != "" {
 		f.given = document.Clone(root)

@@ -18,13 +18,13 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-// epochs are instants of the test run; those of the state are older.
+// epochs matches the timestamps generated during the test. Those in the test data are older.
 var epochs = regexp.MustCompile(`\b(?:17[1-9]|18[0-9]|2[0-9]{2})[0-9]{7}\b`)
 
-// TestRuns shows what command lines (run ARGS…) print; STATE is
-// testdata/state.xml, PRIVATE a state without private parameters, DIR a folder of which the content is printed after the
-// answer (with "files") and kept for the next commands, and the input of the
-// command is standard input.
+// TestRuns checks the output of the command lines in testdata/runs, each written as "run ARGS…".
+// STATE stands for testdata/state.xml, PRIVATE for a state without private parameters, and DIR for
+// a directory that persists between commands. With "files", its content is printed after the
+// output. The test case's input becomes standard input.
 func TestRuns(t *testing.T) {
 	t.Setenv("TZ", "UTC")
 	state, err := filepath.Abs("testdata/state.xml")
@@ -70,7 +70,7 @@ func TestRuns(t *testing.T) {
 	})
 }
 
-// content gives the files of a folder and removes them.
+// content returns the files in a directory and removes them.
 func content(t *testing.T, dir string) string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

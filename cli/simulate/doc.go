@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package simulate holds the tool that asks the policy engine without a cluster,
-// crm_simulate, and the engine's part in crm_verify.
+// Package simulate implements crm_simulate, which runs the scheduler without a cluster, and the
+// scheduler's checks for crm_verify.
 package simulate

@@ -27,16 +27,16 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// textOutput writes what is told as soon as there is something to complain of,
-// and at the end: so both streams, put together, are in order.
+// textOutput buffers output and flushes it before each error and at the end, so that standard
+// output and standard error stay in order when they are combined.
 type textOutput struct {
 	simulate.TextOutput
 
 	out, err io.Writer
 }
 
-// Error implements [simulate.Output]. As with the classic tool, a header without
-// anything below it comes after the errors where both go to the same place.
+// Error implements [simulate.Output]. As in Pacemaker's crm_simulate, a header that has no items
+// yet is printed after the error.
 func (t *textOutput) Error(line string) {
 	_, _ = io.WriteString(t.out, t.TakeItems())
 	_, _ = io.WriteString(t.err, quote.Line(line)+"\n")
@@ -44,15 +44,15 @@ func (t *textOutput) Error(line string) {
 
 func (t *textOutput) flush() { _, _ = io.WriteString(t.out, t.Take()) }
 
-// maxInput bounds what is read.
+// maxInput is the maximum size of the input.
 const maxInput = 64 << 20
 
-// badInput is the answer to what is no XML, with the reason behind it.
+// badInput returns the error for input that is not valid XML, followed by the cause.
 func badInput(err error) error {
 	return exit.Errorf(exit.DataErr, "crm_simulate: Could not read input XML: Bad input value provided\ncrm_simulate: %w", err)
 }
 
-// read gets the CIB from where the command line says.
+// read reads the CIB from the source that the command line selects.
 func (f *flags) read(ctx context.Context, stdio *cli.IO) (*etree.Element, error) {
 	if f.live {
 		return readLive(ctx, stdio)
@@ -87,7 +87,7 @@ func readLive(ctx context.Context, stdio *cli.IO) (*etree.Element, error) {
 	return root, nil
 }
 
-// noLive is the answer where the cluster does not give its CIB.
+// noLive returns the error for a failure to read the live CIB.
 func noLive(err error) error {
 	if code := cibsource.Code(err); code != exit.Disconnect {
 		return exit.Errorf(code, "Could not query the CIB: %s", err)
@@ -95,10 +95,10 @@ func noLive(err error) error {
 	return exit.Errorf(exit.Disconnect, "Could not connect to the CIB: Transport endpoint is not connected\ncrm_simulate: %w", err)
 }
 
-// errTooLarge is the answer to a file beyond all measure.
+// errTooLarge is returned for a file that is larger than maxInput.
 var errTooLarge = errors.New("the file is too large")
 
-// ReadFile reads a CIB file, bzip2 compressed or not.
+// ReadFile reads a CIB file, which may be compressed with bzip2.
 func ReadFile(path string) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -121,7 +121,8 @@ func ReadFile(path string) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// writeCIB writes a CIB, compressed where the name asks for it; "" is no file.
+// writeCIB writes a CIB, compressing it if the path ends in .bz2. It does nothing if the path is
+// empty.
 func writeCIB(path string, root *etree.Element) error {
 	if path == "" {
 		return nil
@@ -139,9 +140,9 @@ func writeCIB(path string, root *etree.Element) error {
 	return cibsource.Overwrite(path, text)
 }
 
-// asGiven returns a state for saving. The scheduler has the configuration in the newest
-// schema; who saves it gets that back which was read, for the tools and nodes that know no
-// newer one.
+// asGiven returns the document to save. The scheduler works on a configuration that was upgraded to
+// the newest schema, but the saved file keeps the original configuration, so that older tools and
+// nodes can still read it.
 func (f *flags) asGiven(root *etree.Element) *etree.Element {
 	if f.given == nil || document.Get(f.given, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root
@@ -165,11 +166,12 @@ func (f *flags) asGiven(root *etree.Element) *etree.Element {
 		parent.AddChild(document.Clone(by))
 	}
 	replace(out, document.Child(root, "status"))
-	replace(document.Child(out, "configuration"), document.Section(root, "nodes")) // some may have come up
+	// the simulation may have added nodes
+	replace(document.Child(out, "configuration"), document.Section(root, "nodes"))
 	return out
 }
 
-// saveInput saves the state that is decided on.
+// saveInput saves the scheduler's input.
 func (f *flags) saveInput(root *etree.Element) error {
 	if err := writeCIB(f.input, f.asGiven(root)); err != nil {
 		return exit.Errorf(codeOf(err), "crm_simulate: Could not create '%s': %s", f.input, reason(err))
@@ -177,7 +179,7 @@ func (f *flags) saveInput(root *etree.Element) error {
 	return nil
 }
 
-// saveResult saves the decision as graph and as picture.
+// saveResult saves the transition graph as XML and in DOT format.
 func (f *flags) saveResult(res *sched.Result) error {
 	write := func(path string, data func() []byte) error {
 		if path == "" {
@@ -194,7 +196,7 @@ func (f *flags) saveResult(res *sched.Result) error {
 	return write(f.dot, func() []byte { return []byte(simulate.Dot(res.Picture(f.allActions, f.verbose > 0))) })
 }
 
-// reason is what the operating system says, without the name of the file.
+// reason returns the text of a system error without the file name.
 func reason(err error) string {
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pe.Err
@@ -203,7 +205,7 @@ func reason(err error) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-// codeOf is the exit code for an error of the operating system.
+// codeOf returns the exit code for a system error.
 func codeOf(err error) exit.Code {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -214,8 +216,7 @@ func codeOf(err error) exit.Code {
 	return exit.Error
 }
 
-// simulationError gives an error of a simulation the exit code that belongs to
-// it.
+// simulationError attaches the appropriate exit code to an error from a simulation.
 func simulationError(err error) error {
 	var coded *exit.ErrorCode
 	switch {

@@ -42,7 +42,7 @@ func (f *flags) profileDir(stdio *cli.IO) error {
 	return nil
 }
 
-// profileFile times one file; what cannot be read is told and left out.
+// profileFile times one file. A file that cannot be read is reported and skipped.
 func (f *flags) profileFile(stdio *cli.IO, path string) {
 	begin := time.Now()
 	text, err := ReadFile(path)

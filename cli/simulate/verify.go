@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// Verify is the scheduler's opinion on a configuration, for crm_verify.
+// Verify returns the scheduler's errors and warnings about a configuration, for crm_verify.
 func Verify(root *etree.Element) (errors, warnings []string) {
 	up, err := schema.Upgrade(root, schema.Newest())
 	if err != nil {
@@ -25,7 +25,8 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	// ACLs apply to the stored document, and crmsh commits nothing while there is a warning.
+	// Drop the note about ACLs. They apply to the stored document, not the upgraded one, and crmsh
+	// refuses to commit while there is a warning.
 	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
 	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

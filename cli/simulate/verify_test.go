@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestVerifyNamesWhatKeepsAFenceDeviceFromWorking(t *testing.T) {
+func TestVerifyWarnsAboutAnUnusableFenceDevice(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="node1"/></nodes><resources><primitive id="pdu" class="stonith" type="fence_pdu"><instance_attributes id="i">
 <nvpair id="i1" name="pcmk_host_map" value="node1.example.com:1"/></instance_attributes></primitive></resources><constraints/></configuration><status/></cib>`))
@@ -24,7 +24,7 @@ func TestVerifyNamesWhatKeepsAFenceDeviceFromWorking(t *testing.T) {
 	}
 }
 
-func TestVerifyAcceptsACLsBesideAnOldSyntax(t *testing.T) {
+func TestVerifyAcceptsACLsTogetherWithOldSyntax(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/>
 <resources><master id="m"><primitive id="p" class="ocf" provider="pacemaker" type="Stateful"/></master></resources><constraints/>
 <acls><acl_role id="r"><acl_permission id="a" kind="read" xpath="/cib"/></acl_role></acls></configuration><status/></cib>`))

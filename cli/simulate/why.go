@@ -18,16 +18,17 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// questions is the flag --why, which the classic tool does not have.
+// questions declares --why, which Pacemaker's crm_simulate does not have.
 func (f *flags) questions(fs *pflag.FlagSet) {
-	fs.StringArrayVar(&f.why, "why", nil, "Tell why a resource is where it is or is not on a node, stops, moves or is restarted, and what would change that (`RESOURCE[@NODE]`)")
+	fs.StringArrayVar(&f.why, "why", nil, "Explain why a resource is on its node, is not on a given node, stops, "+
+		"moves or restarts, and what would change that (`RESOURCE[@NODE]`)")
 }
 
-// explain answers the questions about the CIB, with all events applied.
+// explain answers the --why questions, after applying all injected events.
 func (f *flags) explain(root *etree.Element) error {
 	o := f.o
 	o.Simulate, o.Process, o.Scores, o.Utilization, o.Quiet = false, false, false, false, true
-	if _, err := simulate.Simulate(root, o); err != nil { // only the events
+	if _, err := simulate.Simulate(root, o); err != nil { // only injects the events
 		return exit.Errorf(exit.DataErr, "crm_simulate: %s", err)
 	}
 	in := sched.Input{CIB: root, Now: f.o.Now, Sanitized: f.o.Sanitized, TransitionID: 1}

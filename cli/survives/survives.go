@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package survives is the tool quorate survives, which prints what crmd/survival finds
-// for the running cluster or a saved CIB.
+// Package survives implements quorate survives, which prints the analysis of crmd/survival for the
+// running cluster or a saved CIB.
 package survives
 
 import (
@@ -25,7 +25,7 @@ import (
 	"github.com/quorate/quorate/pengine/explain"
 )
 
-const short = "tell which single failures each resource survives"
+const short = "show which single failures each resource survives"
 
 type options struct {
 	ring      string
@@ -52,7 +52,7 @@ func Tools() []cli.Tool {
 func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 	for _, k := range o.require {
 		if !slices.Contains(survival.Kinds(), survival.Kind(k)) {
-			return exit.Errorf(exit.Usage, "--require: %q is none of %s", k, survival.Kinds())
+			return exit.Errorf(exit.Usage, "--require: %q is not one of %s", k, survival.Kinds())
 		}
 	}
 	root, err := cibsource.Load(ctx, io)
@@ -80,7 +80,8 @@ func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 	return o.check(rep)
 }
 
-// loadRing returns nil for a saved CIB without --config: it may be another cluster's.
+// loadRing loads corosync.conf. It returns nil for a saved CIB without --config, because that CIB
+// may belong to another cluster.
 func (o *options) loadRing(io *cli.IO) (*conf.Config, error) {
 	if o.ring == "" && io.Env("CIB_file") != "" {
 		if slices.Contains(o.require, string(survival.Link)) || slices.Contains(o.require, string(survival.Arbiter)) {
@@ -107,7 +108,7 @@ func (o *options) check(rep *survival.Report) error {
 	return nil
 }
 
-// print writes one paragraph for all resources that fare alike.
+// print writes one paragraph for each set of resources that have the same outcomes.
 func (o *options) print(io *cli.IO, rep *survival.Report) {
 	var texts []string
 	ids := map[string][]string{}
