@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package console is the web console. It has no code of its own.
+// Package console documents the web console. All of its code is in subpackages.
 //
-// Pure: view turns a CIB into what pages say, form describes and checks fields, and plan
-// works out what an action would do.
+// Three packages are pure: view turns a CIB into the content of the pages, form defines and
+// validates forms, and plan works out what an action would do.
 //
-// Shells: login checks passwords and connects to the daemons as the user, feed follows the
-// cluster, job carries plans out, support makes reports, peers reads other clusters, cert
-// keeps the certificate, web serves pages, and program puts consoled together.
+// The others do I/O: login checks passwords and connects to the daemons as the user, feed tracks
+// the cluster's state, job executes plans, support creates reports, peers queries other clusters,
+// cert manages the certificate, web serves the pages, and program assembles consoled.
 package console

@@ -58,7 +58,7 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 		{"ocf:t:a", "monitor) ;; stop) : >$s ;;", "runs already", exit.Unsafe},
 		{"ocf:t:a port=80", "", "the cluster runs this as web", exit.Unsafe},
 		{"ocf:t:a prot=80", "", "has no parameter prot", exit.Usage},
-		{"ocf:t", "", "is no agent", exit.Usage},
+		{"ocf:t", "", "is not an agent", exit.Usage},
 		{"nagios:a", "", "is not supported", exit.NotInstalled},
 		{cycle + "n2", "", "ok +off when off", exit.OK},
 		{cycle + "n2", "off) ;;", `FAIL +status after off .* expected 2 \(off\)`, exit.Error},

@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// converted converts the files of an archive on a machine with two networks. On the host
-// "west" the name is a loopback address, as Debian sets it up.
+// converted converts the files of an archive on a machine with two networks. On the host "west",
+// the host name resolves to a loopback address, as it does on Debian.
 func converted(archive, host string) *plan.Plan {
 	dir := fstest.MapFS{
 		"ha.cf":       {Data: []byte("node east west\nbcast eth0\nauto_failback on\n")},
@@ -44,9 +44,9 @@ func converted(archive, host string) *plan.Plan {
 	})
 }
 
-// TestConversions runs the files of testdata. Each command prints the warnings and
-// errors, and then: "ring" corosync.conf, "links" the addresses, "agents" each resource
-// in a line, "cib" the CIB.
+// TestConversions runs the files in testdata. Each command prints the warnings and errors, followed
+// by corosync.conf ("ring"), the addresses ("links"), one line per resource ("agents") or the CIB
+// ("cib").
 func TestConversions(t *testing.T) {
 	for _, path := range []string{"testdata/heartbeat", "testdata/cman"} {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -107,7 +107,7 @@ func show(t *testing.T, b *strings.Builder, p *plan.Plan, what string) {
 	}
 }
 
-// Nodes that convert with different releases must still hear each other.
+// Nodes that are converted by different releases must still be able to communicate.
 func TestKeyDependsOnTheChosenSecretAlone(t *testing.T) {
 	key := converted("-- authkeys --\n1 md5 old\nauth 2\n2  SHA1\tnew # since May\n", "").Key
 	if got, want := fmt.Sprintf("%.8x", key), "230e8b11678cd7f1"; got != want {
@@ -119,7 +119,7 @@ func FuzzHeartbeat(f *testing.F) { fuzz(f, "testdata/heartbeat") }
 
 func FuzzCman(f *testing.F) { fuzz(f, "testdata/cman") }
 
-// fuzz checks that any files are refused or converted, and the same way each time.
+// fuzz checks that any input is either rejected or converted, and that the result is deterministic.
 func fuzz(f *testing.F, seeds string) {
 	text, err := os.ReadFile(seeds)
 	if err != nil {

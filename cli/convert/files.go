@@ -23,8 +23,8 @@ type file struct {
 	mode fs.FileMode
 }
 
-// keyFile returns the plan's key, else the one at path, which may have been copied from
-// another node, else a random one.
+// keyFile returns the key file to install. It uses the plan's key if there is one, then an existing
+// key at path, which may have been copied from another node, and otherwise a random key.
 func keyFile(p *plan.Plan, path string) (file, error) {
 	f := file{path, p.Key, 0o400}
 	var err error
@@ -38,8 +38,8 @@ func keyFile(p *plan.Plan, path string) (file, error) {
 	return f, err
 }
 
-// replace writes the files in order and then calls commit. If anything fails, the files
-// get their old content back.
+// replace writes the files in order and then calls commit. If anything fails, it restores the old
+// content of the files.
 func replace(files []file, commit func() error) error {
 	if len(files) == 0 {
 		return commit()

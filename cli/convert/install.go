@@ -26,11 +26,11 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// cibPatience bounds the load into a running cluster.
-const cibPatience = time.Minute
+// cibTimeout limits loading the CIB into a running cluster.
+const cibTimeout = time.Minute
 
-// digest records which files were applied. Only root may read it, since it would let
-// others test guesses of the secret.
+// digest returns a file of checksums that records which source files were applied. Only root may
+// read it, because other users could use it to test guesses of the secret.
 func (c *conversion) digest() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
@@ -41,8 +41,9 @@ func (c *conversion) digest() file {
 	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
 }
 
-// configured reports whether the node has a configuration, and warns if it is not that
-// of the old files. It is never replaced unasked: it may have been changed with crm since.
+// configured reports whether the node already has a configuration, and warns if the source files
+// have changed since they were converted. The configuration is never replaced automatically,
+// because it may have been changed with crm in the meantime.
 func (c *conversion) configured() (bool, error) {
 	if _, err := os.Stat(c.io.Paths.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -55,7 +56,7 @@ func (c *conversion) configured() (bool, error) {
 	return true, c.oldStackStopped()
 }
 
-// install makes the plan this node's configuration.
+// install installs the plan as this node's configuration.
 func (c *conversion) install(ctx context.Context, p *plan.Plan, ring []byte) error {
 	if err := c.mayInstall(p); err != nil {
 		return err
@@ -66,7 +67,7 @@ func (c *conversion) install(ctx context.Context, p *plan.Plan, ring []byte) err
 		return err
 	}
 	files := []file{key, c.digest(), {c.io.Paths.CorosyncConf(), ring, 0o644}}
-	conn, err := (&net.Dialer{Timeout: cibPatience}).DialContext(ctx, "unix", c.io.Socket("cibd"))
+	conn, err := (&net.Dialer{Timeout: cibTimeout}).DialContext(ctx, "unix", c.io.Socket("cibd"))
 	if err == nil {
 		_ = conn.Close()
 		return c.installRunning(ctx, files, root)
@@ -89,7 +90,8 @@ func (c *conversion) mayInstall(p *plan.Plan) error {
 	if p.Obstacle != "" {
 		return errors.New(p.Obstacle)
 	}
-	// Nodes that each made a random key would not hear each other, and each run everything.
+	// If each node generated its own random key, the nodes could not communicate and each would run
+	// all services.
 	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
 		return fmt.Errorf("the files hold no secret: run corosync-keygen on one node, copy %s to the others, and start again", c.io.Paths.Authkey())
 	}
@@ -98,9 +100,10 @@ func (c *conversion) mayInstall(p *plan.Plan) error {
 
 func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	path := filepath.Join(c.io.Paths.CIBDir(), "cib.xml")
-	// A first conversion yields to a cluster that runs already. One that replaces a CIB
-	// must win over the copies that the other nodes still have; at a start, a CIB without
-	// resources is only what a daemon left that ran without configuration.
+	// A first conversion gets a low version, so that it does not override a cluster that is already
+	// running. A conversion that replaces a CIB gets a higher admin_epoch, so that it overrides the
+	// other nodes' copies. With --at-start, a CIB without resources is ignored, because it was only
+	// left by a daemon that ran unconfigured.
 	if data, err := os.ReadFile(path); err == nil {
 		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
 			admin, _, _ := document.Versions(old)
@@ -110,9 +113,9 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	if err := c.backUp(nil); err != nil {
 		return err
 	}
-	// corosync.conf comes last: after a crash before it, the next start converts again.
+	// Write corosync.conf last. If the machine crashes before that, the next start converts again.
 	return replace([]file{{path, document.Format(root), 0o600}}, func() error {
-		if err := ownLikeFolder(path); err != nil {
+		if err := chownLikeDir(path); err != nil {
 			return err
 		}
 		return replace(files, func() error { return nil })
@@ -124,8 +127,8 @@ func hasResources(root *etree.Element) bool {
 	return resources != nil && len(resources.ChildElements()) > 0
 }
 
-// ownLikeFolder hands a file to the daemon that owns its folder.
-func ownLikeFolder(path string) error {
+// chownLikeDir gives a file the same owner as its directory, which belongs to the daemon user.
+func chownLikeDir(path string) error {
 	st, err := os.Stat(filepath.Dir(path))
 	if err != nil {
 		return err
@@ -137,7 +140,7 @@ func ownLikeFolder(path string) error {
 }
 
 func (c *conversion) installRunning(ctx context.Context, files []file, root *etree.Element) error {
-	ctx, cancel := context.WithTimeout(ctx, cibPatience)
+	ctx, cancel := context.WithTimeout(ctx, cibTimeout)
 	defer cancel()
 	store, err := client.Dial(c.io.Socket("cibd"))
 	if err != nil {
@@ -151,7 +154,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	if err := c.backUp(old); err != nil {
 		return err
 	}
-	// A node in standby or maintenance must stay so.
+	// A node in standby or maintenance must stay in that state.
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		was := document.ChildWith(document.Section(old, "nodes"), "node", "uname", document.Get(n, "uname"))
 		if was != nil && document.Child(n, "instance_attributes") == nil {
@@ -172,8 +175,8 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	return nil
 }
 
-// backUp copies what an installation replaces. The CIB is the running one, or else the
-// stored one with its log of changes.
+// backUp saves the files that an installation replaces. It saves the running CIB if one is given,
+// and otherwise the stored CIB with its change logs.
 func (c *conversion) backUp(running *etree.Element) error {
 	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
 	if running != nil {
@@ -207,6 +210,6 @@ func (c *conversion) backUp(running *etree.Element) error {
 			return fmt.Errorf("back up: %w", err)
 		}
 	}
-	c.io.Printf("The configuration so far is kept in %s\n", dir)
+	c.io.Printf("The previous configuration is saved in %s\n", dir)
 	return atomicfile.SyncDir(parent)
 }

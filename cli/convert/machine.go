@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// machine returns what the conversion may know of this machine.
+// machine returns the facts about this machine that the conversion needs.
 func machine(ctx context.Context, io *cli.IO) (heartbeat.Input, error) {
 	in := heartbeat.Input{Root: os.DirFS(io.Paths.Abs("/"))}
 	hostnameFile := ""
@@ -30,10 +30,10 @@ func machine(ctx context.Context, io *cli.IO) (heartbeat.Input, error) {
 		return in, err
 	}
 	in.Hostname = cmp.Or(m.NodeName, m.Hostname)
-	known := map[string][]netip.Addr{} // a name server that is down is waited for once for each name
+	known := map[string][]netip.Addr{} // cached, so that an unreachable name server delays each name only once
 	in.Resolve = func(name string) []netip.Addr {
 		if _, asked := known[name]; !asked {
-			known[name], _ = m.Resolve(name) // the conversion says what lacks an address
+			known[name], _ = m.Resolve(name) // the conversion reports names without an address
 			for i, a := range known[name] {
 				known[name][i] = a.Unmap()
 			}
@@ -44,7 +44,7 @@ func machine(ctx context.Context, io *cli.IO) (heartbeat.Input, error) {
 	return in, err
 }
 
-// Devices returns the addresses of this machine's network devices, by their names.
+// Devices returns the addresses of this machine's network devices, keyed by device name.
 func Devices() (map[string][]netip.Prefix, error) {
 	all, err := net.Interfaces()
 	if err != nil {
@@ -66,11 +66,11 @@ func Devices() (map[string][]netip.Prefix, error) {
 	return devices, nil
 }
 
-// oldStackStopped fails while heartbeat or cman runs: two managers would start each
-// service twice.
+// oldStackStopped returns an error if heartbeat or cman is running. Two cluster managers would each
+// start every service.
 func (c *conversion) oldStackStopped() error {
 	for _, name := range []string{"heartbeat", "rgmanager", "fenced", "qdiskd"} {
-		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // without the file there is no number
+		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // a missing file fails to parse below
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {
 			continue

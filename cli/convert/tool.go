@@ -22,14 +22,14 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-const short = "make a cluster of the files of heartbeat or cman"
+const short = "convert a heartbeat or cman configuration"
 
 // Tools returns the package's entry for the table of tools.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "convert", Short: short, Dir: cli.NoLink, Run: run}}
 }
 
-// A conversion is one call of the tool.
+// A conversion holds the state of one run of the tool.
 type conversion struct {
 	io                   *cli.IO
 	stack, from, out     string
@@ -41,11 +41,11 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := &cobra.Command{
 		Use: "convert heartbeat|cman", Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			folders := map[string]string{"heartbeat": "/etc/ha.d", "cman": "/etc/cluster"}
-			if len(args) != 1 || folders[args[0]] == "" {
+			dirs := map[string]string{"heartbeat": "/etc/ha.d", "cman": "/etc/cluster"}
+			if len(args) != 1 || dirs[args[0]] == "" {
 				return exit.Errorf(exit.Usage, "quorate convert: say what to convert: heartbeat or cman")
 			}
-			c.stack, c.from = args[0], cmp.Or(c.from, io.Paths.Abs(folders[args[0]]))
+			c.stack, c.from = args[0], cmp.Or(c.from, io.Paths.Abs(dirs[args[0]]))
 			if err := c.run(cmd.Context()); err != nil {
 				return exit.Errorf(exit.Error, "quorate convert: %w", err)
 			}
@@ -55,8 +55,9 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 	f := cmd.Flags()
 	f.StringVar(&c.from, "from", "", "Read the files in `DIR`, not in /etc/ha.d or /etc/cluster")
 	f.StringVar(&c.out, "out", "", "Write corosync.conf, cib.xml and authkey into `DIR`")
-	f.BoolVar(&c.apply, "apply", false, "Use the result on this node, and keep what it replaces in /var/backups")
-	f.BoolVar(&c.atStart, "at-start", false, "Apply if there is no corosync.conf, else only say whether the files have changed")
+	f.BoolVar(&c.apply, "apply", false, "Install the result on this node, and back up what it replaces in /var/backups")
+	f.BoolVar(&c.atStart, "at-start", false, "Apply if there is no corosync.conf; otherwise only report whether "+
+		"the files have changed")
 	f.BoolVar(&c.ping, "ping", false, "Let heartbeat's ping nodes move services although ipfail is not configured")
 	return cli.Execute(ctx, io, cmd, args)
 }
@@ -108,7 +109,7 @@ func (c *conversion) convert(ctx context.Context) (*plan.Plan, error) {
 	return heartbeat.Convert(in), nil
 }
 
-// report prints each message once, in the order of the files.
+// report prints each message once, sorted by file and line.
 func (c *conversion) report(p *plan.Plan) {
 	slices.SortFunc(p.Messages, func(a, b plan.Message) int {
 		return cmp.Or(cmp.Compare(a.At.File, b.At.File), a.At.Line-b.At.Line, cmp.Compare(a.Text, b.Text))

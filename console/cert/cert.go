@@ -33,22 +33,24 @@ const (
 	recheck  = 5 * time.Second
 )
 
-// A Keeper has the present certificate. It is safe for concurrent use.
+// A Keeper provides the current certificate. It is safe for concurrent use.
 type Keeper struct {
-	Given string   // the folder that may have cert.pem and key.pem
-	State string   // the folder of the self-signed one
-	Names []string // host names that it must have, and addresses
-	// Addresses go into a new certificate too. They cause no renewal: services bring and take theirs.
+	Given string   // the directory in which the administrator may put cert.pem and key.pem
+	State string   // the directory of the self-signed certificate
+	Names []string // the host names and addresses that the certificate must cover
+	// Addresses are also added to a new certificate. A change to them does not trigger a renewal,
+	// because floating addresses come and go with their services.
 	Addresses []string
 	Now       func() time.Time
 	Log       *slog.Logger
 
 	mu      sync.Mutex
-	current *tls.Certificate // guarded by mu, as checked is
+	current *tls.Certificate // current and checked are guarded by mu
 	checked time.Time
 }
 
-// Get is for [tls.Config.GetCertificate]. While files are half replaced it returns the last good pair.
+// Get implements [tls.Config.GetCertificate]. While the files are only partly replaced, it returns
+// the last valid pair.
 func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -72,7 +74,7 @@ func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return k.current, nil
 }
 
-// Read returns the certificate on disk, and makes none.
+// Read returns the certificate on disk. It never creates one.
 func (k *Keeper) Read() (tls.Certificate, error) {
 	public, private := k.own(), k.own()
 	if k.isGiven() {

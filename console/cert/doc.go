@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cert keeps the console's TLS certificate. The administrator's files win.
-// Without them it signs its own, and renews it with the same key, so that other clusters'
-// pins stay valid.
+// Package cert manages the console's TLS certificate. It uses the administrator's files if they
+// exist. Otherwise it creates a self-signed certificate, and renews it with the same key so that
+// other clusters' pins stay valid.
 package cert

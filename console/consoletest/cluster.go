@@ -34,16 +34,17 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Cluster is the daemons of one node. Set its fields before they matter.
+// A Cluster is a fake for the daemons of one node. Set its fields before the calls that they
+// affect.
 type Cluster struct {
 	Failures    []string     // operations that fail, as RSC_OP_INTERVAL@NODE=RC
-	Frozen      bool         // nothing reacts to writes
+	Frozen      bool         // the scheduler does not react to writes
 	BeforeWrite func()       // called once, just before the next write
-	Calls       atomic.Int32 // that asked the controller to act
-	Open        atomic.Int32 // backends
+	Calls       atomic.Int32 // the number of calls that asked the controller to act
+	Open        atomic.Int32 // the number of open backends
 
 	mu       sync.Mutex
-	versions []*etree.Element // guarded by mu, as changed is
+	versions []*etree.Element // versions and changed are guarded by mu
 	changed  chan struct{}
 }
 
@@ -52,13 +53,13 @@ func New(root *etree.Element) *Cluster {
 	return &Cluster{versions: []*etree.Element{root}, changed: make(chan struct{})}
 }
 
-// Root returns the present CIB.
+// Root returns the current CIB.
 func (c *Cluster) Root() *etree.Element {
 	all, _ := c.state()
 	return all[len(all)-1]
 }
 
-// Set makes a CIB the next version.
+// Set stores root as the next version of the CIB.
 func (c *Cluster) Set(root *etree.Element) {
 	old := c.Root()
 	v := operation.VersionOf(old)

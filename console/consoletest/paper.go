@@ -30,8 +30,8 @@ import (
 // Secret is a password in [Shop].
 const Secret = "hush-0815"
 
-// Shop is a small configuration: db is promoted on node1 beside report, import runs on
-// node2 and shop on node3. The users are named after their rights.
+// Shop is a small configuration. db is promoted on node1, where report also runs, import runs on
+// node2, and shop runs on node3. The users are named after their permissions.
 const Shop = `
 primitive power stonith:fence_x params pcmk_host_check=none
 primitive postgres ocf:x:y op monitor interval=10s role=Promoted op monitor interval=11s
@@ -58,10 +58,10 @@ acl_target shopkeeper look shopkeeping
 acl_target blind look blinkers
 `
 
-// Now is the time on paper.
+// Now is the time in the simulation.
 var Now = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// CIB returns a cluster at rest, with a configuration in the crm shell's language.
+// CIB returns the CIB of an idle cluster whose configuration is given in the crm language.
 func CIB(t testing.TB, nodes int, text string) *etree.Element {
 	root := document.Empty(document.DefaultSchema)
 	document.Set(root, "have-quorum", "1")
@@ -75,7 +75,8 @@ func CIB(t testing.TB, nodes int, text string) *etree.Element {
 	return Configure(t, root, text)
 }
 
-// Configure returns a copy with objects added or replaced, at rest again.
+// Configure returns a copy of root with objects added or replaced, after the simulated cluster has
+// settled.
 func Configure(t testing.TB, root *etree.Element, text string) *etree.Element {
 	conf := config.New(root, nil)
 	list, err := conf.ReadText(strings.NewReader(text))
@@ -92,13 +93,13 @@ func settle(root *etree.Element, failures []string) error {
 		if err != nil || len(r.Graph.Synapses) == 0 {
 			return err
 		}
-		// Operations of different writes differ in their times.
+		// Give the operations caused by each write a different timestamp.
 		(&simulate.Run{CIB: root, Graph: r.Graph, Cluster: r.Cluster, Now: Now.Add(time.Duration(epoch) * time.Second), Failures: failures}).Execute()
 	}
 	return nil
 }
 
-// Scene returns what a user sees of a CIB on node2.
+// Scene returns the named user's view of a CIB from node2.
 func Scene(t testing.TB, root *etree.Element, name string) *view.Scene {
 	seen, err := operation.View(root, acl.User{Name: name})
 	if err != nil {

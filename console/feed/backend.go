@@ -29,9 +29,9 @@ import (
 	messagingclient "github.com/quorate/quorate/messaging/client"
 )
 
-// A Backend is the daemons of this node, as one user has them.
+// A Backend holds one user's connections to the daemons of this node.
 type Backend struct {
-	Identity   string // the same for the same user and groups
+	Identity   string // equal for sessions with the same user and groups
 	Store      cib.Store
 	Controller crmd.Controller
 	Records    records.Records
@@ -43,7 +43,7 @@ type Backend struct {
 	Close   func()
 }
 
-// Dial returns the daemons under a root. They need not run yet.
+// Dial returns clients for the daemons under a root directory. The daemons need not be running yet.
 func Dial(tree paths.Tree, how ...ipc.DialOption) (Backend, error) {
 	store, err1 := cibclient.Dial(tree.Socket("cibd"), how...)
 	controller, err2 := crmdclient.Dial(tree.Socket("crmd"), how...)
@@ -57,7 +57,8 @@ func Dial(tree paths.Tree, how ...ipc.DialOption) (Backend, error) {
 	}}, errors.Join(err1, err2, err3, err4, err5)
 }
 
-// Login checks a password with the login helper, and returns the daemons as that user has them.
+// Login checks a password with the login helper, and returns connections to the daemons as that
+// user.
 func Login(tree paths.Tree, name, password string) (Backend, error) {
 	s, err := login.Open(tree.Abs(login.Socket), name, password)
 	if err != nil {
@@ -75,7 +76,7 @@ func Login(tree paths.Tree, name, password string) (Backend, error) {
 	return b, nil
 }
 
-// Describe returns what an agent, named as in ocf:heartbeat:IPaddr2, says of itself.
+// Describe returns the metadata of an agent, given a name such as ocf:heartbeat:IPaddr2.
 func (b Backend) Describe(ctx context.Context, agent string) (metadata.Agent, error) {
 	var a lrmd.Agent
 	if a.Class, a.Type, _ = strings.Cut(agent, ":"); a.Class == "ocf" {
@@ -88,7 +89,7 @@ func (b Backend) Describe(ctx context.Context, agent string) (metadata.Agent, er
 	return metadata.Parse([]byte(text))
 }
 
-// Installed lists the agents of this node by their full names. A class that fails is left out.
+// Installed lists the full names of this node's agents. It skips any class that cannot be listed.
 func (b Backend) Installed(ctx context.Context) ([]string, error) {
 	providers, err := b.Agents.Providers(ctx, "")
 	families := []string{"stonith", "systemd"}

@@ -20,10 +20,10 @@ import (
 
 const (
 	pollPeriod = 500 * time.Millisecond
-	slowPolls  = 10 // of which one asks for everything
+	slowPolls  = 10 // the slower checks run once in this many polls
 	askTimeout = 3 * time.Second
-	// maxBacklog bounds the patchsets that wait for a reader. They are applied when somebody
-	// looks or the cluster rests, since each new version costs a copy of the document.
+	// maxBacklog limits the number of queued patchsets. Each new version costs a copy of the
+	// document, so patchsets are applied only when a reader asks or when the cluster is idle.
 	maxBacklog = 500
 )
 
@@ -36,7 +36,7 @@ type Feed struct {
 	why   chan inquiry
 	past  past
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	changed  chan struct{}
 	edition  *edition
 	backlog  [][]byte
@@ -47,7 +47,7 @@ type Feed struct {
 	answers  map[question]*answer
 }
 
-// New returns a feed for a node of this name, which follows while [Feed.Run] runs.
+// New returns a feed for the named node. It is updated only while [Feed.Run] is running.
 func New(b Backend, node string, shelf *Shelf) *Feed {
 	return &Feed{
 		Backend: b, kick: make(chan struct{}, 1), ready: make(chan struct{}), changed: make(chan struct{}),
@@ -57,7 +57,7 @@ func New(b Backend, node string, shelf *Shelf) *Feed {
 	}
 }
 
-// Run follows the cluster until ctx is done.
+// Run tracks the cluster until ctx is done.
 func (f *Feed) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -71,7 +71,7 @@ func (f *Feed) Run(ctx context.Context) {
 			Pause(ctx, pollPeriod, nil)
 		}
 	})
-	Pause(ctx, askTimeout, f.kick) // for the first document
+	Pause(ctx, askTimeout, f.kick) // wait for the first snapshot
 	p := poller{Feed: f, Facts: view.Facts{Self: f.facts.Self}}
 	p.poll(ctx)
 	close(f.ready)
@@ -80,7 +80,8 @@ func (f *Feed) Run(ctx context.Context) {
 	}
 }
 
-// Pause waits for a time or a signal, which may be nil, and reports whether ctx is still alive.
+// Pause waits until d has passed, signal is ready or ctx is done. The signal may be nil. It reports
+// whether ctx is still active.
 func Pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 	select {
 	case <-ctx.Done():
@@ -90,7 +91,7 @@ func Pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 	return ctx.Err() == nil
 }
 
-// Scene returns the present state. It waits for the first look at the daemons.
+// Scene returns the current state. It waits until the daemons have been polled once.
 func (f *Feed) Scene(ctx context.Context) (*view.Scene, error) {
 	select {
 	case <-f.ready:
@@ -114,10 +115,10 @@ func (f *Feed) Changed() <-chan struct{} {
 	return f.changed
 }
 
-// Notify wakes those who wait on [Feed.Changed].
+// Notify wakes all readers that wait on [Feed.Changed].
 func (f *Feed) Notify() { f.update(func() bool { return true }) }
 
-// Refresh has the daemons asked now.
+// Refresh triggers an immediate poll of the daemons.
 func (f *Feed) Refresh() {
 	select {
 	case f.kick <- struct{}{}:
@@ -171,7 +172,7 @@ func (f *Feed) catchUpLocked() {
 	}
 	next, err := f.shelf.share(func() (*etree.Element, error) { return patched(f.edition.root, f.backlog) })
 	if f.backlog = nil; err != nil {
-		f.rewatch() // which begins with a snapshot
+		f.rewatch() // a new watch starts with a snapshot
 		return
 	}
 	f.edition = next

@@ -27,11 +27,11 @@ const (
 type past struct {
 	wanted chan []records.Input
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	inputs  []records.Input
 	nodes   []string
 	listed  time.Time
-	moments map[records.Input]*view.Moment // nil for an input that is no CIB
+	moments map[records.Input]*view.Moment // nil for an input that is not a valid CIB
 }
 
 // Inputs lists the saved inputs, oldest first, and the nodes that answered.
@@ -73,7 +73,8 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	now := f.facts
 	f.mu.Unlock()
 	s := &view.Scene{Picture: picture, Paper: true, Facts: view.Facts{Self: node, Changes: now.Changes, Access: now.Access}}
-	// An input has no votes: take today's, of the nodes that were online then.
+	// A saved input does not record votes. Use the current votes of the nodes that were online at
+	// that time.
 	votes := &s.Ring.View
 	votes.Quorum, votes.TotalVotes = now.Ring.View.Quorum, now.Ring.View.TotalVotes
 	for _, m := range now.Ring.View.Nodes {
@@ -90,8 +91,8 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	return s, nil
 }
 
-// Moments returns those of some inputs that have been read, and how many are still to
-// come. It waits a moment for them.
+// Moments returns the summaries of the given inputs that have been loaded, and the number that are
+// still missing. It waits briefly for missing ones.
 func (f *Feed) Moments(ctx context.Context, inputs []records.Input) (list []*view.Moment, missing int) {
 	changed := f.Changed()
 	list, wanted := f.past.lookUp(inputs)
@@ -120,7 +121,8 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// recall reads inputs, newest first, for a short time at once. It goes on only while a page asks again.
+// recall loads requested inputs in the background, newest first. It works for only a short time per
+// request, so it continues only as long as a page keeps asking.
 func (f *Feed) recall(ctx context.Context) {
 	for {
 		select {
@@ -136,7 +138,7 @@ func (f *Feed) recall(ctx context.Context) {
 				f.recallOne(ctx, in)
 			}
 			f.Notify()
-			Pause(ctx, time.Since(began), nil) // half a processor at most
+			Pause(ctx, time.Since(began), nil) // use at most half a CPU
 		}
 	}
 }
@@ -145,7 +147,7 @@ func (f *Feed) recallOne(ctx context.Context, in records.Input) {
 	var m *view.Moment
 	switch s, err := f.Past(ctx, in.String()); {
 	case err == nil:
-		m, _ = view.Recall(in, s) // opening that input tells the error
+		m, _ = view.Recall(in, s) // the error is shown when the user opens that input
 	case !errors.Is(err, crmd.ErrInvalid):
 		Pause(ctx, pollPeriod, nil)
 		return

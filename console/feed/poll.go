@@ -16,15 +16,16 @@ import (
 	"github.com/quorate/quorate/console/view"
 )
 
-// A poller asks for the facts. Where a daemon does not answer it keeps the last ones.
+// A poller collects the facts from the daemons. If a daemon does not answer, its last facts are
+// kept.
 type poller struct {
 	*Feed
 	view.Facts
 	round       int
 	lastVersion cib.Version
-	epoch       uint64 // for which Access was read
+	epoch       uint64 // the epoch at which Access was read
 	known       bool   // Access has been read
-	retries     int    // left to find that epoch in the log, which is written a moment later
+	retries     int    // attempts left to find that epoch in the change log, which is written slightly later
 	fencesAt    time.Time
 }
 
@@ -38,13 +39,13 @@ func (p *poller) poll(ctx context.Context) {
 	defer cancel()
 	wg.Go(func() { errRing = keep(&p.Ring)(p.Bus.Status(ctx)) })
 	wg.Go(func() { errController = p.askController(ctx, epoch) })
-	if errCIB == nil && p.round%slowPolls == 0 { // a daemon that hangs keeps its watches open
+	if errCIB == nil && p.round%slowPolls == 0 { // a hung daemon keeps its watches open, so probe it
 		_, errCIB = p.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
 	}
 	if wg.Wait(); errCIB == nil {
 		p.round++
 	}
-	p.Ring.Rotation = 0 // never the same twice
+	p.Ring.Rotation = 0 // differs on every poll, and would always count as a change
 	p.Self = cmp.Or(p.Ring.Name, p.Self)
 	p.Denied, p.Silent = errors.Is(errCIB, cib.ErrDenied), nil
 	for i, err := range []error{errRing, errCIB, errController} {
@@ -58,7 +59,7 @@ func (p *poller) poll(ctx context.Context) {
 		if p.facts = p.Facts; p.Denied && !same {
 			p.edition, p.backlog = emptyEdition(), nil
 		}
-		if p.version == p.lastVersion { // at rest, where all feeds arrive at the same edition
+		if p.version == p.lastVersion { // the cluster is idle, so all feeds can share the same edition
 			p.catchUpLocked()
 		}
 		p.lastVersion = p.version
@@ -66,7 +67,7 @@ func (p *poller) poll(ctx context.Context) {
 	})
 }
 
-// keep returns the function that stores an answer unless it comes with an error.
+// keep returns a function that stores a result in *to unless it comes with an error.
 func keep[T any](to *T) func(T, error) error {
 	return func(v T, err error) error {
 		if err == nil {
@@ -81,13 +82,14 @@ func (p *poller) askController(ctx context.Context, epoch uint64) error {
 	if err := keep(&p.Facts.Controller)(controller.Status(ctx)); err != nil {
 		return err
 	}
-	// The history costs the controller more than its status does.
+	// The fencing history is more expensive than the status, so poll it often only while something
+	// is happening.
 	stirring := !before.Idle || before != p.Facts.Controller
 	for _, since := range p.Seen { // such as the loss of a node
 		stirring = stirring || time.Since(since) < time.Minute
 	}
 	if age := time.Since(p.fencesAt); age >= 4*pollPeriod || age >= pollPeriod && stirring {
-		_ = keep(&p.Fences)(controller.FenceHistory(ctx, "")) // asked again soon
+		_ = keep(&p.Fences)(controller.FenceHistory(ctx, "")) // on an error, a later poll retries
 		p.fencesAt = time.Now()
 	}
 	if (!p.known || epoch != p.epoch) && keep(&p.Access)(p.Records.Access(ctx)) == nil {
@@ -104,7 +106,8 @@ func (p *poller) askController(ctx context.Context, epoch uint64) error {
 	return nil
 }
 
-// remember notes when each state began. Of one that was there at the first look, nobody knows.
+// remember records when each condition began. The time is left zero for conditions that already
+// held at the first poll.
 func (p *poller) remember(now time.Time) {
 	keys := slices.Clone(p.Silent)
 	for _, e := range p.Fences {

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/console/view"
 )
 
-// An edition is one version of the CIB as some users see it. It never changes.
+// An edition is an immutable version of the CIB, as visible to one or more users.
 type edition struct {
 	root    *etree.Element
 	picture func() (*view.Picture, error)
@@ -27,15 +27,16 @@ func newEdition(root *etree.Element) *edition {
 
 func emptyEdition() *edition { return newEdition(document.Empty(document.DefaultSchema)) }
 
-// A Shelf lets feeds share documents, which are most of the console's memory. A feed gets
-// only what equals the document that it has read itself, so no user sees another's view.
-// The zero value is ready.
+// A Shelf is a cache through which feeds share documents, which make up most of the console's
+// memory use. A feed receives a shared document only if it equals the one that the feed read
+// itself, so no user sees another user's view. The zero value is ready to use.
 type Shelf struct {
 	mu       sync.Mutex
 	editions []weak.Pointer[edition] // guarded by mu
 }
 
-// share returns the edition of what build makes. One is built at a time, to bound the memory.
+// share calls build and returns the shared edition of the resulting document. Only one document is
+// built at a time, to limit memory use.
 func (s *Shelf) share(build func() (*etree.Element, error)) (*edition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -23,15 +23,15 @@ const (
 
 type question struct {
 	explain.Question
-	state string    // of the service
-	past  time.Time // of a saved input
+	state string    // the service's state and location
+	past  time.Time // the time of the saved input, if the question is about one
 }
 
 type answer struct {
 	*explain.Answer
 	err     error
-	version cib.Version   // that it is for
-	pending chan struct{} // open while another one is being worked out
+	version cib.Version   // the CIB version that was explained
+	pending chan struct{} // open while a newer answer is being computed
 }
 
 type inquiry struct {
@@ -40,8 +40,8 @@ type inquiry struct {
 	into  *answer
 }
 
-// Why explains a service, or returns nil if the answer is not ready by the deadline. An
-// earlier answer stands in while the configuration and the service's state are the same.
+// Why explains a service's placement. It returns nil if the answer is not ready by the deadline. An
+// earlier answer is reused as long as the configuration and the service's state are unchanged.
 func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node string, deadline time.Time) (*view.Why, error) {
 	if s.Access.Blind {
 		return nil, errors.New("Your role hides parts of the configuration, so the cause cannot be worked out.")
@@ -62,7 +62,7 @@ func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node str
 		select {
 		case f.why <- inquiry{q, s, a}:
 			a.pending = make(chan struct{})
-		default: // asked again when the next answer is ready
+		default: // the queue is full; the page asks again when the next answer is ready
 		}
 	}
 	pending := a.pending
@@ -91,7 +91,7 @@ func (f *Feed) explain(ctx context.Context) {
 			}
 			cancel()
 			if found != nil {
-				found.Fates = nil // they hold the whole decision
+				found.Fates = nil // free them, because they reference the whole scheduler result
 			}
 			f.update(func() bool {
 				close(in.into.pending)

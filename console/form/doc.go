@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package form describes the console's forms, checks what was typed, and makes the change
-// in a configuration. It is pure. Fields come from agents' metadata, cib/options and the
-// crm shell's recipes.
+// Package form defines the console's forms, validates their input, and applies the change to a
+// configuration. It is pure. The fields come from agent metadata, cib/options and the recipes of
+// the crm shell.
 //
-// A form sends each value together with the one that it showed, and only those that differ
-// are applied. So it never reverts what somebody else changed meanwhile, and it needs no
-// secret in order to keep one.
+// A form submits each value together with the value that it displayed, and only the values that
+// differ are applied. It therefore never reverts a concurrent change, and it can leave a secret
+// unchanged without knowing it.
 package form

@@ -23,11 +23,11 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// A Field is one question.
+// A Field is one input of a form.
 type Field struct {
 	Name, Label, Help       string
 	Value, Default          string
-	Choices                 []string // all that it may be
+	Choices                 []string // the allowed values
 	Required, Secret, Lines bool
 	Problem                 string
 
@@ -36,31 +36,31 @@ type Field struct {
 	set     func(string)
 }
 
-// A Group is fields under one heading.
+// A Group is a set of fields under one heading.
 type Group struct {
 	Title           string
 	Folded, Compact bool
 	Fields          []*Field
 }
 
-// A Form changes one thing.
+// A Form creates or edits one part of the configuration.
 type Form struct {
 	Title, Intro string
-	Section      string // of the CIB, for the user's rights
-	Creates      bool   // it adds something, which is meant to last
+	Section      string // the CIB section that the user must be allowed to write
+	Creates      bool   // the form adds a permanent object
 	Groups       []Group
 
 	root   *etree.Element // the copy that it edits
 	finish func() error
 }
 
-// A Source is what forms are made from.
+// A Source holds the data from which forms are built.
 type Source struct {
 	Picture  *view.Picture
-	Describe func(agent string) (metadata.Agent, error) // as in ocf:heartbeat:IPaddr2
+	Describe func(agent string) (metadata.Agent, error) // takes a name such as ocf:heartbeat:IPaddr2
 }
 
-// Open returns the form that a query names in "form", filled in with the query's values.
+// Open returns the form named by the query parameter "form", filled in with the query's values.
 func Open(src Source, q url.Values) (*Form, error) {
 	build := map[string]func(*Form, Source, url.Values) error{
 		"resource": (*Form).resource, "new": (*Form).newResource, "recipe": (*Form).recipe, "options": (*Form).options,
@@ -89,7 +89,7 @@ func (f *Form) Fields() []*Field {
 	return all
 }
 
-// Apply returns the configuration with the change made. It may be called once.
+// Apply returns the configuration with the change applied. It must be called at most once.
 func (f *Form) Apply() (*etree.Element, error) {
 	for _, field := range f.Fields() {
 		if field.Problem != "" {
@@ -147,7 +147,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	}
 }
 
-// pair binds a field to a name-value pair of an element. Sets with rules are left to the text editor.
+// pair binds a field to a name-value pair of an element. It ignores sets with rules, which can be
+// changed only in the text editor.
 func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
 	var nv *etree.Element
 	for _, set := range plainSets(owner, tag) {
@@ -185,7 +186,7 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// others returns fields for the pairs of an element that no known field is for.
+// others appends a field for each of the element's pairs that no field in known covers.
 func (f *Form) others(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
 		for nv := range document.Children(set, "nvpair") {
@@ -209,7 +210,7 @@ func (f *Form) freeID(want string) string {
 	return id
 }
 
-// split parts fields into those to show, the required ones first, and those to fold away.
+// split divides fields into those to show, with the required ones first, and those to collapse.
 func split(fields []*Field) (shown, rest []*Field) {
 	var set []*Field
 	for _, f := range fields {

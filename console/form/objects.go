@@ -56,7 +56,7 @@ func (f *Form) recipe(_ Source, q url.Values) error {
 	return nil
 }
 
-// define adds objects in the crm shell's language. It refuses to replace any.
+// define adds objects written in the crm language. It never replaces an existing object.
 func (f *Form) define(text string) error {
 	conf := config.New(f.root, nil)
 	for command, err := range words.Commands(strings.NewReader(text)) {
@@ -72,10 +72,10 @@ func (f *Form) define(text string) error {
 	return nil
 }
 
-// An outline is a form that fills in one line of the crm shell's language.
+// An outline is a form that generates one line of the crm language.
 type outline struct {
 	title, section string
-	line           string // a verb for the name, then one for each field
+	line           string // a format string with one verb for the name and one for each field
 	fields         []*Field
 }
 

@@ -80,7 +80,8 @@ func (f *Form) newResource(src Source, q url.Values) error {
 	return nil
 }
 
-// advise adds the operations that an agent recommends. They get their ids at the end.
+// advise adds the operations that an agent recommends. Their IDs are assigned when the form is
+// applied.
 func advise(ops *etree.Element, about metadata.Agent) {
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%ds", d/time.Second) }
 	seen := map[string]bool{}
@@ -96,7 +97,7 @@ func advise(ops *etree.Element, about metadata.Agent) {
 		if seen[a.Name+a.Role] {
 			continue
 		}
-		if seen[a.Name+a.Interval.String()] { // monitors are told apart by their intervals
+		if seen[a.Name+a.Interval.String()] { // each monitor needs a distinct interval
 			a.Interval += time.Second
 		}
 		seen[a.Name+a.Role], seen[a.Name+a.Interval.String()] = true, true
@@ -119,7 +120,7 @@ func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Age
 		params = append(params, f.optionFields("p:", e, "instance_attributes", options.OfDevice)...)
 	}
 	shown, rest := split(f.others(params, "p:", e, "instance_attributes"))
-	// Hardly a device works without these, although agents require none of them.
+	// Most devices need these parameters, although agents do not mark them as required.
 	usual := func(p *Field) bool {
 		return device && slices.Contains([]string{"pcmk_host_list", "pcmk_host_map", "ip", "username", "password"}, p.Label)
 	}

@@ -67,8 +67,8 @@ func (f *Form) xml(src Source, q url.Values) error {
 	return nil
 }
 
-// editor is a form of one text. What differs between the document that was shown and the
-// edited one is merged into the real one, which so keeps its secrets.
+// editor makes f a form with a single text field. The difference between the displayed and the
+// edited document is merged into the real document, so masked secrets are preserved.
 func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
 	f.Intro += "What you remove is deleted. Secrets show as " + records.Hidden + " and stay unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace
@@ -82,7 +82,7 @@ func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, re
 	}}
 	f.Groups = []Group{{Title: "Configuration", Fields: []*Field{field}}}
 	f.finish = func() error {
-		f.root, _ = merge.Diff(shown, edited).Apply(f.root) // the conflicts are with masked values
+		f.root, _ = merge.Diff(shown, edited).Apply(f.root) // conflicts are expected, because the secrets were masked
 		for nv := range document.All(f.root, "nvpair") {
 			if document.Get(nv, "value") == records.Hidden {
 				return fmt.Errorf("%s was renamed or copied, so type its secret again", document.ID(nv))

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package job carries a plan out and follows what the cluster makes of it.
+// Package job executes a plan and tracks the cluster's progress.
 //
-// A write takes effect only on the configuration that it was computed for. A job ends as
-// done, as failed, or as still running when the console stops waiting; it is done only
-// when every move of the plan has been seen to happen.
+// A write takes effect only on the configuration for which it was computed. A job ends as done, as
+// failed, or as still running if the console stops waiting. It counts as done only when every move
+// in the plan has been observed.
 package job

@@ -22,41 +22,42 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// patience is how long one step is followed. After it the cluster itself takes back
-	// what a move or restart borrowed, in case this node has died.
-	patience = 30 * time.Minute
-	// grace is how long the cluster must rest before a move counts as not happening.
+	// stepTimeout is how long the console waits for one step. After that time the cluster itself
+	// rolls back the temporary change of a move or a restart, in case this node has died.
+	stepTimeout = 30 * time.Minute
+	// grace is how long the cluster must be idle before a missing move counts as a failure.
 	grace = 5 * time.Second
 )
 
-// Progress is how far a job has come.
+// Progress is the state of a job.
 type Progress struct {
 	view.Mark
 	Ended bool
 	Rows  []view.Mark // one for each row of the plan
 }
 
-// A Job is a plan that is being carried out.
+// A Job is a plan that is being executed.
 type Job struct {
 	ID    string
 	Plan  *plan.Plan
-	Trial string // the id of its trial, if it began one
+	Trial string // the ID of the job's confirmed commit, if it started one
 
 	feed    *feed.Feed
-	before  *view.Scene // at the start of the present step
-	epoch   uint64      // that the next write expects
-	fenced  bool        // the node's return may have changed the configuration
-	written bool        // Begin made the first step
+	before  *view.Scene // the scene at the start of the current step
+	epoch   uint64      // the epoch that the next write expects
+	fenced  bool        // a node was fenced, and its return may have changed the configuration
+	written bool        // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark
 
 	mu       sync.Mutex
 	progress Progress // guarded by mu
 }
 
-// Begin makes the plan's first write, if it starts with one. With a timer the cluster
-// undoes that unless it is kept. [Job.Run] does the rest.
+// Begin starts a job and makes the plan's first write, if the plan starts with one. If timer is
+// set, the cluster rolls that write back unless it is confirmed in time. [Job.Run] runs the
+// remaining steps.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
-	p.After = nil // a whole CIB
+	p.After = nil // free it, because it holds a whole CIB
 	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}
 	j.publish(view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, false)
 	first := p.Steps[0]
@@ -64,26 +65,27 @@ func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer
 		return j, nil
 	}
 	if first.Kind == plan.Borrow && plan.MayTry(s.Access) && s.Trial() == nil {
-		timer = patience
+		timer = stepTimeout
 	}
 	return j, j.write(ctx, first, timer)
 }
 
-// Progress returns the present state. It is safe to call while the job runs.
+// Progress returns the current state. It is safe to call while the job runs.
 func (j *Job) Progress() Progress {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.progress
 }
 
-// Run returns when the job has ended. After a failure it only gives back what it borrowed.
+// Run runs the job to its end. After a failure it skips the remaining steps, except those that
+// revert temporary changes.
 func (j *Job) Run(ctx context.Context) {
 	var err error
 	skipped := ""
 	for i, step := range j.Plan.Steps {
 		switch {
 		case step.Kind == plan.Return:
-			err = errors.Join(err, j.giveBack(ctx, step))
+			err = errors.Join(err, j.revert(ctx, step))
 			if err == nil {
 				err = j.follow(ctx, i)
 			}
@@ -108,7 +110,7 @@ func (j *Job) Run(ctx context.Context) {
 
 func (j *Job) run(ctx context.Context, i int, step plan.Step) error {
 	if i > 0 || !j.written {
-		limited, cancel := context.WithTimeout(ctx, patience)
+		limited, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
 		if err := j.perform(limited, step, j.before); err != nil {
 			return err
@@ -117,8 +119,8 @@ func (j *Job) run(ctx context.Context, i int, step plan.Step) error {
 	return j.follow(ctx, i)
 }
 
-// giveBack is done even while the console shuts down.
-func (j *Job) giveBack(ctx context.Context, step plan.Step) (err error) {
+// revert undoes a temporary change. It does so even while the console is shutting down.
+func (j *Job) revert(ctx context.Context, step plan.Step) (err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
 	defer cancel()
 	for range writeTries {
@@ -129,9 +131,9 @@ func (j *Job) giveBack(ctx context.Context, step plan.Step) (err error) {
 	return err
 }
 
-// follow waits until the moves of a step have happened and the cluster is at rest.
+// follow waits until the moves of a step have happened and the cluster is idle.
 func (j *Job) follow(ctx context.Context, step int) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	began := time.Now()
 	for busy := began; feed.Pause(ctx, tick, nil); j.feed.Refresh() {
@@ -207,7 +209,8 @@ func (j *Job) publish(m view.Mark, ended bool) {
 
 var done = view.Mark{Tone: view.Good, Word: "done"}
 
-// stateOf tells from two scenes how far a move is; the zero value is that it has not begun.
+// stateOf compares two scenes to determine the progress of a move. It returns the zero value if the
+// move has not started.
 func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
 	is, was, node := now.Service(m.Resource), before.Service(m.Resource), cmp.Or(m.To, m.From)
 	reached := m.Blocked || is == nil && m.Verb == "Stop"
@@ -235,7 +238,7 @@ func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
 			reached = promoted
 		case "Start", "Move", "Migrate":
 			reached = active
-		default: // it ends as it began, but for a new operation
+		default: // the resource ends in the same state, so look for a new operation
 			reached = active && (was == nil || was.Last(node) != is.Last(node)) && (promoted || m.Next != status.RolePromoted)
 		}
 	}

@@ -30,10 +30,10 @@ const Client = "console"
 
 const writeTries = 50
 
-// ErrOvertaken is returned where the configuration is not that of the plan any more.
+// ErrOvertaken is returned if the configuration has changed since the plan was made.
 var ErrOvertaken = errors.New("job: the configuration has changed")
 
-// Permitted asks the CIB daemon whether it would take the first write of a plan.
+// Permitted asks the CIB daemon whether it would accept the first write of a plan.
 func Permitted(ctx context.Context, store cib.Store, s *view.Scene, p *plan.Plan) error {
 	if len(s.Access.Roles) == 0 || len(p.Steps) == 0 || p.Steps[0].Kind > plan.Borrow {
 		return nil
@@ -48,7 +48,7 @@ func Permitted(ctx context.Context, store cib.Store, s *view.Scene, p *plan.Plan
 	return err
 }
 
-// Keep ends the trial with an id and keeps its change.
+// Keep confirms the pending commit with the given ID, so that it is not rolled back.
 func Keep(ctx context.Context, store cib.Store, id string) error {
 	root, err := read(ctx, store, false)
 	if err != nil {
@@ -72,7 +72,8 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	return document.Parse(res.Output)
 }
 
-// do repeats a write while its outcome is open. Its id keeps it from counting twice.
+// do retries a write as long as its outcome is unknown. The request ID prevents it from being
+// applied twice.
 func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
 	for range writeTries {
@@ -87,8 +88,9 @@ func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, 
 	return res, fmt.Errorf("it is not known whether the change was made; see the history: %w", err)
 }
 
-// swap turns the configuration of root into that of next, unless somebody has changed it.
-// A patchset fits one version, which the status moves on too; so it is renumbered and sent again.
+// swap changes the configuration from that of root to that of next, unless it was changed
+// concurrently. A patchset applies to exactly one version, and status updates also change the
+// version. In that case swap updates the patchset's version and retries.
 func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
@@ -96,7 +98,7 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 		return was.Epoch, nil
 	}
 	version := document.Child(diff, "version")
-	version.RemoveChild(document.Child(version, "target")) // the cluster counts
+	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version
 	for range writeTries {
 		res, err := do(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
 		if refusal, ok := errors.AsType[*cib.Error](err); !ok || refusal.Code != cib.CodeOld {
@@ -115,7 +117,8 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 	return 0, errors.New("the cluster is too busy; nothing was written, try again")
 }
 
-// write makes a step's change. Only giving back what was borrowed goes on after somebody else's change.
+// write applies a step's change. If the configuration was changed concurrently, it fails unless the
+// step reverts a temporary change.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
 	root, err := read(ctx, j.feed.Store, false)
 	if err != nil {

@@ -20,16 +20,17 @@ import (
 	"syscall"
 )
 
-// The names of package ipc, which would bring gRPC into the helper.
+// These names duplicate constants of package ipc, which is not imported because it would link gRPC
+// into the helper.
 const (
 	daemonUser    = "hacluster"
 	operatorGroup = "haclient"
 )
 
-// maxPassword is the longest that both unix_chkpwd and saslauthd read whole.
+// maxPassword is the longest password that both unix_chkpwd and saslauthd read completely.
 const maxPassword = 255
 
-// plainName reports whether a name may be an account's, local or of a directory.
+// plainName reports whether name is a valid name for a local or directory account.
 func plainName(name string) bool {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.@"
 	return name != "" && len(name) <= 64 && !strings.ContainsAny(name[:1], "-.@0123456789") && strings.Trim(name, allowed) == ""
@@ -49,7 +50,8 @@ func Shadow(ctx context.Context, name string, password []byte) error {
 	return nil
 }
 
-// Saslauthd returns a check by the saslauthd at a socket, for the PAM service quorate-console.
+// Saslauthd returns a password check that uses the saslauthd on the given socket, with the PAM
+// service quorate-console.
 func Saslauthd(socket string) func(context.Context, string, []byte) error {
 	return func(ctx context.Context, name string, password []byte) error {
 		conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
@@ -58,7 +60,8 @@ func Saslauthd(socket string) func(context.Context, string, []byte) error {
 		}
 		defer conn.Close()
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		// The last two are the realm and the client's address, which older releases leave unread.
+		// The last two fields are the realm and the client's address. Older releases do not read
+		// the address.
 		var packet []byte
 		for _, field := range [][]byte{[]byte(name), password, []byte("quorate-console"), nil, nil} {
 			packet = append(binary.BigEndian.AppendUint16(packet, uint16(len(field))), field...)
@@ -78,7 +81,7 @@ func Saslauthd(socket string) func(context.Context, string, []byte) error {
 	}
 }
 
-// Become gives up root for a member of haclient.
+// Become drops root privileges and becomes the named user, who must be a member of haclient.
 func Become(ctx context.Context, name string) (string, error) {
 	uid, errUser := ids(ctx, "-u", name)
 	gid, errGroup := ids(ctx, "-g", name)
@@ -98,7 +101,7 @@ func Become(ctx context.Context, name string) (string, error) {
 	return fmt.Sprint(name, uid, groups), nil
 }
 
-// ids asks id(1), which knows directory services. Without cgo, Go reads local files only.
+// ids runs id(1), which supports directory services. Without cgo, Go reads only the local files.
 func ids(ctx context.Context, which, name string) ([]int, error) {
 	out, err := exec.CommandContext(ctx, "/usr/bin/id", which, "--", name).Output()
 	var list []int

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// A Session is a helper that has become a user. It is safe for concurrent use.
+// A Session is a connection to a helper that runs as a logged-in user. It is safe for concurrent
+// use.
 type Session struct {
 	// Identity is the same for sessions with the same user and groups.
 	Identity string
@@ -23,7 +24,7 @@ type Session struct {
 	conn *net.UnixConn
 }
 
-// Open logs in. The error is [ErrRefused] unless the helper itself is at fault.
+// Open logs in. It returns [ErrRefused] for every failure except a failure of the helper itself.
 func Open(socket, name, password string) (*Session, error) {
 	if len(name)+len(password) > maxPacket/16 {
 		return nil, ErrRefused
@@ -53,11 +54,11 @@ func Summary(socket string) ([]byte, error) {
 		return nil, err
 	}
 	defer out.Close()
-	_ = out.SetDeadline(time.Now().Add(patience)) // a pipe has deadlines
+	_ = out.SetDeadline(time.Now().Add(replyTimeout)) // pipes support deadlines, so this cannot fail
 	return io.ReadAll(io.LimitReader(out, maxPacket))
 }
 
-// Connect returns a socket that the user connected to a daemon, named as in "cibd".
+// Connect returns a connection, made as the user, to the named daemon, such as "cibd".
 func (s *Session) Connect(_ context.Context, daemon string) (net.Conn, error) {
 	_, file, err := s.call(request{Op: opConnect, Daemon: daemon})
 	if err != nil {
@@ -96,12 +97,12 @@ func dial(socket string) (*Session, error) {
 func (s *Session) call(q request) (r reply, file *os.File, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err = errors.Join(s.conn.SetDeadline(time.Now().Add(patience)), send(s.conn, q, nil)); err == nil {
+	if err = errors.Join(s.conn.SetDeadline(time.Now().Add(replyTimeout)), send(s.conn, q, nil)); err == nil {
 		r, file, err = readReply(s.conn)
 	}
 	switch {
 	case err != nil:
-		_ = s.Close() // a late answer would be taken for that of the next request
+		_ = s.Close() // a late reply would be mistaken for the reply to the next request
 		err = fmt.Errorf("login: the helper does not answer: %w", err)
 	case r.Refused:
 		err = ErrRefused

@@ -23,17 +23,17 @@ import (
 // A Helper serves one connection of consoled.
 type Helper struct {
 	Paths   paths.Tree
-	Libexec string // the folder of consoled
+	Libexec string // the directory that contains consoled
 	Log     io.Writer
 	// Verify checks a password; see [Shadow] and [Saslauthd].
 	Verify func(ctx context.Context, name string, password []byte) error
-	// Become turns this process into a user and returns the identity; see [Become].
+	// Become switches this process to a user and returns the identity; see [Become].
 	Become func(ctx context.Context, name string) (string, error)
 }
 
-// Serve returns when the other side closes the connection, or after a refusal.
+// Serve handles requests until the other side closes the connection or the login is refused.
 func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
-	_ = c.SetReadDeadline(time.Now().Add(patience)) // fails only where the read does
+	_ = c.SetReadDeadline(time.Now().Add(replyTimeout)) // if this fails, the read fails too
 	q, err := readRequest(c)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 		if err := answer(c)(h.run(ctx, "consoled", "summary")); err != nil {
 			return err
 		}
-		_, _ = readRequest(c) // stay until the output has been read, and serve nothing else
+		_, _ = readRequest(c) // wait until the output has been read, but serve no more requests
 		return nil
 	}
 	err = errors.Join(c.SetReadDeadline(time.Time{}), send(c, reply{Identity: identity}, nil))
@@ -63,7 +63,7 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 }
 
 func (h Helper) admit(ctx context.Context, q request) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	defer clear(q.Password)
 	switch {
@@ -82,7 +82,7 @@ func (h Helper) admit(ctx context.Context, q request) (string, error) {
 	return h.Become(ctx, q.User)
 }
 
-// answer returns the function that sends a descriptor, or why there is none.
+// answer returns a function that replies with a file descriptor or an error.
 func answer(c *net.UnixConn) func(*os.File, error) error {
 	return func(file *os.File, err error) error {
 		if err != nil {
@@ -108,7 +108,8 @@ func (h Helper) open(ctx context.Context, q request) (*os.File, error) {
 	return conn.File()
 }
 
-// run starts one of our programs and returns its output. It ends with ctx at the latest.
+// run starts one of our programs and returns a pipe with its output. The program is killed when ctx
+// is done.
 func (h Helper) run(ctx context.Context, name string, args ...string) (*os.File, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -120,6 +121,6 @@ func (h Helper) run(ctx context.Context, name string, args ...string) (*os.File,
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	go func() { _ = cmd.Wait() }() // the reader notices output that ends early
+	go func() { _ = cmd.Wait() }() // the reader detects truncated output
 	return r, nil
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// listen serves each connection to a new socket.
+// listen creates a socket and calls serve for each connection.
 func listen(t *testing.T, network, path string, serve func(*net.UnixConn)) string {
 	os.MkdirAll(filepath.Dir(path), 0o700)
 	lis, err := net.ListenUnix(network, &net.UnixAddr{Name: path})
@@ -33,7 +33,7 @@ func listen(t *testing.T, network, path string, serve func(*net.UnixConn)) strin
 	return path
 }
 
-// helper checks passwords at a saslauthd that accepts any that contains "right".
+// helper starts a helper whose fake saslauthd accepts any password that contains "right".
 func helper(t *testing.T) string {
 	tree := paths.Tree{Root: t.TempDir()}
 	for _, name := range []string{"cibd", "pengined"} {
@@ -49,7 +49,7 @@ func helper(t *testing.T) string {
 	return listen(t, "unixpacket", tree.Abs("/login"), func(c *net.UnixConn) { h.Serve(t.Context(), c) })
 }
 
-func TestALoginGetsSockets(t *testing.T) {
+func TestLoginGivesAccessToAllowedDaemonSockets(t *testing.T) {
 	s, err := Open(helper(t), "anna", "right")
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestALoginGetsSockets(t *testing.T) {
 	}
 }
 
-func TestNothingElseDoes(t *testing.T) {
+func TestNoSocketsWithoutAValidLogin(t *testing.T) {
 	socket := helper(t)
 	for _, bad := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", "right\x00x"}, {"-anna", "right"}, {"an na", "right"}, {"0", "right"}, {"", "right"}} {
 		if _, err := Open(socket, bad[0], bad[1]); !errors.Is(err, ErrRefused) {

@@ -15,15 +15,17 @@ import (
 // Socket is where systemd listens for the helper.
 const Socket = "/run/quorate-console-login.sock"
 
-// ErrRefused is the one answer to a wrong name, a wrong password and an account that may not log in.
+// ErrRefused is returned for a wrong name, a wrong password and an account that may not log in, so
+// that they cannot be told apart.
 var ErrRefused = errors.New("login: refused")
 
 const (
-	maxPacket = 64 << 10
-	patience  = 20 * time.Second // for one answer, which a directory server may delay
+	maxPacket    = 64 << 10
+	replyTimeout = 20 * time.Second // the time limit for one reply, which a directory server may delay
 )
 
-// A connection begins with opLogin or opSummary. The others follow a login.
+// A connection starts with opLogin or opSummary. The other operations are allowed only after a
+// login.
 const (
 	opLogin   = "login"
 	opSummary = "summary"
@@ -34,7 +36,7 @@ const (
 type request struct {
 	Op, User, Daemon string
 	Password         []byte
-	From             int64 // of a report, in Unix time
+	From             int64 // the start of a report's time range, in Unix time
 }
 
 type reply struct {
@@ -78,7 +80,7 @@ func readReply(c *net.UnixConn) (r reply, file *os.File, err error) {
 	}
 	if list, _ := syscall.ParseSocketControlMessage(control[:nc]); len(list) == 1 {
 		if fds, _ := syscall.ParseUnixRights(&list[0]); len(fds) == 1 {
-			_ = syscall.SetNonblock(fds[0], true) // so that Close ends a Read
+			_ = syscall.SetNonblock(fds[0], true) // so that Close interrupts a Read
 			file = os.NewFile(uintptr(fds[0]), "login helper")
 		}
 	}

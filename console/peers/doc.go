@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package peers is the overview of several clusters. A console gives its [Summary] to
-// whoever shows its token, and fetches those of the consoles in a file, each of which it
-// knows by its public key. The token allows nothing else.
+// Package peers implements the overview of several clusters. A console returns its [Summary] to any
+// client that presents its token, and the token allows nothing else. It fetches the summaries of
+// the consoles listed in a file, and authenticates each by its pinned public key.
 package peers

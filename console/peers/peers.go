@@ -32,7 +32,7 @@ const (
 	maxPeers   = 100
 )
 
-// A Summary is a cluster's verdict, without its configuration.
+// A Summary is the overall health of a cluster. It reveals nothing of the configuration.
 type Summary struct {
 	Cluster  string    `json:"cluster"`
 	Tone     view.Tone `json:"tone"`
@@ -56,14 +56,14 @@ func Summarize(s *view.Scene, now time.Time) Summary {
 	return sum
 }
 
-// A Peer is another cluster's console with what it said, or why it said nothing.
+// A Peer is another cluster's console, with its summary or the reason why it did not answer.
 type Peer struct {
 	Summary
 	URL string
 }
 
-// Fetch asks the consoles that a file lists as lines "NAME URL PIN TOKEN". Of several
-// lines with one name, which are the nodes of one cluster, the first that answers counts.
+// Fetch queries the consoles that a file lists as lines of the form "NAME URL PIN TOKEN". Lines
+// with the same name are nodes of one cluster, and the first of them that answers is used.
 func Fetch(ctx context.Context, file string) ([]Peer, error) {
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -111,9 +111,9 @@ func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
 		return s, err
 	}
 	req.Header.Set("Authorization", "Bearer "+token)
-	// A bare transport follows no redirect and uses no proxy.
+	// A bare transport follows no redirects and uses no proxy.
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
-		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pin takes the place of a chain
+		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pin replaces chain verification
 		VerifyConnection: func(c tls.ConnectionState) error {
 			if cert.Pin(c.PeerCertificates[0]) != pin {
 				return errors.New("its key is not the pinned one; if it was replaced, run quorate console share there again")
@@ -133,7 +133,7 @@ func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
 	return s, err
 }
 
-// Share makes a token and adds its digest to a file.
+// Share creates a token and appends its digest to a file.
 func Share(file string) (string, error) {
 	old, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -146,9 +146,9 @@ func Share(file string) (string, error) {
 	return token, atomicfile.WriteFile(file, fmt.Appendf(old, "%s %s\n", digest(token), time.Now().Format(time.DateOnly)), 0o644)
 }
 
-// Accepts reports whether [Share] made the token for this file.
+// Accepts reports whether token was created by [Share] for this file.
 func Accepts(file, token string) bool {
-	text, _ := os.ReadFile(file) // no file, no token
+	text, _ := os.ReadFile(file) // without the file, no token is accepted
 	return strings.Contains("\n"+string(text), "\n"+digest(token))
 }
 

@@ -22,25 +22,25 @@ import (
 )
 
 const (
-	maxRounds      = 4 // transitions that one step may take on paper
+	maxRounds      = 4 // the maximum number of simulated transitions for one step
 	maxRegressions = 4
 )
 
-// A Row is all that happens to one service or node.
+// A Row lists everything that happens to one service or node.
 type Row struct {
 	Name   string
 	Moves  []Move
 	Outage string
 }
 
-// A Move is one line of a transition.
+// A Move is one action of a transition.
 type Move struct {
 	sched.Change
 	Step int
 	Text string
 }
 
-// Lines words the moves. What all members of a service do alike is said once.
+// Lines describes the moves. A move that all members of a service make is listed once.
 func (r Row) Lines() []string {
 	var lines []string
 	for i, m := range r.Moves {
@@ -55,7 +55,7 @@ func (b *builder) decide(root *etree.Element) (*sched.Result, error) {
 	return sched.Schedule(sched.Input{CIB: root, Now: b.Now, Canceled: b.Canceled})
 }
 
-// settle lets the cluster on paper react, and notes what it does.
+// settle runs the scheduler on the simulated cluster until it is stable, and records the actions.
 func (b *builder) settle() error {
 	var seen []sched.Change
 	for range maxRounds {
@@ -96,7 +96,7 @@ func (b *builder) note(c *status.Cluster, changes []sched.Change) {
 	for _, ch := range changes {
 		alike[act{topOf(ch), view.Decision(c, ch)}]++
 	}
-	late := map[string]int{"Promote": 1} // after the demotion, as in the cluster
+	late := map[string]int{"Promote": 1} // promotions come after demotions, as in the real cluster
 	slices.SortStableFunc(changes, func(x, y sched.Change) int { return late[x.Verb] - late[y.Verb] })
 	for _, ch := range changes {
 		name, text := cmp.Or(ch.Node, ch.Resource), view.Decision(c, ch)
@@ -132,7 +132,7 @@ func (b *builder) sortRows() {
 	slices.SortFunc(b.Rows, func(x, y Row) int { return cmp.Or(rank(x)-rank(y), status.CompareNames(x.Name, y.Name)) })
 }
 
-// compare says how the cluster differs at the end.
+// compare describes how the cluster's final state differs from the current one.
 func (b *builder) compare() {
 	var down, unmanaged, unelected []string
 	for _, is := range b.After.Services {
@@ -190,7 +190,8 @@ func (b *builder) regressions() {
 	}
 }
 
-// outage adds up how long the operations that interrupt a service took the last time.
+// outage estimates a service's downtime from the most recent durations of the operations that
+// interrupt it.
 func (b *builder) outage(s *view.Service, moves []Move) string {
 	var total time.Duration
 	interrupted, known := false, true

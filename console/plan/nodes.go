@@ -20,14 +20,14 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// mode switches standby or maintenance of a node.
+// mode turns standby or maintenance mode of a node on or off.
 func (b *builder) mode(n *view.Node, name, v string) error {
 	e := explain.Edit{Kind: explain.SetNodeAttr, Node: n.Name, Name: name, Value: v}
 	b.Title = view.Label(e)
 	b.needs("nodes")
 	b.Commands = append(b.Commands, e.Command())
 	err := b.edit(Write, func(c *config.Config) error { c.SetNodeAttribute(n.Name, name, v); return nil })
-	// A value that lasts until the next boot overrides the permanent one.
+	// Also remove any transient value, because it would override the permanent one.
 	if e.Value, e.Lifetime = "", "reboot"; err == nil && e.Apply(b.paper) {
 		b.Commands = append(b.Commands, e.Command())
 		return b.step(Step{Kind: Status, Edit: e})
@@ -44,7 +44,8 @@ func (b *builder) maintenance(verb, v string) error {
 	return err
 }
 
-// next is one turn of a rolling update: this node comes back, and the one after it is drained.
+// next performs one round of a rolling update: it takes this node out of standby and drains the
+// next one.
 func (b *builder) next(n *view.Node) error {
 	rest := b.Scene.Nodes[slices.Index(b.Scene.Nodes, n)+1:]
 	i := slices.IndexFunc(rest, func(o *view.Node) bool { return o.Tone == view.Good })
@@ -86,7 +87,7 @@ func (b *builder) powerOff(kind Kind, n *view.Node, text string) error {
 	return cmp.Or(b.inject(simulate.Injections{Down: []string{n.Name}}), b.step(Step{Kind: kind, Name: n.Name}))
 }
 
-// drill proves fencing on a node that runs nothing.
+// drill tests fencing on a node after draining it.
 func (b *builder) drill(n *view.Node) (err error) {
 	if off := b.Scene.Drill(n).Off; off != "" {
 		return errors.New(off)

@@ -34,7 +34,7 @@ import (
 // A Plan is an action with its consequences.
 type Plan struct {
 	Title                string
-	Choices              []form.Field // what the dialog asks
+	Choices              []form.Field // the options that the dialog offers
 	Steps                []Step
 	Rows                 []Row
 	Untouched            []string
@@ -43,36 +43,36 @@ type Plan struct {
 	XML                  string
 	After                *view.Scene
 
-	Off     string        // why it cannot be applied
+	Off     string        // if not empty, why the plan cannot be applied
 	Final   bool          // it cannot be undone
-	Confirm string        // a name that has to be typed
-	Timed   bool          // the cluster can undo it unless it is kept
-	NoTimer string        // why not, where one would expect it
-	Timer   time.Duration // the default, 0 for never
+	Confirm string        // a name that the user must type to confirm
+	Timed   bool          // the cluster can roll it back unless it is confirmed
+	NoTimer string        // why a rollback timer is unavailable, if one would be expected
+	Timer   time.Duration // the default time until the rollback; 0 means none
 
 	Epoch   uint64
 	Digest  string
-	Reverse merge.Change // undoes it
-	Back    string       // the request that undoes it, where Reverse does not
+	Reverse merge.Change // the change that undoes the plan
+	Back    string       // the request that undoes the plan, if Reverse cannot
 }
 
 // A Kind is what a step does.
 type Kind int
 
-// The kinds of step.
+// These are the kinds of step.
 const (
-	Write      Kind = iota // make Change
-	Borrow                 // make Change, until the step Return
-	Return                 // make Change, which takes the last Borrow back
-	TakeBack               // end the pending trial and undo it
-	Status                 // make Edit, which is one of the status section
-	Revoke                 // the ticket Name
-	Fence                  // the node Name
-	ConfirmOff             // the node Name
-	AwaitNode              // Name
+	Write      Kind = iota // apply Change
+	Borrow                 // apply Change temporarily, until a Return step
+	Return                 // apply Change, which reverts the last Borrow
+	TakeBack               // roll back the unconfirmed commit
+	Status                 // apply Edit, which changes the status section
+	Revoke                 // revoke the ticket Name
+	Fence                  // fence the node Name
+	ConfirmOff             // confirm that the node Name is off
+	AwaitNode              // wait for the node Name to join
 )
 
-// A Step is one thing that is done. The next one waits until the cluster is at rest.
+// A Step is one action of a plan. The next step starts only when the cluster is idle.
 type Step struct {
 	Kind   Kind
 	Change merge.Change
@@ -87,11 +87,12 @@ type Input struct {
 	Describe func(agent string) (metadata.Agent, error)
 	// Undo returns the title and the reverse of the change that a request with do=undo names.
 	Undo func(url.Values) (string, merge.Change, error)
-	// Canceled ends the work with its error. Hurried only ends the search for later failures. Both may be nil.
+	// If Canceled returns an error, planning stops with that error. If Hurried does, only the
+	// analysis of later failures stops. Both may be nil.
 	Canceled, Hurried func() error
 }
 
-// Make returns the plan for a request. Its errors are for the user.
+// Make returns the plan for a request. Its errors are meant to be shown to the user.
 func Make(in Input, q url.Values) (*Plan, error) {
 	do := verbs()[q.Get("do")]
 	if do == nil {
@@ -110,13 +111,13 @@ func Make(in Input, q url.Values) (*Plan, error) {
 	return b.Plan, nil
 }
 
-// A builder has the cluster on paper, as the steps so far leave it.
+// A builder holds the simulated cluster as it is after the steps so far.
 type builder struct {
 	*Plan
 	Input
 	q            url.Values
-	first, conf  *etree.Element // the configuration at the start, and now
-	start, paper *etree.Element // the same with status, ready for the scheduler
+	first, conf  *etree.Element // the initial and the current configuration
+	start, paper *etree.Element // the same two with their status, ready for the scheduler
 	baseline     *sched.Result
 	votes        uint32
 }
@@ -151,13 +152,14 @@ func (b *builder) edit(kind Kind, change func(*config.Config) error) error {
 	return b.write(kind, c.Root())
 }
 
-// write adds a step that leads to a configuration.
+// write adds a step that changes the configuration to next.
 func (b *builder) write(kind Kind, next *etree.Element) error {
 	change := merge.Diff(b.conf, next)
 	if change.Empty() && kind != TakeBack {
 		return nil
 	}
-	// A view with holes may not validate; the CIB daemon checks the whole.
+	// A view that ACLs have filtered may be invalid already. In that case, leave validation to the
+	// CIB daemon.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s: %s", strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
 	}
@@ -166,13 +168,13 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	return b.step(Step{Kind: kind, Change: change})
 }
 
-// configure gives a document the configuration of another.
+// configure replaces the configuration section of root with that of from.
 func configure(root, from *etree.Element) {
 	root.RemoveChild(document.Child(root, "configuration"))
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))
 }
 
-// step adds a step whose direct effect is on paper already.
+// step adds a step whose direct effect has already been applied to the simulated CIB.
 func (b *builder) step(s Step) error {
 	b.Steps = append(b.Steps, s)
 	return b.settle()
@@ -192,7 +194,8 @@ func (b *builder) conclude() error {
 	if len(b.Steps) == 0 {
 		b.Off = cmp.Or(b.Off, "There is nothing to change.")
 	}
-	// The steps follow from the request and the epoch. Their text stays out: it may hold secrets.
+	// The request and the epoch determine the steps. Their content is not hashed, because it may
+	// contain secrets.
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%d %q %q %q", b.Epoch, b.Title, b.Diff, b.Commands)
 	for _, row := range b.Rows {
@@ -216,7 +219,7 @@ func (b *builder) timer() {
 	b.Timer = 0
 }
 
-// MayTry reports whether a user can put a change on trial.
+// MayTry reports whether a user may make a change that is rolled back unless it is confirmed.
 func MayTry(a records.Access) bool { return !a.Hides && len(a.ReadOnly) == 0 }
 
 // describe shows the change of the configuration, without secrets.

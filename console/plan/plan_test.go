@@ -26,8 +26,9 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// TestScripts runs testdata. "cluster" starts from consoletest.Shop with more objects,
-// lost nodes and failed operations, and prints the status; "plan" takes a request, a pair a line.
+// TestScripts runs the files in testdata. The command "cluster" starts from consoletest.Shop with
+// additional objects, lost nodes and failed operations, and prints the status. The command "plan"
+// takes a request with one name-value pair per line.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
@@ -108,7 +109,7 @@ func planText(p *Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestEveryInputOfTheCorpusCanBeShownAndPlanned looks for panics on clusters that others made.
+// TestEveryInputOfTheCorpusCanBeShownAndPlanned checks that third-party CIBs do not cause panics.
 func TestEveryInputOfTheCorpusCanBeShownAndPlanned(t *testing.T) {
 	inputs, _ := filepath.Glob(cmp.Or(os.Getenv("CONSOLE_CORPUS"), "../../pengine/explain/testdata/*.xml"))
 	shown := 0
@@ -132,7 +133,7 @@ func TestEveryInputOfTheCorpusCanBeShownAndPlanned(t *testing.T) {
 			for _, do := range []string{"move", "delete", "drill", "whatif"} {
 				Make(in, url.Values{"do": {do}, "id": {v.ID}, "node": {node}, "e": {"fails:" + v.Parts()[0].ID}})
 			}
-			// A text that is sent back as it came changes nothing.
+			// Submitting the text unchanged must not change anything.
 			f, _ := form.Open(form.Source{Picture: s.Picture}, url.Values{"form": {"text"}})
 			if p, err := Make(in, url.Values{"do": {"form"}, "form": {"text"}, "text": {f.Fields()[0].Value + " "}}); err == nil && len(p.Steps) > 0 {
 				t.Error(p.XML)

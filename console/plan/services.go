@@ -59,7 +59,7 @@ func (b *builder) cleanup(s *view.Service) error {
 	return b.edits(e)
 }
 
-// choose has the dialog ask something, and returns the answer; the first choice is the default.
+// choose adds a question to the dialog and returns the answer. The first choice is the default.
 func (b *builder) choose(name, label string, choices ...string) (string, error) {
 	answer := cmp.Or(b.q.Get(name), choices[0])
 	b.Choices = append(b.Choices, form.Field{Name: name, Label: label, Choices: choices, Value: answer})
@@ -69,7 +69,7 @@ func (b *builder) choose(name, label string, choices ...string) (string, error) 
 	return answer, nil
 }
 
-// home returns the nodes on which a service serves.
+// home returns the nodes on which a service is promoted or, if it is not promotable, active.
 func home(s *view.Service) []string {
 	if s.Promotable {
 		return s.Promoted
@@ -77,7 +77,7 @@ func home(s *view.Service) []string {
 	return s.On
 }
 
-// target asks for a node, and suggests one that the service could go to.
+// target asks for a node, listing first those that the service could move to.
 func (b *builder) target(s *view.Service) (string, error) {
 	var likely, rest []string
 	for i, n := range b.Scene.Nodes {
@@ -93,7 +93,8 @@ func (b *builder) target(s *view.Service) (string, error) {
 	return b.choose("node", "Node", append(likely, rest...)...)
 }
 
-// locate sets a location constraint, which is for the promoted role where there is one.
+// locate returns a change that sets a location constraint. For a promotable service the constraint
+// applies to the promoted role.
 func locate(id string, s *view.Service, node, score string) func(*config.Config) error {
 	return func(c *config.Config) error {
 		explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
@@ -167,7 +168,7 @@ func (b *builder) servesOn(s *view.Service, node string) bool {
 	return err == nil && p.Service(s.ID) != nil && slices.Contains(home(p.Service(s.ID)), node)
 }
 
-// prefer points the strongest preference of a service to a node, or makes one.
+// prefer changes a service's strongest location preference to a node, or creates a preference.
 func (b *builder) prefer(s *view.Service) error {
 	s = s.Top
 	node, err := b.target(s)

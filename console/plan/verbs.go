@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// editTimer is after how long an edit undoes itself, unless the user chooses otherwise.
-// Standby, maintenance, start and stop have none: a node that leaves standby in the middle
-// of a repair does harm.
+// editTimer is the default time after which an unconfirmed edit is rolled back. Standby,
+// maintenance, start and stop have no timer, because a node that left standby in the middle of a
+// repair could do harm.
 const editTimer = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {
@@ -83,7 +83,7 @@ func (b *builder) remedy() error {
 	return b.edits(edits...)
 }
 
-// edits makes those of the configuration in one write, then the others one by one.
+// edits applies all configuration edits in one write, and then the status edits one at a time.
 func (b *builder) edits(edits ...explain.Edit) error {
 	b.Title = view.Labels(edits)
 	next := document.Clone(b.conf)
@@ -170,7 +170,8 @@ func (b *builder) form() error {
 	return b.write(Write, next)
 }
 
-// remove stops a resource first, while its constraints still order the stop.
+// remove deletes an object. It stops a running resource first, while its constraints still order
+// the stop.
 func (b *builder) remove() error {
 	id := b.q.Get("id")
 	o, ok := config.View(b.conf).Find(id)
@@ -191,7 +192,7 @@ func (b *builder) remove() error {
 	b.needs(o.Kind.Section)
 	return b.edit(Write, func(c *config.Config) (err error) {
 		for _, id := range ids {
-			if _, ok := c.Find(id); ok { // a group goes with its last member
+			if _, ok := c.Find(id); ok { // a group is deleted with its last member
 				b.command("crm", "configure", "delete", id)
 				err = cmp.Or(err, c.Delete(id))
 			}

@@ -20,10 +20,11 @@ import (
 
 const maxEvents = 32
 
-// An Event is something that may happen, as KIND:NAME and in words.
+// An Event is something that can be simulated. It has a value of the form KIND:NAME and a
+// description.
 type Event struct{ Value, Text string }
 
-// Events lists what a what-if can be asked.
+// Events lists the events that a what-if simulation offers.
 func Events(p *view.Picture) []Event {
 	var list []Event
 	add := func(holds bool, kind, name, text string) {
@@ -51,7 +52,7 @@ func Events(p *view.Picture) []Event {
 	return list
 }
 
-// whatIf makes the edit, then the actions in turn, and then lets all accidents happen at once.
+// whatIf applies the edit, then each action in turn, and then all failures simultaneously.
 func (b *builder) whatIf() error {
 	asked, known := b.q["e"], Events(b.Scene.Picture)
 	if len(asked) > maxEvents {

@@ -35,7 +35,7 @@ type command struct {
 	operand string
 }
 
-// Command carries out one command of quorate-console(8) with the caller's own rights.
+// Command runs one command of quorate-console(8) with the caller's own permissions.
 func Command(ctx context.Context, tree paths.Tree, out io.Writer, args []string) error {
 	run := map[string]func(command, context.Context) error{
 		"fingerprint": command.fingerprint, "share": command.share, "summary": command.summary,
@@ -80,7 +80,7 @@ func (c command) share(ctx context.Context) error {
 	if !strings.HasPrefix(address, "https://") {
 		return fmt.Errorf("%q is no address such as https://node1:%s", address, defaultPort)
 	}
-	ring, _ := c.Bus.Status(ctx) // the name is a label only
+	ring, _ := c.Bus.Status(ctx) // the name is only a label, so ignore errors
 	token, err := peers.Share(filepath.Join(c.tree.Abs(settingsDir), "tokens"))
 	if err == nil {
 		fmt.Fprintln(c.out, strings.ReplaceAll(cmp.Or(ring.ClusterName, host), " ", "-"), address, cert.Pin(leaf), token)

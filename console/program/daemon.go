@@ -40,7 +40,7 @@ const (
 	gcPercent = 50
 )
 
-// Setup defines the daemon's own flags and returns its body.
+// Setup defines the daemon's own flags and returns its main function.
 func Setup(flags *flag.FlagSet) func(context.Context, *daemon.Env) error {
 	listen := flags.String("listen", ":"+defaultPort, "`address` that serves the console")
 	names := flags.String("names", "", "more host `names` and addresses for the self-signed certificate, with commas between them")
@@ -94,7 +94,8 @@ func serve(ctx context.Context, env *daemon.Env, host string, lis net.Listener, 
 	return nil
 }
 
-// quietHandshakes drops the line that every browser causes before it accepts a self-signed certificate.
+// quietHandshakes drops the log message that every browser causes before it accepts a self-signed
+// certificate.
 type quietHandshakes struct{ slog.Handler }
 
 func (h quietHandshakes) Handle(ctx context.Context, r slog.Record) error {
@@ -105,7 +106,7 @@ func (h quietHandshakes) Handle(ctx context.Context, r slog.Record) error {
 }
 
 func addresses() []string {
-	all, _ := net.InterfaceAddrs() // the names remain
+	all, _ := net.InterfaceAddrs() // on an error, the certificate has only the names
 	var list []string
 	for _, a := range all {
 		if n, ok := a.(*net.IPNet); ok && !n.IP.IsLinkLocalUnicast() {
@@ -115,7 +116,8 @@ func addresses() []string {
 	return list
 }
 
-// holder says who listens on a port. Without root only the user can be told.
+// holder describes the process that listens on a port. Without root, only its user can be
+// determined.
 func holder(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	port = cmp.Or(port, defaultPort)

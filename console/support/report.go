@@ -27,12 +27,13 @@ import (
 )
 
 const (
-	maxLocal  = 1 << 30 // bytes that this node's part may have
+	maxLocal  = 1 << 30 // the maximum size of this node's part, in bytes
 	maxInputs = 1000
-	folder    = "report/"
+	topDir    = "report/"
 )
 
-// Write writes a .tar.gz of the time since from. It returns what is missing in it.
+// Write writes a .tar.gz report that covers the time since from. It returns descriptions of the
+// parts that are missing.
 func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, progress func(string)) (gaps []string, err error) {
 	s, err := f.Scene(ctx)
 	if err != nil {
@@ -77,7 +78,7 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	return gaps, errors.Join(t.Close(), z.Close())
 }
 
-// Export returns a CIB as text without its secrets, wherever else they occur in it.
+// Export returns a CIB as text with its secrets masked, including copies of them in other values.
 func Export(root *etree.Element) []byte {
 	masked := document.Clone(root)
 	records.Mask(masked)
@@ -87,7 +88,8 @@ func Export(root *etree.Element) []byte {
 			values = append(values, document.Get(nv, "value"))
 		}
 	}
-	// Names and ids stay even where a password equals one: the scheduler could not read the result.
+	// Do not mask names and IDs, even if a password equals one. The scheduler could not read the
+	// result.
 	blanker := secret.Of(values)
 	for e := range document.All(masked, "") {
 		for i, a := range e.Attr {
@@ -99,7 +101,7 @@ func Export(root *etree.Element) []byte {
 	return document.Format(masked)
 }
 
-// local copies this node's part, and reports whether that has lines of the journal.
+// local copies this node's part into the archive, and reports whether it contains journal lines.
 func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) (journal bool, err error) {
 	part, err := f.Collect(from)
 	if err != nil {
@@ -115,10 +117,11 @@ func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from t
 			return false, errors.New("crm_report wrote nothing; see journalctl -u 'quorate-console-login@*'")
 		case errors.Is(err, io.EOF):
 			return journal, nil
-		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // those come with the other nodes'
+		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // the inputs are added later, with the other nodes'
 			data := bufio.NewReader(r)
 			if start, _ := data.Peek(len(time.DateOnly)); head.Name == "journal.log" {
-				_, errDate := time.Parse(time.DateOnly, string(start)) // else it has journalctl's complaint
+				// otherwise the file holds journalctl's error message
+				_, errDate := time.Parse(time.DateOnly, string(start))
 				journal = errDate == nil
 			}
 			err = add(t, filepath.Base(node)+"/"+head.Name, head.ModTime, head.Size, data)
@@ -130,7 +133,7 @@ func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from t
 }
 
 func add(t *tar.Writer, name string, at time.Time, size int64, data io.Reader) error {
-	err := t.WriteHeader(&tar.Header{Name: folder + name, Mode: 0o600, Size: size, ModTime: at})
+	err := t.WriteHeader(&tar.Header{Name: topDir + name, Mode: 0o600, Size: size, ModTime: at})
 	if err == nil {
 		_, err = io.Copy(t, data)
 	}

@@ -17,10 +17,11 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A Constraint is one constraint as a sentence, and as the crm shell writes it.
+// A Constraint is a constraint described both as a sentence and in the crm language.
 type Constraint struct{ ID, Sentence, Text string }
 
-// Constraints lists those that name a service or a part of it; all of them for nil.
+// Constraints lists the constraints that refer to a service or one of its parts. If of is nil, it
+// lists all constraints.
 func (p *Picture) Constraints(of *Service) []Constraint {
 	conf := config.View(p.Root)
 	var list []Constraint
@@ -75,7 +76,8 @@ func order(e *etree.Element, sets []string) string {
 	return text
 }
 
-// setsOf lists the members of ordered sets one by one, and other sets as a whole.
+// setsOf describes a constraint's resource sets. It lists the members of a sequential set
+// separately, and any other set as one item.
 func setsOf(e *etree.Element) []string {
 	var out []string
 	for set := range document.Children(e, "resource_set") {

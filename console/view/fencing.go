@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// A Proof says how far a device can be trusted to fence a node.
+// A Proof summarizes the evidence that a device can fence a node.
 type Proof struct {
 	Mark
 	Device, Detail string
@@ -69,7 +69,8 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// A success names one device of its level. A failure names none: all levels failed.
+		// A success names one device of the level that worked. A failure names none, and means that
+		// all levels failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):

@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Moment is what is worth keeping of a saved input. It holds no part of the document.
+// A Moment is the summary of a saved scheduler input. It does not reference the document.
 type Moment struct {
 	records.Input
 	At       time.Time
 	Epoch    uint64
 	Quorate  bool
 	Decided  []string
-	Names    []string // of the services and nodes that were decided on
+	Names    []string // the services and nodes that the decisions affect
 	Nodes    map[string]string
 	Failures []string
-	// After has the nodes of each service once the decision is carried out, and whether it is promoted there.
+	// After holds each service's placement once the decisions have been executed.
 	After map[string][]Place
 }
 
@@ -38,14 +38,14 @@ type Place struct {
 	Promoted bool
 }
 
-// Recall decides again on a saved input.
+// Recall reruns the scheduler on a saved input and summarizes the result.
 func Recall(in records.Input, s *Scene) (*Moment, error) {
 	r, err := sched.Schedule(sched.Input{CIB: s.Decidable(), Now: s.At})
 	if err != nil {
 		return nil, err
 	}
 	m := &Moment{Input: in, At: s.At, Epoch: s.Epoch(), Quorate: s.Quorate, Nodes: map[string]string{}, After: map[string][]Place{}}
-	// The strings of a document are parts of its whole text, which they would keep alive.
+	// Copy all strings. They are slices of the document's whole text, and would keep it in memory.
 	for _, n := range s.Nodes {
 		m.Nodes[own(n.Name)] = n.Word
 	}
@@ -68,7 +68,7 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 func own(s string) string { return strings.Clone(s) }
 
 func (m *Moment) add(c sched.Change, of *Service, text string) {
-	if c.Reason != "" && c.Reason != "node availability" { // which the scheduler says of nearly every stop
+	if c.Reason != "" && c.Reason != "node availability" { // the scheduler gives this reason for nearly every stop
 		text += " (" + c.Reason + ")"
 	}
 	m.Decided = append(m.Decided, cmp.Or(c.Node, status.StripInstance(c.Resource))+" "+text)
@@ -84,7 +84,7 @@ func (m *Moment) add(c sched.Change, of *Service, text string) {
 	}
 }
 
-// Outcome says from a later picture whether the decision was carried out.
+// Outcome uses a later picture to determine whether the decisions were executed.
 func (m *Moment) Outcome(later *Picture) Mark {
 	var missed []string
 	end := m.At
@@ -116,19 +116,19 @@ func (m *Moment) Outcome(later *Picture) Mark {
 	return Mark{Tone: Good, Word: fmt.Sprintf("all, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
 }
 
-// A Chapter is a moment with what led to it and what came of it.
+// A Chapter is a moment together with its causes and results.
 type Chapter struct {
 	*Moment
 	Tone     Tone
 	Happened []string
 	Changed  []records.Change
-	Fenced   []crmd.FenceEvent // as decided here
+	Fenced   []crmd.FenceEvent // the fencing that this moment's decisions requested
 	Undoable bool
 }
 
-// Story tells moments, given oldest first, from the newest on. Those that bring nothing
-// new are left out, but for the one that is chosen. A change that led to no action has no
-// saved input, and gets a chapter without a name; toNow adds those after the last moment.
+// Story converts moments, given oldest first, into chapters, newest first. It omits moments that
+// add nothing new, except the chosen one. A configuration change that caused no action has no saved
+// input, and gets an unnamed chapter. If toNow is true, changes after the last moment are included.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -171,7 +171,7 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	return story
 }
 
-// fenceWindow is how long after a decision its fencing can end.
+// fenceWindow is the longest time between a decision and the end of its fencing.
 const fenceWindow = 30 * time.Minute
 
 func (c *Chapter) asksFor(e crmd.FenceEvent) bool {
@@ -215,13 +215,13 @@ func (c *Chapter) About(name string) bool {
 	return slices.Contains(c.Names, name) || slices.Contains(strings.FieldsFunc(strings.Join(lines, " "), func(r rune) bool { return r == ' ' || r == ':' }), name)
 }
 
-// A Span is a time in which a service was placed on a node. X and Width are in percent.
+// A Span is a period during which a service was placed on a node. X and Width are percentages.
 type Span struct {
 	X, Width float64
 	Promoted bool
 }
 
-// Strip returns when a service was placed on a node between two times.
+// Strip returns the periods between from and to during which a service was placed on a node.
 func Strip(moments []*Moment, service, node string, from, to time.Time) []Span {
 	percent := func(t time.Time) float64 {
 		return math.Round(1000*min(1, max(0, t.Sub(from).Seconds()/max(1, to.Sub(from).Seconds())))) / 10

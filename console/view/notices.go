@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Notice is a trouble of the cluster as a whole. Every page shows it.
+// A Notice is a problem of the cluster as a whole. It is shown on every page.
 type Notice struct {
 	Mark
 	Detail, Command string
@@ -25,7 +25,7 @@ type Notice struct {
 
 var daemonWords = map[string]string{"crmd": "The controller", "cibd": "The CIB daemon", "messagingd": "The messaging daemon"}
 
-// Notices lists them, worst first.
+// Notices lists the current notices, most severe first.
 func (s *Scene) Notices() []Notice {
 	var list []Notice
 	for _, d := range s.Silent {
@@ -68,7 +68,7 @@ func (s *Scene) Notices() []Notice {
 	return append(list, add)
 }
 
-// partition tells of nodes that are out of sight and not known to be off.
+// partition returns a notice about nodes that are unreachable and not known to be off.
 func (s *Scene) partition() []Notice {
 	var here, away []string
 	for _, m := range s.Ring.View.Nodes {
@@ -133,7 +133,7 @@ func (s *Scene) waiting(n *Node) string {
 	return fmt.Sprintf("%s %s for it: until %s is known to be off, %s could run twice.", List(ids), agree(len(ids), "waits", "wait"), n.Name, agree(len(ids), ids[0], "they"))
 }
 
-// FenceAct returns the button for a plan that takes the right to fence a node.
+// FenceAct returns the button for a plan that requires permission to fence a node.
 func (s *Scene) FenceAct(label, do, node string) Action {
 	a := s.Act(label, "status", "do", do, "node", node)
 	if a.Off == "" && slices.Contains(s.Access.Protected, node) {

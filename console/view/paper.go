@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Configuration returns a copy of a CIB without its status and without the record of a trial.
+// Configuration returns a copy of a CIB without its status and without the rollback record of an
+// unconfirmed commit.
 func Configuration(root *etree.Element) *etree.Element {
 	out := &etree.Element{Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	if c := document.Child(root, "configuration"); c != nil {
@@ -26,8 +27,8 @@ func Configuration(root *etree.Element) *etree.Element {
 	return trial.Without(out)
 }
 
-// Shown returns the configuration as a browser may have it: without secrets, and with
-// control characters written out.
+// Shown returns the configuration in a form that is safe to send to a browser: secrets are masked
+// and control characters are escaped.
 func Shown(root *etree.Element) *etree.Element {
 	out := Configuration(root)
 	records.Mask(out)
@@ -39,9 +40,9 @@ func Shown(root *etree.Element) *etree.Element {
 	return out
 }
 
-// Decidable returns the CIB to schedule, which must not be changed. The history of a
-// resource with hidden parameters comes without digests, which the scheduler would take
-// for a change; they are filled in from what is visible.
+// Decidable returns the CIB to pass to the scheduler. The caller must not modify it. If a
+// resource's parameters are hidden from the user, its history lacks digests, which the scheduler
+// would treat as a parameter change. Decidable fills them in from the visible parameters.
 func (s *Scene) Decidable() *etree.Element {
 	root := schema.Current(s.Root)
 	if !s.Access.Hides {

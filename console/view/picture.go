@@ -23,10 +23,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Tone is how good a state is. Each has a shape of its own beside its colour.
+// A Tone classifies how healthy a state is. Each tone has its own shape as well as its own color.
 type Tone string
 
-// The tones.
+// These are the tones.
 const (
 	Good Tone = "good"
 	Lead Tone = "lead" // promoted
@@ -36,14 +36,14 @@ const (
 	Off  Tone = "off"
 )
 
-// A Mark is a state in a word or a sentence.
+// A Mark is a state, with its tone and a description.
 type Mark struct {
 	Tone  Tone
 	Word  string
-	Since time.Time // zero where it is not known, or of no interest
+	Since time.Time // zero if unknown or irrelevant
 }
 
-// A Node is a column of the grid.
+// A Node is a cluster node, shown as a column of the status grid.
 type Node struct {
 	Mark
 	ID, Name                                          string
@@ -52,7 +52,8 @@ type Node struct {
 	Attrs                                             map[string]string
 }
 
-// Is reports whether the node is one of the ring, which need not know its name.
+// Is reports whether n is the same node as m. The messaging layer may not know a node's name, in
+// which case the IDs are compared.
 func (n *Node) Is(m messaging.Node) bool {
 	return m.Name == n.Name || m.Name == "" && fmt.Sprint(m.ID) == n.ID
 }
@@ -64,7 +65,7 @@ type Failure struct {
 	At                            time.Time
 }
 
-// A Picture is what one CIB says of the cluster.
+// A Picture is the state of the cluster according to one CIB.
 type Picture struct {
 	Root     *etree.Element
 	At       time.Time
@@ -78,12 +79,12 @@ type Picture struct {
 	CanFence bool // there is a device or a watchdog
 
 	byID     map[string]*Service
-	unfenced []string // nodes that no device is for
+	unfenced []string // the nodes that no device can fence
 	ready    []fencing.Readiness
 	levels   map[string][][]fencing.Device
 }
 
-// Draw reads a CIB, which must not change afterwards.
+// Draw builds a Picture from a CIB, which must not be modified afterwards.
 func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 	c, err := status.Unpack(schema.Current(root), status.Settings{Now: now})
 	if err != nil {
@@ -122,12 +123,12 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 	return p, nil
 }
 
-// Service finds a service, a member of one or a fence device; nil where there is none.
+// Service returns the service, service member or fence device with the given ID, or nil.
 func (p *Picture) Service(id string) *Service {
 	return cmp.Or(p.byID[id], p.byID[status.StripInstance(id)])
 }
 
-// Node finds a node; nil where there is none.
+// Node returns the node with the given name, or nil.
 func (p *Picture) Node(name string) *Node {
 	if i := slices.IndexFunc(p.Nodes, func(n *Node) bool { return n.Name == name }); i >= 0 {
 		return p.Nodes[i]
@@ -135,7 +136,8 @@ func (p *Picture) Node(name string) *Node {
 	return nil
 }
 
-// Down lists the services that should run and do not, those that nothing is being done for first.
+// Down lists the services that should be running but are not. Those with no action in progress come
+// first.
 func (p *Picture) Down() []*Service {
 	var stuck, coming []*Service
 	for _, s := range p.Services {
@@ -222,7 +224,8 @@ func (d drawer) failures() {
 	slices.SortStableFunc(d.p.Failures, func(a, b Failure) int { return b.At.Compare(a.At) })
 }
 
-// failCount words the failures against migration-threshold; "" for none.
+// failCount describes a fail count relative to migration-threshold. It returns "" if there are no
+// failures.
 func (d drawer) failCount(r *status.Resource, n *status.Node) string {
 	if !n.HasFailCounts() {
 		return ""
@@ -239,10 +242,10 @@ func (d drawer) failCount(r *status.Resource, n *status.Node) string {
 	}
 }
 
-// An Op is the last operation of a resource on a node, monitors aside.
+// An Op is the last operation of a resource on a node, other than a monitor.
 type Op struct {
 	Node, Task      string
-	Key             string // differs from one operation to the next
+	Key             string // unique to each execution of an operation
 	At              time.Time
 	Took            time.Duration
 	Pending, Failed bool

@@ -18,7 +18,7 @@ type Grant struct {
 	Has      []string
 }
 
-// Grants lists the access control lists.
+// Grants lists the roles, users and groups in the ACLs.
 func (p *Picture) Grants() []Grant {
 	var list []Grant
 	for e := range document.Children(document.Section(Configuration(p.Root), "acls"), "") {
@@ -35,7 +35,7 @@ func (p *Picture) Grants() []Grant {
 // A Right is what a user may do with a part of the CIB.
 type Right struct{ Part, May string }
 
-// Rights answers "what may NAME do?", as it is while access control lists are on.
+// Rights lists what a user may do with each part of the CIB, assuming that ACLs are enabled.
 func (p *Picture) Rights(u acl.User) []Right {
 	if u.Privileged() {
 		return []Right{{"everything", "read and change; no list applies"}}

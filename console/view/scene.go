@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Facts are what the answering node knows beside the CIB.
+// Facts holds what the serving node knows in addition to the CIB.
 type Facts struct {
 	Self       string
 	Ring       messaging.Status
@@ -27,28 +27,29 @@ type Facts struct {
 	Fences     []crmd.FenceEvent
 	Changes    []records.Change
 	Access     records.Access
-	// Seen has when the console first saw something that the cluster gives no time for: a
-	// silent daemon, a fencing operation and a missing node by their names, and [NoDC].
+	// Seen holds the time at which the console first observed a condition for which the cluster
+	// records no time. The keys are the names of unresponsive daemons and missing nodes, the IDs of
+	// pending fencing operations, and the special keys [NoDC] and [Joined].
 	Seen map[string]time.Time
 }
 
-// Keys of [Facts.Seen].
+// These are the special keys of [Facts.Seen].
 const (
-	NoDC   = "#no-dc"   // there is no coordinator
-	Joined = "#joined " // before the name of a member
+	NoDC   = "#no-dc"   // there is no DC
+	Joined = "#joined " // the prefix of a member's name
 )
 
 // A Scene is a picture as one user sees it on one node.
 type Scene struct {
 	*Picture
 	Facts
-	Paper bool // of the past or of a what-if: nothing can be done in it
+	Paper bool // the scene is historical or simulated, so no action is possible
 }
 
 // An Action is a button that opens a plan.
 type Action struct {
 	Label, Query string
-	Off          string // why it cannot be used
+	Off          string // if not empty, why the button is disabled
 }
 
 // Act returns the button for a plan that writes to a section of the CIB.
@@ -58,7 +59,7 @@ func (s *Scene) Act(label, section string, query ...string) Action {
 
 var sectionWords = map[string]string{"crm_config": "options", "acls": "roles", "status": "the cluster's state"}
 
-// Refusal says why a section cannot be changed now; "" where it may be.
+// Refusal returns the reason why a section cannot be changed now, or "" if it can.
 func (s *Scene) Refusal(section string) string {
 	role := strings.TrimSpace("Your role " + List(s.Access.Roles))
 	switch {
@@ -78,7 +79,8 @@ func (s *Scene) Refusal(section string) string {
 	return ""
 }
 
-// HasQuorum goes by the ring, which knows before the CIB does.
+// HasQuorum reports whether the partition has quorum. For a live scene it asks the messaging layer,
+// which knows sooner than the CIB.
 func (s *Scene) HasQuorum() bool {
 	if s.Paper {
 		return s.Quorate
@@ -106,8 +108,8 @@ func (s *Scene) Verdict() Mark {
 	if stopped := len(s.Services) - up; stopped > 0 {
 		text = fmt.Sprintf("%s %s up and %d %s stopped", Count(up, "service"), agree(up, "is", "are"), stopped, agree(stopped, "is", "are"))
 	}
-	if doubts := s.doubts(); len(doubts) > 0 {
-		return Mark{Tone: Warn, Word: text + ", but " + List(doubts[:min(2, len(doubts))]) + "."}
+	if concerns := s.concerns(); len(concerns) > 0 {
+		return Mark{Tone: Warn, Word: text + ", but " + List(concerns[:min(2, len(concerns))]) + "."}
 	}
 	return Mark{Tone: Good, Word: text + "."}
 }
@@ -125,8 +127,8 @@ func (s *Scene) noQuorum() string {
 	}[s.Options.NoQuorum] + " (no-quorum-policy)."
 }
 
-// doubts lists what is wrong although all services are up, worst first.
-func (s *Scene) doubts() []string {
+// concerns lists the problems that exist although all services are up, most severe first.
+func (s *Scene) concerns() []string {
 	var list, away, failed, unmanaged []string
 	add := func(holds bool, text string) {
 		if holds {
@@ -159,7 +161,7 @@ func (s *Scene) doubts() []string {
 	return list
 }
 
-// Trial returns the change that waits to be kept, or nil.
+// Trial returns the commit that is waiting for confirmation, or nil.
 func (s *Scene) Trial() *trial.Trial {
 	if t, ok := trial.Pending(s.Root); ok {
 		return &t
@@ -167,7 +169,8 @@ func (s *Scene) Trial() *trial.Trial {
 	return nil
 }
 
-// Author returns the latest change that set a name of an object, "" being the cluster; or nil.
+// Author returns the latest change that set the named attribute of an object, or nil. An empty id
+// stands for the cluster properties.
 func (s *Scene) Author(id, name string) *records.Change {
 	prefix := strings.TrimPrefix(id+": "+name+"=", ": ")
 	for i, c := range s.Changes {
@@ -178,7 +181,7 @@ func (s *Scene) Author(id, name string) *records.Change {
 	return nil
 }
 
-// Since returns when a node got into its state; zero where that is not known.
+// Since returns when a node entered its current state, or zero if that is unknown.
 func (s *Scene) Since(n *Node) time.Time {
 	if by := s.Author(n.ID, n.Word); by != nil { // standby, maintenance
 		return by.At
@@ -186,7 +189,7 @@ func (s *Scene) Since(n *Node) time.Time {
 	return cmp.Or(s.Seen[n.Name], s.Seen[Joined+n.Name])
 }
 
-// Recent returns at most n of the latest changes by people.
+// Recent returns up to n of the latest changes made by users.
 func (s *Scene) Recent(n int) []records.Change {
 	var list []records.Change
 	for _, c := range s.Changes {
@@ -197,7 +200,7 @@ func (s *Scene) Recent(n int) []records.Change {
 	return list
 }
 
-// named puts the names of nodes in the place of their ids.
+// named replaces node IDs with node names in a change's description.
 func (p *Picture) named(c records.Change) records.Change {
 	c.Words = slices.Clone(c.Words)
 	for i, w := range c.Words {

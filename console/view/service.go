@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Cell is a resource on a node. Its word is empty where there is nothing to say.
+// A Cell is the state of a resource on one node. Its Word is empty if there is nothing to show.
 type Cell struct {
 	Mark
 	Active bool
@@ -22,10 +22,10 @@ type Service struct {
 	Mark
 	ID, Kind, Description         string
 	Up                            bool
-	Stopped                       bool // what does not run was stopped on purpose
+	Stopped                       bool // the parts that are not running were stopped deliberately
 	Promotable, Cloned, Unmanaged bool
 	Cells                         []Cell   // one for each node of the picture
-	On, Promoted                  []string // nodes
+	On, Promoted                  []string // node names
 	Members                       []*Service
 	Top                           *Service
 	Ops                           []Op
@@ -39,7 +39,8 @@ func (s *Service) Parts() []*Service {
 	return []*Service{s}
 }
 
-// Subject returns the resource to ask about: the first part that is down, else the service.
+// Subject returns the resource to explain: the first member that is down if the service is partly
+// running, and otherwise the service itself.
 func (s *Service) Subject() string {
 	if i := slices.IndexFunc(s.Members, func(m *Service) bool { return !m.Up }); i > 0 {
 		return s.Members[i].ID
@@ -47,7 +48,7 @@ func (s *Service) Subject() string {
 	return s.ID
 }
 
-// Where says on which nodes the service is active; "" for none.
+// Where describes the nodes on which the service is active. It returns "" if there are none.
 func (s *Service) Where() string {
 	rest := slices.DeleteFunc(slices.Clone(s.On), func(n string) bool { return slices.Contains(s.Promoted, n) })
 	switch {
@@ -65,7 +66,7 @@ func (s *Service) Where() string {
 	return ""
 }
 
-// Last returns the last operation on a node; the zero value where there was none.
+// Last returns the last operation on a node, or the zero value if there was none.
 func (s *Service) Last(node string) Op {
 	if i := slices.IndexFunc(s.Ops, func(o Op) bool { return o.Node == node }); i >= 0 {
 		return s.Ops[i]
@@ -174,7 +175,8 @@ func cellOf(r *status.Resource, n *status.Node, last Op) Cell {
 	return Cell{Mark{Tone: Good, Word: "running"}, true}
 }
 
-// urgency orders tones by which of them speaks for several members.
+// urgency orders the tones by precedence. A cell that summarizes several members shows the last of
+// their tones in this list.
 var urgency = []Tone{"", Off, Warn, Good, Lead, Busy, Bad}
 
 func (d drawer) collection(r *status.Resource, members []*Service) *Service {
@@ -184,7 +186,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	}
 	for _, m := range members {
 		if s.Up && !m.Up {
-			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since // those behind it only follow
+			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since // later members are down only because this one is
 		}
 		if s.Up && m.Since.After(s.Since) {
 			s.Since = m.Since
@@ -199,7 +201,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	if s.Promotable {
 		s.Kind = "promotable " + s.Kind
 	}
-	if b := r.Bundle; b != nil { // one whole replica serves
+	if b := r.Bundle; b != nil { // a bundle is up if at least one replica is
 		s.Up = slices.ContainsFunc(b.Replicas, func(rep *status.BundleReplica) bool {
 			id := cmp.Or(rep.Child, rep.Container).XMLID()
 			return slices.ContainsFunc(members, func(m *Service) bool { return m.ID == id && m.Up })
@@ -215,7 +217,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	return s
 }
 
-// settle derives the state of the whole from the cells.
+// settle derives the state of the whole service from its cells.
 func (s *Service) settle(nodes []*Node) {
 	s.On, s.Promoted = nil, nil
 	busy, broken := "", false
@@ -239,7 +241,7 @@ func (s *Service) settle(nodes []*Node) {
 		s.Tone, s.Word = Good, "up"
 	case busy != "":
 		s.Tone, s.Word = Busy, busy
-	case broken: // an older stop says nothing of this outage, and a stop that failed is none
+	case broken: // clear Since and Stopped: an older stop is unrelated to this outage, and a failed stop does not count as stopped
 		s.Mark, s.Stopped = Mark{Tone: Bad, Word: "down"}, false
 	case s.Stopped && len(s.On) > 0:
 		s.Tone, s.Word = Off, "partly stopped"

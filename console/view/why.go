@@ -21,30 +21,32 @@ type Why struct {
 	Causes, MoreCauses []Cause
 	Remedies           []Remedy
 	Trials             int
-	Waits              string // the resource whose action it waits for
+	Waits              string // the resource whose action this one is waiting for
 }
 
-// A Cause is one reason, with who brought it about if the log of changes knows.
+// A Cause is one reason, with the change that caused it if the change log has one.
 type Cause struct {
 	Text string
 	By   *records.Change
 }
 
-// A Remedy is a change that was tried on a copy. Without a query it cannot be made from here.
+// A Remedy is a change that was tested on a copy of the CIB. If its Query is empty, the console
+// cannot apply it.
 type Remedy struct {
 	Action
 	Effect string
 }
 
-// Question returns what to ask about the service, and about a node unless that is "".
+// Question returns the question that explains the service, on the given node if that is not empty.
 func (s *Service) Question(node string) explain.Question {
 	return explain.Question{Resource: s.Subject(), Node: node, Promoted: s.Promotable && (!s.Up || node != "")}
 }
 
-// leadingCauses is how many causes show without a click.
+// leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// Why arranges an answer. For a service that is down it keeps the changes that bring it up.
+// Why arranges an answer for display. Unless the question is about a node, it drops the changes
+// that would only move or demote the service.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {
@@ -57,7 +59,7 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// That a clone has all its instances is true of nearly every clone.
+		// Do not lead with "the clone has all its instances", which is true of nearly every clone.
 		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) || c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)
 		} else {
@@ -73,15 +75,16 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 	return w
 }
 
-// Unsafe reports whether an edit helps by giving up what keeps a service from running twice,
-// or by overruling an agent on whose data are good enough to promote.
+// Unsafe reports whether an edit removes a safeguard against running a service twice, or overrides
+// an agent's decision about which copy of the data may be promoted.
 func Unsafe(e explain.Edit) bool {
 	return e.Kind == explain.SetMeta && (e.Name == "requires" || e.Name == "promoted-max") ||
 		e.Kind == explain.SetNodeAttr && strings.HasPrefix(e.Name, "master-") ||
 		e.Kind == explain.SetOption && slices.Contains([]string{"no-quorum-policy", "stonith-enabled", "fencing-enabled", "startup-fencing"}, e.Name)
 }
 
-// SectionOf returns the section of the CIB that an edit writes to; "" where it is not a write.
+// SectionOf returns the section of the CIB that an edit writes to, or "" if the edit is not a
+// write.
 func SectionOf(e explain.Edit) string {
 	switch e.Kind {
 	case explain.SetMeta:
@@ -104,7 +107,7 @@ func SectionOf(e explain.Edit) string {
 func (s *Scene) remedy(c explain.Change) Remedy {
 	r := Remedy{Action{Label: Labels(c.Edits)}, c.Effect.String()}
 	if !s.Paper && !slices.ContainsFunc(c.Edits, func(e explain.Edit) bool { return SectionOf(e) == "" }) {
-		edits, _ := json.Marshal(c.Edits) // strings only
+		edits, _ := json.Marshal(c.Edits) // cannot fail, because all fields are strings
 		r.Action = s.Act(r.Label, SectionOf(c.Edits[0]), "do", "remedy", "edits", string(edits))
 	}
 	return r

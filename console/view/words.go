@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// maxListed bounds the names in one sentence.
+// maxListed limits the number of names in one sentence.
 const maxListed = 5
 
-// List joins names as a sentence does, and counts those that are too many.
+// List joins names as in "a, b and c". A long list ends with a count of the remaining names.
 func List(names []string) string {
 	if more := len(names) - maxListed; more > 1 {
 		names = append(slices.Clone(names[:maxListed]), fmt.Sprintf("%d more", more))
@@ -50,7 +50,7 @@ func IDs(list []*Service) []string {
 	return ids
 }
 
-// Query encodes names and values, given in turn, and leaves out empty values.
+// Query encodes alternating names and values as a URL query. It omits empty values.
 func Query(pairs ...string) string {
 	q := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) {
@@ -61,7 +61,8 @@ func Query(pairs ...string) string {
 	return q.Encode()
 }
 
-// Decision words one line of a transition, without its subject; "" where nothing is done.
+// Decision describes one action of a transition, without naming its subject. It returns "" if
+// nothing happens.
 func Decision(cluster *status.Cluster, c sched.Change) string {
 	from := cluster.FindNode(c.From)
 	lost := from != nil && !from.Online
@@ -96,7 +97,7 @@ func Decision(cluster *status.Cluster, c sched.Change) string {
 	return text
 }
 
-// Label names an edit as a button does.
+// Label returns the button label for an edit.
 func Label(e explain.Edit) string {
 	switch e.Kind {
 	case explain.SetMeta:
@@ -142,7 +143,7 @@ func nodeLabel(e explain.Edit) string {
 	return fmt.Sprintf("Set %s=%s for %s", e.Name, e.Value, e.Node)
 }
 
-// Labels names edits that are made together.
+// Labels returns one label for several edits that are applied together.
 func Labels(edits []explain.Edit) string {
 	var list []string
 	for i, e := range edits {

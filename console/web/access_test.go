@@ -27,7 +27,7 @@ import (
 	"github.com/quorate/quorate/console/view"
 )
 
-func TestEachRouteRefusesWhoLacksItsSecrets(t *testing.T) {
+func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
 	open := []string{"GET /assets/{name}", "POST /login"}
 	keyless := []string{"POST /logout", "POST /unlock", "POST /check", "POST /plan"}
 	shop(t, func(nobody client) {
@@ -72,7 +72,7 @@ func TestPagesChangeNothingAndShowNoSecret(t *testing.T) {
 	}
 }
 
-func TestEachActionTakesItsRight(t *testing.T) {
+func TestEachActionRequiresItsPermission(t *testing.T) {
 	for _, q := range []string{
 		"do=stop&id=shop", "do=stop&id=import", "do=move&id=shop", "do=standby&node=node1", "do=maintenance", "do=cleanup&id=db",
 		"do=fence&node=node1&confirm=node1", "do=delete&id=db-home", "do=form&form=options&o:enable-acl=false", "do=whatif&e=stop:db",
@@ -96,7 +96,7 @@ func TestTheKeyExpiresBeforeTheSession(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		pass(idleLimit - time.Second)
-		c.expect("GET /", "", http.StatusOK) // which is no sign of the user
+		c.expect("GET /", "", http.StatusOK) // reading a page does not count as user activity
 		pass(2 * time.Second)
 		c.expect("POST /active", "", http.StatusLocked)
 		c.expect("POST /unlock", "password=wrong", http.StatusForbidden)
@@ -114,7 +114,7 @@ func TestTheKeyExpiresBeforeTheSession(t *testing.T) {
 	})
 }
 
-func TestAStreamBeatsTellsOfChangesAndEndsWithItsSession(t *testing.T) {
+func TestEventStreamSendsHeartbeatsAndChangesUntilLogout(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		time.AfterFunc(6*time.Second, func() { c.Set(document.Clone(c.Root())) })
@@ -126,7 +126,7 @@ func TestAStreamBeatsTellsOfChangesAndEndsWithItsSession(t *testing.T) {
 	})
 }
 
-func TestGuessingLocksNobodyOutFromElsewhere(t *testing.T) {
+func TestFailedLoginsDoNotLockOutOtherAddresses(t *testing.T) {
 	shop(t, func(c client) {
 		for range maxFailures {
 			c.expect("POST /login", "user=writer&password=wrong", http.StatusForbidden)
@@ -153,7 +153,7 @@ func TestOneUserCannotTakeAllSessions(t *testing.T) {
 	})
 }
 
-func TestOnlyUsersWhoSeeTheSameShareADocument(t *testing.T) {
+func TestDocumentIsSharedOnlyBetweenUsersWithTheSameView(t *testing.T) {
 	shop(t, func(c client) {
 		root := func(name string) *etree.Element {
 			c.as(name)
@@ -169,7 +169,7 @@ func TestOnlyUsersWhoSeeTheSameShareADocument(t *testing.T) {
 	})
 }
 
-func TestALoginLeadsToThisConsoleOnly(t *testing.T) {
+func TestLoginRedirectsOnlyWithinThisConsole(t *testing.T) {
 	shop(t, func(c client) {
 		c.header = http.Header{keyHeader: {""}}
 		for next, want := range map[string]string{"/service?id=db": "/service?id=db", "//example.org": "/", `/\example.org`: "/", "https://example.org": "/"} {

@@ -26,8 +26,8 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// foresight is how long a plan may look for what the next failure would do.
-const foresight = time.Second
+// lookaheadTimeout is how long a plan may spend analyzing what a later failure would do.
+const lookaheadTimeout = time.Second
 
 type timer struct {
 	Span time.Duration
@@ -55,7 +55,7 @@ func (c *call) makePlan(s *view.Scene, q url.Values, ahead time.Duration) (*plan
 	return plan.Make(in, q)
 }
 
-// reverse returns what undoes a job, or a change in the history.
+// reverse returns the change that undoes a job or an entry of the history.
 func (c *call) reverse(q url.Values) (title string, change merge.Change, err error) {
 	if q.Has("job") {
 		j, err := c.findJob(q.Get("job"))
@@ -64,13 +64,13 @@ func (c *call) reverse(q url.Values) (title string, change merge.Change, err err
 		}
 		return j.Plan.Title, j.Plan.Reverse, nil
 	}
-	epoch, _ := strconv.ParseUint(q.Get("epoch"), 10, 64) // no change led to 0
+	epoch, _ := strconv.ParseUint(q.Get("epoch"), 10, 64) // an invalid value gives 0, which matches no change
 	change, err = c.feed.Records.Reverse(c.r.Context(), epoch)
 	return fmt.Sprint("change ", epoch), change, err
 }
 
 func (c *call) showPlan() error {
-	p, err := c.makePlan(c.scene, c.r.Form, foresight)
+	p, err := c.makePlan(c.scene, c.r.Form, lookaheadTimeout)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (c *call) showPlan() error {
 
 var errChanged = refusal{http.StatusConflict, "Nothing was done: the cluster changed meanwhile. This is the new plan."}
 
-// apply makes the plan again, and carries it out if it is still the one that was shown.
+// apply recomputes the plan, and executes it if it still matches the one that was shown.
 func (c *call) apply() error {
 	p, err := c.makePlan(c.scene, c.r.Form, 0)
 	if err != nil {
@@ -102,7 +102,8 @@ func (c *call) apply() error {
 	var j *job.Job
 	log := c.cfg.Log.With("user", c.user, "from", c.r.RemoteAddr, "action", p.Title)
 	err = c.spawn(func() (func(context.Context), error) {
-		// A browser that leaves now must not cut a write off from the steps that follow it.
+		// If the browser disconnects now, the write must still complete, so that the later steps
+		// can follow it.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.r.Context()), requestTimeout)
 		defer cancel()
 		j, err = job.Begin(ctx, c.feed, c.scene, p, span)
@@ -175,7 +176,7 @@ func (c *call) showJob() error {
 	return c.render(http.StatusOK, "job", c.viewJob(j))
 }
 
-// keep ends a trial, if one is named, and puts a job out of sight.
+// keep confirms the pending commit, if one is named, and dismisses a finished job.
 func (c *call) keep() error {
 	id := c.get("trial")
 	if id != "" {

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/console/view"
 )
 
-func TestAPlanIsForOneConfiguration(t *testing.T) {
+func TestPlanIsRejectedAfterTheConfigurationChanges(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("writer")
 		const stop = "do=stop&id=import"
@@ -33,7 +33,7 @@ func TestAPlanIsForOneConfiguration(t *testing.T) {
 			t.Error("it was applied")
 		}
 		synctest.Wait()
-		c.BeforeWrite = func() { c.Set(document.Clone(c.Root())) } // only the status moves
+		c.BeforeWrite = func() { c.Set(document.Clone(c.Root())) } // only the status changes
 		c.apply(stop, "Done.")
 	})
 }
@@ -79,7 +79,7 @@ func TestUndoLeavesLaterChangesAlone(t *testing.T) {
 	})
 }
 
-func TestAnyAdministratorKeepsOrUndoesATrial(t *testing.T) {
+func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		other, before := c.as("writer"), c.configuration()
@@ -116,7 +116,7 @@ func TestTextEditsKeepSecrets(t *testing.T) {
 	}
 }
 
-func TestFencingTakesTheNameAndTellsOfFailure(t *testing.T) {
+func TestFencingRequiresTheNodeNameAndReportsFailure(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		c.expect("POST /apply", c.planned("do=fence&node=node1&confirm=node3"), http.StatusUnprocessableEntity, "Type node1")
@@ -127,7 +127,7 @@ func TestFencingTakesTheNameAndTellsOfFailure(t *testing.T) {
 	})
 }
 
-func TestAReportHasNoPasswordAndIsItsMakersAlone(t *testing.T) {
+func TestReportHasNoPasswordsAndIsPrivateToItsCreator(t *testing.T) {
 	shop(t, func(c client) {
 		c.configure("primitive copy ocf:x:y params url=db://u:" + consoletest.Secret + "@host")
 		c = c.as("hacluster")

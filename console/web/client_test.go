@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/console/consoletest"
 )
 
-// A client is a browser without one.
+// A client sends requests as a browser would.
 type client struct {
 	testing.TB
 	*consoletest.Cluster
@@ -42,7 +42,7 @@ func serve(t testing.TB, root *etree.Element) client {
 	return client{TB: t, Cluster: cluster, server: s, from: "192.0.2.1:1"}
 }
 
-// shop runs a test against consoletest.Shop, on a clock of its own.
+// shop runs a test against consoletest.Shop with a fake clock.
 func shop(t *testing.T, test func(c client)) {
 	synctest.Test(t, func(t *testing.T) { test(serve(t, consoletest.CIB(t, 3, consoletest.Shop))) })
 }
@@ -58,7 +58,7 @@ func (c client) as(name string) client {
 
 func (c client) do(line, body string) *httptest.ResponseRecorder {
 	method, target, _ := strings.Cut(line, " ")
-	ctx, cancel := context.WithTimeout(c.Context(), 12*time.Second) // which ends a stream
+	ctx, cancel := context.WithTimeout(c.Context(), 12*time.Second) // this timeout ends an event stream
 	defer cancel()
 	r := httptest.NewRequestWithContext(ctx, method, "https://node2:7630"+target, strings.NewReader(body))
 	r.RemoteAddr = c.from
@@ -91,7 +91,7 @@ func (c client) planned(q string) string {
 	return q + "&digest=" + between(c.do("POST /plan", q).Body.String(), `digest="`, `"`)
 }
 
-// apply returns the id of the job, once that has ended as expected.
+// apply applies a plan, waits for its job to end as expected, and returns the job's ID.
 func (c client) apply(q, end string) string {
 	c.Helper()
 	id := between(c.expect("POST /apply", c.planned(q), http.StatusOK), `job="`, `"`)
@@ -104,10 +104,10 @@ func (c client) configuration() string {
 	return string(document.Format(document.Child(c.Root(), "configuration")))
 }
 
-// configure is another administrator's change.
+// configure simulates a change by another administrator.
 func (c client) configure(text string) { c.Set(consoletest.Configure(c, c.Root(), text)) }
 
-// allPages has every GET route, and each form.
+// allPages returns the URLs of every GET route and every form.
 func allPages() []string {
 	list := []string{"/service?id=db&node=node3&at=node2/0", "/history?at=node2/1", "/edit?form=object&kind=location"}
 	const query = "?id=import&q=i&user=reader&e=dies:node1&do=stop&agent=ocf:x:y&recipe=nginx&open=shop&form="

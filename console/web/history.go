@@ -19,13 +19,13 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// storyInputs is how many saved inputs one page tells of. The slider reaches all.
+// storyInputs is how many saved inputs one page describes. The slider can reach all of them.
 const storyInputs = 60
 
 type historyView struct {
 	Count, Index, Reading int
 	First                 time.Time
-	Times, Names          string // of all inputs, for the slider
+	Times, Names          string // the times and names of all inputs, for the slider
 	Earlier, Later, Older string
 	Silent                []string // nodes whose inputs are missing
 	Story                 []view.Chapter
@@ -46,7 +46,7 @@ func (c *call) historyPage() error {
 	if err != nil {
 		return err
 	}
-	if i, err := strconv.Atoi(c.get("i")); err == nil { // the slider without the script
+	if i, err := strconv.Atoi(c.get("i")); err == nil { // the slider was submitted without JavaScript
 		http.Redirect(c.w, c.r, with("/history", c.r.Form, "i", "", "at", nameAt(inputs, i)), http.StatusSeeOther)
 		return nil
 	}
@@ -86,7 +86,7 @@ func nameAt(inputs []records.Input, i int) string {
 	return inputs[i].String()
 }
 
-// slider has a position for each input, and one more for now.
+// slider returns a view whose slider has one position for each input, and one more for the present.
 func slider(inputs []records.Input, at string) *historyView {
 	h := &historyView{Count: len(inputs), Index: len(inputs)}
 	var times, names []string
@@ -125,13 +125,13 @@ func (c *call) download() error {
 		return err
 	}
 	c.attachment(cmp.Or(strings.ReplaceAll(c.get("at"), "/", "-"), "cib")+".xml", "application/octet-stream")
-	_, _ = c.w.Write(support.Export(s.Root)) // the browser has gone
+	_, _ = c.w.Write(support.Export(s.Root)) // an error means that the browser has disconnected
 	return nil
 }
 
 type whatIfView struct {
-	Events        []plan.Event // that can be added
-	Asked         []link       // with the address that removes each
+	Events        []plan.Event // the events that can be added
+	Asked         []link       // the selected events, each with the URL that removes it
 	Plan          *plan.Plan
 	Err           error
 	Before, After *board
@@ -157,7 +157,7 @@ func (c *call) whatIfPage() error {
 	}
 	q := url.Values{"do": {"whatif"}, "e": asked, "edit": {c.get("edit")}}
 	if len(asked) > 0 || c.get("edit") != "" {
-		d.Plan, d.Err = c.makePlan(s, q, foresight)
+		d.Plan, d.Err = c.makePlan(s, q, lookaheadTimeout)
 	}
 	touched := func(s *view.Scene) *board {
 		b := c.grid(s, slices.DeleteFunc(slices.Clone(s.Services), func(v *view.Service) bool { return d.Plan == nil || slices.Contains(d.Plan.Untouched, v.ID) }))

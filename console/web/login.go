@@ -21,26 +21,26 @@ import (
 )
 
 const (
-	maxFailures      = 5 // in failureWindow, of one user from one address
+	maxFailures      = 5 // per user and address within failureWindow
 	failureWindow    = time.Minute
 	checksAtOnce     = 20
-	checksPerAddress = 5 // so that one address cannot take them all
+	checksPerAddress = 5 // so that one address cannot use all the slots
 )
 
 type attempt struct {
-	user [sha256.Size]byte // names may be long
+	user [sha256.Size]byte // hashed, because names may be long
 	from netip.Addr
 }
 
-// A guard slows the guessing of passwords, and locks no user out from elsewhere. It holds
-// no more attempts than can be checked in failureWindow.
+// A guard limits the rate of password guesses, without locking a user out at other addresses. Its
+// memory use is bounded by the number of attempts that can be checked in failureWindow.
 type guard struct {
 	mu      sync.Mutex
-	tries   map[attempt][]time.Time // guarded by mu, as running is
+	tries   map[attempt][]time.Time // tries and running are guarded by mu
 	running []netip.Addr
 }
 
-// enter counts an attempt as a failure until leave says otherwise.
+// enter starts an attempt. It counts as a failure unless leave reports success.
 func (g *guard) enter(a attempt) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -68,7 +68,7 @@ func (g *guard) leave(a attempt, ok bool) {
 }
 
 func (c *call) verify(name string) (feed.Backend, error) {
-	from, _ := netip.ParseAddrPort(c.r.RemoteAddr) // all that have none count as one
+	from, _ := netip.ParseAddrPort(c.r.RemoteAddr) // all requests without an address share one limit
 	a := attempt{sha256.Sum256([]byte(strings.ToLower(name))), from.Addr().Unmap()}
 	if err := c.guard.enter(a); err != nil {
 		return feed.Backend{}, err
@@ -88,7 +88,8 @@ func (c *call) verify(name string) (feed.Backend, error) {
 	return b, refuse(http.StatusServiceUnavailable, "Passwords cannot be checked. On "+c.cfg.Node+": systemctl status quorate-console-login.socket")
 }
 
-// login answers the script with the key. A plain form gets the cookie alone, and can read.
+// login logs a user in. A request from the script receives the action key. A plain form submission
+// receives only the cookie, which allows reading.
 func (c *call) login() error {
 	name, key := strings.TrimSpace(c.r.PostFormValue("user")), ""
 	b, err := c.verify(name)
@@ -115,12 +116,13 @@ func (c *call) login() error {
 var localPath = regexp.MustCompile(`^/[a-z]*(\?[!-~]*)?$`)
 
 func (c *call) loginPage(code int, problem, next string) error {
-	// A link from another site comes without the cookie. One reload from here brings it.
+	// A link from another site is requested without the cookie. Reloading once from this site sends
+	// it.
 	reload := c.r.Header.Get("Sec-Fetch-Site") == "cross-site"
 	return c.render(code, "login", map[string]any{"Node": c.cfg.Node, "Problem": problem, "Next": next, "Reload": reload})
 }
 
-// unlock gives a session a new key for its password.
+// unlock checks the user's password again and gives the session a new action key.
 func (c *call) unlock() error {
 	b, err := c.verify(c.user)
 	if err != nil {

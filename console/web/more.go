@@ -34,7 +34,7 @@ func (c *call) openForm(q url.Values) (*form.Form, error) {
 }
 
 func (c *call) formPage() error {
-	// A link chooses a form and cannot fill it in.
+	// A link may select a form but must not fill it in.
 	maps.DeleteFunc(c.r.Form, func(name string, _ []string) bool {
 		return !slices.Contains([]string{"form", "id", "agent", "recipe", "kind"}, name)
 	})
@@ -45,7 +45,7 @@ func (c *call) formPage() error {
 	return c.show("form", f.Title, f)
 }
 
-// checkForm answers with what is wrong, by the name of the field.
+// checkForm replies with the validation errors, keyed by field name.
 func (c *call) checkForm() error {
 	f, err := c.openForm(c.r.Form)
 	if err != nil {
@@ -61,7 +61,7 @@ func (c *call) checkForm() error {
 	return json.NewEncoder(c.w).Encode(problems)
 }
 
-// releaseWait is how long the page of the nodes waits to learn their releases.
+// releaseWait is how long the nodes page waits for the nodes to report their versions.
 const releaseWait = 300 * time.Millisecond
 
 func (c *call) nodesPage() error {
@@ -71,7 +71,7 @@ func (c *call) nodesPage() error {
 		found := map[string]string{}
 		for _, n := range c.scene.Nodes {
 			if n.Online && !n.Remote {
-				st, _ := c.feed.Controller.NodeStatus(ctx, n.Name) // the page does without
+				st, _ := c.feed.Controller.NodeStatus(ctx, n.Name) // on an error, the page shows no version
 				found[n.Name] = st.Version
 			}
 		}
@@ -120,7 +120,7 @@ func (c *call) shareSummary() error {
 	data, err := c.summary.get(c.cfg.Summary)
 	if err == nil {
 		c.w.Header().Set("Content-Type", "application/json")
-		_, _ = c.w.Write(data) // the asker has gone
+		_, _ = c.w.Write(data) // an error means that the client has disconnected
 	}
 	return err
 }
@@ -130,7 +130,8 @@ const (
 	maxReportSpan = 31 * 24 * time.Hour
 )
 
-// A report is an account's latest. Its file has no name, so nothing outlasts the process.
+// A report is an account's latest support report. Its file is unlinked, so it disappears when the
+// process exits.
 type report struct {
 	view.Mark
 	Gaps []string
@@ -156,7 +157,8 @@ func (c *call) reportFile() error {
 	if r.Tone != view.Good {
 		return refuse(http.StatusNotFound, "No report is ready.")
 	}
-	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTimeout)) // else the usual one holds
+	// on an error, the default deadline applies
+	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTimeout))
 	c.attachment("report-"+r.Since.Format("20060102-150405")+".tar.gz", "application/gzip")
 	http.ServeContent(c.w, c.r, "", r.Since, io.NewSectionReader(r.file, 0, r.size))
 	return nil
@@ -180,7 +182,7 @@ func (c *call) beginReport() error {
 		if err != nil {
 			return nil, err
 		}
-		_ = os.Remove(file.Name()) // else it goes with the unit's private /tmp
+		_ = os.Remove(file.Name()) // on an error, it is removed with the unit's private /tmp
 		r := &report{Mark: view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, file: file}
 		c.report.discard()
 		c.report = r

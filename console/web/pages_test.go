@@ -22,7 +22,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// FuzzNamesStayText puts a text into every name and value of a CIB that no schema guards.
+// FuzzNamesStayText checks that pages escape their input. It puts the fuzzed text into every name
+// and value of a CIB that no schema restricts.
 func FuzzNamesStayText(f *testing.F) {
 	for _, seed := range []string{`<zz zz="1">`, `" zz='`, `' zz="`, "</textarea></title></select><zz>", "\u202e\u009b\r\n\t", "&lt;%zz#?"} {
 		f.Add(seed)
@@ -35,7 +36,7 @@ func FuzzNamesStayText(f *testing.F) {
 			x := "Q" + document.EscapeAttr(text)
 			root, err := document.Parse([]byte(strings.NewReplacer("TEXT", x, "Simulated", x, "node3", "n"+x, "report", "r"+x).Replace(string(document.Compact(root)))))
 			if err != nil {
-				return // no CIB can hold it
+				return // a CIB cannot contain this text
 			}
 			c.Set(root)
 			c = c.as("hacluster")
@@ -100,7 +101,8 @@ func cpu() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkStatus is the page of 16 nodes and 500 services, each time for a new version of the CIB.
+// BenchmarkStatus renders the status page for 16 nodes and 500 services, each time for a new
+// version of the CIB.
 func BenchmarkStatus(b *testing.B) {
 	c := large(b, 16, 500).as("hacluster")
 	c.do("GET /", "")
@@ -114,7 +116,7 @@ func BenchmarkStatus(b *testing.B) {
 	b.ReportMetric(float64((cpu()-began).Milliseconds())/float64(b.N), "cpu-ms/op")
 }
 
-// BenchmarkPlan is a standby in that cluster.
+// BenchmarkPlan plans a standby in a cluster of 16 nodes and 500 services.
 func BenchmarkPlan(b *testing.B) {
 	c := large(b, 16, 500).as("hacluster")
 	for b.Loop() {

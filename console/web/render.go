@@ -29,15 +29,15 @@ import (
 //go:embed assets pages
 var files embed.FS
 
-// A page is what every template gets.
+// A page is the data that every template receives.
 type page struct {
 	*view.Scene
 	Title, Path, User string
 	Query             url.Values
 	Now               time.Time
-	Consoles          []link // of the other nodes
+	Consoles          []link // links to the other nodes' consoles
 	Jobs              []jobView
-	OnTrial           *trial.Trial // unless one of the jobs tells of it
+	OnTrial           *trial.Trial // the unconfirmed commit, unless one of the jobs shows it
 	Data              any
 }
 
@@ -64,8 +64,8 @@ func address(path string, pairs ...string) string {
 	return strings.TrimSuffix(path+"?"+view.Query(pairs...), "?")
 }
 
-// timeTag shows the node's time. The script shows the browser's instead (as "at"), or
-// counts from it ("since") or down to it ("until").
+// timeTag formats a time in the node's time zone. Depending on as, the script replaces it with the
+// browser's local time ("at"), the time elapsed ("since") or a countdown ("until").
 func timeTag(as string, t time.Time) template.HTML {
 	if t.IsZero() {
 		return ""
@@ -81,7 +81,8 @@ func (c *call) page(title string, data any) *page {
 		if p.OnTrial != nil && p.OnTrial.ID == j.Trial {
 			p.OnTrial = nil
 		}
-		if v.State.Tone != view.Good || v.Undo != nil || v.OnTrial != nil { // else there is nothing left to say or do
+		// hide jobs that have succeeded and offer no action
+		if v.State.Tone != view.Good || v.Undo != nil || v.OnTrial != nil {
 			p.Jobs = append(p.Jobs, v)
 		}
 	}
@@ -89,7 +90,8 @@ func (c *call) page(title string, data any) *page {
 	return p
 }
 
-// consoles names the other nodes the way the browser named this one: by address, or in the same domain.
+// consoles returns links to the other nodes' consoles. It addresses them the way the browser
+// addressed this node: by IP address, or by name in the same domain.
 func (c *call) consoles() []link {
 	here := url.URL{Host: c.r.Host}
 	_, errAddress := netip.ParseAddr(here.Hostname())
@@ -130,8 +132,8 @@ func (c *call) show(name, title string, data any) error {
 	return c.render(http.StatusOK, name, c.page(title, data))
 }
 
-// render writes a template. Escaping leaves control characters and marks of direction
-// alone, so they are written out here, in one place for all pages.
+// render executes a template. HTML escaping does not handle control characters and bidirectional
+// text marks, so render escapes those for all pages.
 func (c *call) render(code int, name string, data any) error {
 	var b strings.Builder
 	if err := c.pages.ExecuteTemplate(&b, name, data); err != nil {
@@ -144,7 +146,7 @@ func (c *call) render(code int, name string, data any) error {
 	for line := range strings.SplitSeq(b.String(), "\n") {
 		fmt.Fprintln(out, quote.Line(strings.TrimSuffix(line, "\r")))
 	}
-	_ = out.Flush() // the browser has gone
+	_ = out.Flush() // an error means that the browser has disconnected
 	return nil
 }
 

@@ -34,15 +34,16 @@ const (
 		"frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types parts"
 )
 
-// Config is what a Server works with.
+// Config holds the settings and dependencies of a Server.
 type Config struct {
 	Node string // this machine's name
-	// Login returns the daemons as a user has them, or login.ErrRefused.
+	// Login checks a password and returns the user's connections to the daemons, or
+	// login.ErrRefused.
 	Login func(name, password string) (feed.Backend, error)
-	// LoginTime is how long every login takes at least, so that the time tells nothing.
+	// LoginTime is the minimum duration of a login, so that its timing reveals nothing.
 	LoginTime time.Duration
 	Summary   func() ([]byte, error) // a peers.Summary as JSON
-	Settings  string                 // the folder of the files "clusters" and "tokens"
+	Settings  string                 // the directory that contains the files "clusters" and "tokens"
 	Log       *slog.Logger
 }
 
@@ -59,12 +60,12 @@ type Server struct {
 	stop             chan struct{}
 	wg               sync.WaitGroup
 
-	mu       sync.Mutex // guards what follows, and what changes in sessions and accounts
+	mu       sync.Mutex // guards the fields below, and the mutable fields of sessions and accounts
 	sessions map[[sha256.Size]byte]*session
 	accounts map[string]*account
 }
 
-// A need is what a request must bring.
+// A need is the set of credentials that a route requires.
 type need int
 
 const (
@@ -106,7 +107,8 @@ func routes() []route {
 		{"GET /report.tar.gz", cookie, (*call).reportFile},
 		{"GET /job", cookie, (*call).showJob},
 		{"GET /", cookie, func(*call) error { return refuse(http.StatusNotFound, "There is no such page.") }},
-		// These two change nothing. They are POSTs because forms are large and hold secrets.
+		// These two routes change nothing. They use POST because forms are large and contain
+		// secrets.
 		{"POST /check", cookie, heavy((*call).checkForm)},
 		{"POST /plan", cookie, heavy((*call).showPlan)},
 		{"POST /apply", cookieAndKey, heavy((*call).apply)},
@@ -117,7 +119,7 @@ func routes() []route {
 	}
 }
 
-// New returns a server, which is to be closed.
+// New returns a server. The caller must call Close.
 func New(cfg Config) *Server {
 	s := &Server{
 		cfg: cfg, pages: parsePages(), stop: make(chan struct{}),
@@ -138,7 +140,8 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// ServeHTTP implements [http.Handler]. It sets no HSTS, which would hold for every port of the host.
+// ServeHTTP implements [http.Handler]. It does not set HSTS, which would apply to every port of the
+// host.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Security-Policy", policy)
@@ -163,7 +166,7 @@ func (s *Server) Close() {
 // A call is one request.
 type call struct {
 	*Server
-	*session // nil where none is needed
+	*session // nil if the route needs no session
 	w        http.ResponseWriter
 	r        *http.Request
 	scene    *view.Scene
@@ -196,7 +199,8 @@ func (c *call) serve(rt route) (err error) {
 	return rt.serve(c)
 }
 
-// heavy bounds how many requests run the scheduler at once, and for how long.
+// heavy wraps a handler that runs the scheduler. It limits how many such requests run at once, and
+// for how long.
 func heavy(serve func(*call) error) func(*call) error {
 	return func(c *call) (err error) {
 		select {
@@ -214,7 +218,7 @@ func heavy(serve func(*call) error) func(*call) error {
 		ctx, cancel := context.WithTimeout(c.r.Context(), planTimeout)
 		defer cancel()
 		c.r = c.r.WithContext(ctx)
-		if c.scene, err = c.feed.Scene(ctx); err != nil { // it may have waited
+		if c.scene, err = c.feed.Scene(ctx); err != nil { // get a new scene, because the request may have been queued
 			return err
 		}
 		return serve(c)
@@ -230,7 +234,7 @@ func (r refusal) Error() string { return r.text }
 
 func refuse(code int, text string) error { return refusal{code, text} }
 
-// explainError finds the status and the sentence for an error.
+// explainError maps an error to an HTTP status and a message.
 func explainError(err error) refusal {
 	switch r, ok := errors.AsType[refusal](err); {
 	case ok:
@@ -258,12 +262,12 @@ func (c *call) fail(err error) {
 	}
 }
 
-// cacheAge is for how long what other programs were asked is reused.
+// cacheAge is how long answers from other programs are cached.
 const cacheAge = 4 * time.Second
 
 type cached[T any] struct {
 	mu    sync.Mutex
-	at    time.Time // guarded by mu, as what follows
+	at    time.Time // this and the following fields are guarded by mu
 	value T
 	err   error
 }

@@ -25,11 +25,11 @@ const (
 	sessionLife = 8 * time.Hour
 	idleLimit   = 15 * time.Minute
 	maxSessions = 64
-	maxStreams  = 16 // of one session
-	maxTasks    = 8  // jobs and reports of one account at once
+	maxStreams  = 16 // per session
+	maxTasks    = 8  // concurrent jobs and reports per account
 
 	beatPeriod = 5 * time.Second
-	// streamRest gathers the changes of a busy cluster into fewer updates.
+	// streamRest is the minimum time between events. It batches the changes of a busy cluster.
 	streamRest = 200 * time.Millisecond
 )
 
@@ -42,7 +42,7 @@ var (
 type account struct {
 	feed     *feed.Feed
 	end      func()
-	holds    int // sessions and tasks
+	holds    int // the number of sessions and tasks that use the account
 	tasks    int
 	checks   map[string]deviceCheck
 	report   *report
@@ -57,7 +57,7 @@ type session struct {
 	streams int
 	expiry  *time.Timer
 	over    chan struct{}
-	jobs    []*job.Job // not dismissed yet
+	jobs    []*job.Job // the jobs that have not been dismissed
 }
 
 func newSecret() (text string, digest [sha256.Size]byte) {
@@ -95,7 +95,7 @@ func (c *call) setCookie(v string, maxAge int) {
 	http.SetCookie(c.w, &http.Cookie{Name: cookieName, Value: v, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 }
 
-// begin makes a session and returns its key. It takes the backend over.
+// begin creates a session and returns its action key. It takes ownership of the backend.
 func (c *call) begin(name string, b feed.Backend) (string, error) {
 	c.mu.Lock()
 	a := c.accounts[b.Identity]
@@ -118,7 +118,7 @@ func (c *call) begin(name string, b feed.Backend) (string, error) {
 	if old := c.sessionLocked(); old != nil {
 		c.endLocked(old)
 	}
-	if len(c.sessions) >= maxSessions { // whoever has most gives one up
+	if len(c.sessions) >= maxSessions { // evict the least recently used session of the account that has the most
 		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
 			return cmp.Or(x.holds-y.holds, y.active.Compare(x.active))
 		}))
@@ -167,8 +167,8 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// spawn calls start, and runs what that returns in the background. A log-out does not end
-// it: a move must still remove its constraint.
+// spawn calls start and runs the function that it returns in the background. Logging out does not
+// cancel that function, because a move must still remove its constraint.
 func (c *call) spawn(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {
@@ -199,10 +199,11 @@ func (c *call) spawn(start func() (func(context.Context), error)) error {
 	return err
 }
 
-// events tells a tab when to fetch its page again. Every event carries the node's time.
+// events streams notifications that tell a browser tab to fetch its page again. Every event carries
+// the node's time.
 func (c *call) events() error {
 	open := 0
-	c.scene = nil // a stream lives for hours
+	c.scene = nil // do not keep the scene in memory, because a stream lasts for hours
 	c.locked(func() { c.streams++; open = c.streams })
 	defer c.locked(func() { c.streams-- })
 	if open > maxStreams {
@@ -210,7 +211,7 @@ func (c *call) events() error {
 	}
 	c.w.Header().Set("Content-Type", "text/event-stream")
 	out := http.NewResponseController(c.w)
-	_ = out.SetReadDeadline(time.Time{}) // where deadlines are not supported, none is set
+	_ = out.SetReadDeadline(time.Time{}) // fails only if deadlines are unsupported, in which case none is set
 	for event, changed := "changed", c.feed.Changed(); ; {
 		_ = out.SetWriteDeadline(time.Now().Add(3 * beatPeriod))
 		fmt.Fprintf(c.w, "event: %s\ndata: %d\n\n", event, time.Now().UnixMilli())

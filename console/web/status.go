@@ -24,13 +24,14 @@ const (
 	maxRows     = 40
 	maxColumns  = 8
 	maxProblems = 5
-	// whyWait is how long a page waits for causes. Later ones fill in.
+	// whyWait is how long a page waits for explanations. Those that take longer appear in a later
+	// update.
 	whyWait     = 30 * time.Millisecond
 	stripSpan   = 24 * time.Hour
 	stripInputs = 200
 )
 
-// A board is the problems and the grid of a scene.
+// A board holds the problem list and the status grid of a scene.
 type board struct {
 	*view.Scene
 	Input        string // the saved input that it shows
@@ -38,8 +39,8 @@ type board struct {
 	Trouble      []view.Failure
 	MoreProblems int
 	Rows         []row
-	Narrow       bool // one column names the nodes
-	Plain        bool // without links
+	Narrow       bool // list the nodes in one column instead of one column each
+	Plain        bool // render without links
 	Folded       int
 	Next         string
 }
@@ -52,7 +53,7 @@ type problem struct {
 
 type row struct {
 	*view.Service
-	Toggle string // the address that opens or closes its members
+	Toggle string // the URL that expands or collapses its members
 	Open   bool
 	Waits  string
 }
@@ -77,7 +78,8 @@ func (c *call) board(s *view.Scene) *board {
 	return b
 }
 
-// grid lists the services that match the filter. In a large cluster some come first.
+// grid lists the services that match the filter. In a large cluster, the services in first are
+// listed first.
 func (c *call) grid(s *view.Scene, first []*view.Service) *board {
 	b := &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns}
 	list := slices.Clone(s.Services)
@@ -113,7 +115,8 @@ func (c *call) statusPage() error { return c.show("status", "Status", c.board(c.
 
 func (c *call) servicesPage() error { return c.show("services", "Services", c.grid(c.scene, nil)) }
 
-// chosen returns the scene of the saved input that the request names, else the present one.
+// chosen returns the scene of the saved input that the request names or, by default, the current
+// scene.
 func (c *call) chosen() (*view.Scene, error) {
 	if c.get("at") == "" {
 		return c.scene, nil
@@ -125,7 +128,7 @@ type serviceView struct {
 	problem
 	Board  *board
 	Text   string
-	Strips [][]view.Span // for each node
+	Strips [][]view.Span // one strip for each node
 	From   time.Time
 }
 
@@ -156,7 +159,8 @@ func (c *call) servicePage() error {
 	return c.show("service", v.ID, d)
 }
 
-// strips returns where a service was placed lately. The page does without if that is slow to learn.
+// strips returns a service's recent placement on each node. It returns nothing if that takes too
+// long to load.
 func (c *call) strips(v *view.Service) (from time.Time, strips [][]view.Span) {
 	ctx, cancel := context.WithTimeout(c.r.Context(), 10*whyWait)
 	defer cancel()

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// counterparts has, for each resource type of rgmanager, the OCF agent and then its
-// parameters as attribute=parameter. A ! marks an attribute that is required.
+// counterparts maps each rgmanager resource type to an OCF agent, followed by its parameters as
+// attribute=parameter. An exclamation mark indicates a required attribute.
 func counterparts() map[string]string {
 	const mount = " !mountpoint=directory fstype options"
 	return map[string]string{
@@ -38,7 +38,7 @@ func counterparts() map[string]string {
 	}
 }
 
-// agent returns the resource for an element, or nil where it becomes none.
+// agent returns the resource for an element, or nil if the element does not become a resource.
 func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
 	switch e.Tag {
 	case "ip":
@@ -59,7 +59,7 @@ func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
 	words := strings.Fields(counterparts()[e.Tag])
 	if len(words) == 0 {
 		known := slices.AppendSeq([]string{"ip", "script", "samba", "nfsexport"}, maps.Keys(counterparts()))
-		c.Errorf(c.at(e), "unknown resource <%s>%s: take it out, and add its agent with crm configure afterwards", e.Tag, plan.Meant(e.Tag, known))
+		c.Errorf(c.at(e), "unknown resource <%s>%s: remove it, and add its agent with crm configure afterwards", e.Tag, plan.Meant(e.Tag, known))
 		return nil
 	}
 	r := plan.OCF(words[0])
@@ -75,7 +75,7 @@ func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
 	return r
 }
 
-// complete sets the parameters that are more than a renamed attribute.
+// complete sets the parameters that need more than renaming an attribute.
 func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
 	switch r.Type {
 	case "Filesystem":
@@ -105,7 +105,7 @@ func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
 		r.Params.Set("config", cmp.Or(c.text(e, "xmlfile"), path.Join(dir, c.text(e, "name")+".xml")), "")
 		r.Params.Set("migration_transport", "ssh", "as rgmanager migrated")
 		r.Meta.Set("allow-migrate", true, "")
-		c.tick(e, "migrate", "use_virsh")
+		c.markRead(e, "migrate", "use_virsh")
 	}
 }
 

@@ -25,12 +25,11 @@ type converter struct {
 	*plan.Plan
 	root   *etree.Element
 	lines  document.Lines
-	read   map[*etree.Element]map[string]bool // the attributes that were asked for
+	read   map[*etree.Element]map[string]bool // the attributes that the conversion has read
 	usedBy map[*etree.Element]string          // the service of each shared resource
 }
 
-// Convert returns the cluster that behaves as the folder's cluster.conf asks, or the
-// reasons against it.
+// Convert converts the cluster.conf in dir. If that is not possible, the plan's messages say why.
 func Convert(dir fs.FS) *plan.Plan {
 	c := &converter{Plan: &plan.Plan{}, read: map[*etree.Element]map[string]bool{}, usedBy: map[*etree.Element]string{}}
 	if c.parse(dir) {
@@ -42,7 +41,7 @@ func Convert(dir fs.FS) *plan.Plan {
 		c.fencing()
 	}
 	if !c.Refused() {
-		c.leftOver(c.root)
+		c.warnUnused(c.root)
 	}
 	return c.Plan
 }
@@ -56,15 +55,15 @@ func (c *converter) parse(dir fs.FS) bool {
 	case malformed:
 		c.Errorf(plan.Place{File: file, Line: fault.Line}, "%s", fault.Msg)
 	case err != nil:
-		c.Errorf(c.at(nil), "cannot %v: copy it from a node, or name its folder with --from", err)
+		c.Errorf(c.at(nil), "cannot %v: copy it from a node, or name its directory with --from", err)
 	case c.root.Tag != "cluster":
 		c.Errorf(c.at(c.root), "the outermost element is <%s>, not <cluster>", c.root.Tag)
 	}
 	return !c.Refused()
 }
 
-// leftOver warns of all that nothing asked for.
-func (c *converter) leftOver(e *etree.Element) {
+// warnUnused warns about every element and attribute that the conversion did not read.
+func (c *converter) warnUnused(e *etree.Element) {
 	read, visited := c.read[e]
 	if !visited {
 		c.Warnf(c.at(e), "<%s> has no effect: nothing uses it, or it has no counterpart", e.Tag)
@@ -76,7 +75,7 @@ func (c *converter) leftOver(e *etree.Element) {
 		}
 	}
 	for _, child := range e.ChildElements() {
-		c.leftOver(child)
+		c.warnUnused(child)
 	}
 }
 
@@ -86,8 +85,8 @@ func (c *converter) why(e *etree.Element, reason string) string {
 	return fmt.Sprintf("%s: %s", c.at(e), reason)
 }
 
-// tick marks an element and some of its attributes as dealt with.
-func (c *converter) tick(e *etree.Element, attrs ...string) {
+// markRead marks an element and the given attributes as handled.
+func (c *converter) markRead(e *etree.Element, attrs ...string) {
 	if c.read[e] == nil {
 		c.read[e] = map[string]bool{}
 	}
@@ -101,7 +100,7 @@ func (c *converter) all(e *etree.Element, path ...string) []*etree.Element {
 	if len(path) == 0 {
 		return []*etree.Element{e}
 	}
-	c.tick(e)
+	c.markRead(e)
 	var found []*etree.Element
 	for child := range document.Children(e, path[0]) {
 		found = append(found, c.all(child, path[1:]...)...)
@@ -109,12 +108,13 @@ func (c *converter) all(e *etree.Element, path ...string) []*etree.Element {
 	return found
 }
 
-// section returns a child of <cluster>, or an empty element where there is none.
+// section returns a child of <cluster>, or an empty element if there is none.
 func (c *converter) section(tag string) *etree.Element {
 	return append(c.all(c.root, tag), document.New(tag))[0]
 }
 
-// find returns the element whose attribute has a value, without regard to case, or nil.
+// find returns the element whose attribute has the given value, or nil. It prefers an exact match
+// and otherwise ignores case.
 func find(list []*etree.Element, attr, want string) *etree.Element {
 	i := slices.IndexFunc(list, func(e *etree.Element) bool { return document.Get(e, attr) == want })
 	if i < 0 {
@@ -127,7 +127,7 @@ func find(list []*etree.Element, attr, want string) *etree.Element {
 }
 
 func (c *converter) text(e *etree.Element, name string) string {
-	c.tick(e, name)
+	c.markRead(e, name)
 	return strings.TrimSpace(document.Get(e, name))
 }
 
@@ -146,7 +146,7 @@ func (c *converter) number(e *etree.Element, name string, absent int) int {
 		return int(n)
 	}
 	if text != "" {
-		c.Errorf(c.at(e), "%s=%q of <%s> is no whole number from 0 up", name, text, e.Tag)
+		c.Errorf(c.at(e), "%s=%q of <%s> is not a non-negative integer", name, text, e.Tag)
 	}
 	return absent
 }
@@ -166,7 +166,7 @@ func (c *converter) duration(e *etree.Element, name string) time.Duration {
 	text := c.text(e, name)
 	d, ok := value.Duration(text)
 	if !ok && text != "" {
-		c.Errorf(c.at(e), "%s=%q of <%s> is no time: give seconds", name, text, e.Tag)
+		c.Errorf(c.at(e), "%s=%q of <%s> is not a time: give seconds", name, text, e.Tag)
 	}
 	return d
 }

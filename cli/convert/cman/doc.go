@@ -3,6 +3,6 @@
 
 // Package cman converts the cluster.conf of cman and rgmanager into a [plan.Plan].
 //
-// Each element and attribute is ticked off as it is read. Whatever is left at the end is
-// named in a warning, so that no setting vanishes in silence. The package is pure.
+// Each element and attribute is marked when it is read. Any that remain unmarked at the end are
+// reported in a warning, so that no setting is dropped silently. The package is pure.
 package cman

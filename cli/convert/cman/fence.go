@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A device is a <fencedevice> with the nodes that use it with the same parameters.
+// A device is a <fencedevice> together with the nodes that use it with identical parameters.
 type device struct {
 	*plan.Fence
 	source  *etree.Element
@@ -41,8 +41,9 @@ func (c *converter) fencing() {
 	}
 	for _, e := range c.all(c.root, "fencedevices", "fencedevice") {
 		if manual(e) {
-			c.tick(e, "name", "agent")
-			c.Warnf(c.at(e), "fence_manual is no device: where fencing is on, a person says that a node is off with stonith_admin --confirm NODE")
+			c.markRead(e, "name", "agent")
+			c.Warnf(c.at(e), "fence_manual is not a device: if fencing is on, confirm that a node is off with "+
+				"stonith_admin --confirm NODE")
 		}
 	}
 	unfenced := slices.DeleteFunc(c.all(c.root, "clusternodes", "clusternode"), f.node)
@@ -82,7 +83,8 @@ func (f *fencer) node(e *etree.Element) bool {
 		uses := f.all(method, "device")
 		cycles := slices.ContainsFunc(uses, func(u *etree.Element) bool { return f.action(u) == "on" })
 		for _, use := range uses {
-			// A level turns all of its devices off and then on by itself.
+			// A fencing level turns all of its devices off and then on again, so an explicit "on"
+			// step is not needed.
 			if f.action(use) == "on" {
 				f.attributes(use)
 			} else if d := f.use(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {
@@ -115,14 +117,15 @@ func (f *fencer) action(e *etree.Element) string {
 func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
 	for _, e := range elements {
 		for _, a := range e.Attr {
-			f.tick(e, a.FullKey())
+			f.markRead(e, a.FullKey())
 			all.Set(a.FullKey(), a.Value, "")
 		}
 	}
 	return all
 }
 
-// use adds a node to the device that a <device> names; nil where that is none.
+// use adds a node to the device that a <device> element refers to. It returns nil if there is no
+// such device, or if it is fence_manual.
 func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {
 	name := f.required(use, "name")
 	source := find(f.all(f.root, "fencedevices", "fencedevice"), "name", name)

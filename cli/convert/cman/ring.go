@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-const second = 1000 // corosync.conf counts milliseconds
+const second = 1000 // corosync.conf uses milliseconds
 
 func (c *converter) nodes() {
 	for i, e := range c.all(c.root, "clusternodes", "clusternode") {
@@ -36,7 +36,7 @@ func (c *converter) nodes() {
 func (c *converter) totem() {
 	c.Ring.Set("totem.cluster_name", c.required(c.root, "name"), c.why(c.root, "the cluster's name and version"))
 	c.Ring.Set("totem.config_version", c.number(c.root, "config_version", 0), "")
-	c.tick(c.root, "alias")
+	c.markRead(c.root, "alias")
 	e := c.section("totem")
 	token := c.number(e, "token", 10*second)
 	consensus := token + 2*second
@@ -52,9 +52,9 @@ func (c *converter) totem() {
 
 	e = c.section("cman")
 	c.Port = c.number(e, "port", 0)
-	c.tick(e, "broadcast", "transport", "cluster_id") // packets go to each node of the list
+	c.markRead(e, "broadcast", "transport", "cluster_id") // not needed, because packets are sent to each listed node
 	for _, m := range c.all(e, "multicast") {
-		c.tick(m, "addr", "ttl")
+		c.markRead(m, "addr", "ttl")
 		c.Port = c.number(m, "port", c.Port)
 	}
 	c.Notef(c.at(nil), "there is no secret in this file: a random authkey is made, which you must copy to the other nodes")
@@ -64,7 +64,7 @@ func (c *converter) quorum() {
 	e := c.section("cman")
 	two, expected := c.flag(e, "two_node", false), c.number(e, "expected_votes", 0)
 	if two && len(c.Nodes) > 2 {
-		c.Errorf(c.at(e), "two_node is set, but there are %d nodes: take it out", len(c.Nodes))
+		c.Errorf(c.at(e), "two_node is set, but there are %d nodes: remove it", len(c.Nodes))
 	}
 	if disks := c.all(c.root, "quorumd"); len(disks) > 0 {
 		c.disk(disks[0])
@@ -87,14 +87,14 @@ func (c *converter) disk(e *etree.Element) {
 	c.Notef(c.at(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros: its format differs")
 	interval, misses := c.number(e, "interval", 1)*second, max(c.number(e, "tko", 10), 1)
 	lease := interval * misses
-	misses = max(misses, 4) // the least that the device takes
+	misses = max(misses, 4) // the minimum that the device accepts
 	c.Ring.Set("quorum.device.model", "disk", c.why(e, "quorumd"))
 	c.Ring.Set("quorum.device.votes", c.number(e, "votes", max(len(c.Nodes)-1, 1)), "")
 	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second), "longer than another node takes to win the disk")
 	c.Ring.Set("quorum.device.disk.path", path, "")
 	c.Ring.Set("quorum.device.disk.interval", lease/misses, "interval and tko")
 	c.Ring.Set("quorum.device.disk.misses", misses, "")
-	c.tick(e, "master_wins") // the disk's leader always does
+	c.markRead(e, "master_wins") // the node that holds the disk always wins
 	c.heuristics(e)
 }
 
@@ -103,7 +103,7 @@ func (c *converter) heuristics(disk *etree.Element) {
 	total := 0
 	for i, e := range c.all(disk, "heuristic") {
 		program := c.required(e, "program")
-		if strings.ContainsAny(program, "|&;<>$`*?(") { // qdiskd had a shell run it
+		if strings.ContainsAny(program, "|&;<>$`*?(") { // qdiskd ran the program in a shell
 			program = "/bin/sh -c '" + strings.ReplaceAll(program, "'", `'\''`) + "'"
 		}
 		c.Ring.Set(fmt.Sprintf("quorum.device.heuristics.exec_%d", i+1), program, c.why(e, "heuristic"))

@@ -16,16 +16,16 @@ import (
 const (
 	memberScore  = 50000
 	priorityStep = 400
-	lastPriority = 101 // behind the valid ones, 1 to 100
+	lastPriority = 101 // lower than the valid priorities, 1 to 100
 	noFailback   = memberScore + 1
 )
 
 func (c *converter) services() {
 	rm := c.section("rm")
-	c.all(rm, "resources", "ip") // ticks the lists off, so that an unused entry is named by itself
+	c.all(rm, "resources", "ip") // mark the lists as read, so that an unused entry gets its own warning
 	c.all(rm, "failoverdomains", "failoverdomain")
 	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
-	// Services get their ids first: people know them by name.
+	// Assign the services' IDs first, so that they keep the names that users know.
 	named := map[string]*plan.Service{}
 	for _, e := range elements {
 		name := c.required(e, "name")
@@ -107,7 +107,7 @@ func (c *converter) domain(s *plan.Service, domain *etree.Element) {
 		priority, err := strconv.Atoi(c.text(e, "priority"))
 		same := func(n string) bool { return strings.EqualFold(n, node) }
 		if !slices.ContainsFunc(c.Names(), same) {
-			c.Warnf(c.at(e), "%q of domain %s is no clusternode%s and is left out", node, name, plan.Meant(node, c.Names()))
+			c.Warnf(c.at(e), "%q of domain %s is not a clusternode%s and is left out", node, name, plan.Meant(node, c.Names()))
 			continue
 		}
 		i := slices.IndexFunc(outside, same)
@@ -157,8 +157,8 @@ func (c *converter) depend(s *plan.Service, e *etree.Element, named map[string]*
 	}
 }
 
-// exclusive uses capacity, since a negative colocation would throw out the service that
-// was there first.
+// exclusive implements exclusive services with utilization, because a negative colocation could
+// evict the service that was on the node first.
 func (c *converter) exclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {

@@ -17,17 +17,17 @@ import (
 // timeout is generous because rgmanager had none.
 const timeout = 10 * time.Minute
 
-// The values of __independent_subtree.
+// These are the values of __independent_subtree.
 const (
 	restartsAlone = 1
 	nonCritical   = 2
 )
 
-// A scope is what a resource inherits from those around it.
+// A scope holds what a resource inherits from its enclosing elements.
 type scope struct {
 	service      string
 	independence int
-	path, fsid   string // of the file system that an nfsclient exports
+	path, fsid   string // the path and fsid of the file system that an nfsclient exports
 }
 
 type member struct {
@@ -35,8 +35,8 @@ type member struct {
 	independence int
 }
 
-// members returns the resources of a service in start order. Independent ones go last,
-// where their restart touches nothing else.
+// members returns the resources of a service in start order. Independent resources come last, so
+// that restarting them affects nothing else.
 func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	walk := c.children
 	if e.Tag == "vm" {
@@ -45,7 +45,8 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	list := walk(e, scope{service: service})
 	order := func(a, b member) int { return cmp.Compare(a.independence, b.independence) }
 	if !slices.IsSortedFunc(list, order) {
-		c.Warnf(c.at(e), "each __independent_subtree of %s now starts last: take the attribute off what others need", service)
+		c.Warnf(c.at(e), "each __independent_subtree of %s now starts last: remove the attribute from resources "+
+			"that others depend on", service)
 		slices.SortStableFunc(list, order)
 	}
 	var out []*plan.Resource
@@ -55,7 +56,8 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	return out
 }
 
-// level says when a type starts among the children of a parent: lower first.
+// level returns the start order of a resource type among the children of a parent. Lower levels
+// start first.
 func level(parent, child string) int {
 	var order []string
 	switch parent {
@@ -105,7 +107,7 @@ func (c *converter) subtree(e *etree.Element, in scope) []member {
 	return append([]member{{r, in.independence}}, c.children(e, in)...)
 }
 
-// definition follows a reference into <resources>.
+// definition resolves a reference to an element in <resources>.
 func (c *converter) definition(e *etree.Element, service string) *etree.Element {
 	ref := c.text(e, "ref")
 	if ref == "" {
@@ -121,7 +123,8 @@ func (c *converter) definition(e *etree.Element, service string) *etree.Element 
 	case e.Tag == "ip" || e.Tag == "fs":
 		c.Errorf(c.at(e), "%s %s is used by %s too, and cannot be on two nodes", e.Tag, ref, other)
 	default:
-		c.Warnf(c.at(e), "%s %s is used by %s too: each will take the other's for its own, and stop it; make it a clone", e.Tag, ref, other)
+		c.Warnf(c.at(e), "%s %s is used by %s too: each service will mistake the other's instance for its own and "+
+			"stop it; make it a clone", e.Tag, ref, other)
 	}
 	return def
 }
@@ -129,7 +132,7 @@ func (c *converter) definition(e *etree.Element, service string) *etree.Element 
 func (c *converter) operations(r *plan.Resource, e, def *etree.Element) {
 	interval := map[string]time.Duration{"IPaddr2": 20 * time.Second, "Filesystem": time.Minute}[r.Type]
 	r.Watch(cmp.Or(interval, 30*time.Second), timeout)
-	r.Stop.OnFail = "block" // rgmanager's state "failed"
+	r.Stop.OnFail = "block" // corresponds to rgmanager's "failed" state
 	if c.flag(def, "self_fence", false) {
 		r.Stop.OnFail = "fence"
 	}

@@ -15,9 +15,10 @@ import (
 
 const (
 	maxKeyNumber = 15
-	shortSecret  = 16 // characters
+	shortSecret  = 16 // in characters
 	keySize      = 256
-	// keyLabel must never change: nodes that convert with different releases need one key.
+	// keyLabel must never change, because nodes that are converted by different releases must
+	// derive the same key.
 	keyLabel = "quorate authkey from heartbeat authkeys"
 )
 
@@ -27,7 +28,7 @@ type secret struct {
 	method, text string
 }
 
-// key derives the ring's key from the secret that authkeys selects.
+// key derives the cluster key from the secret that authkeys selects.
 func (c *converter) key() {
 	text, ok := c.read(keysFile)
 	if !ok {
@@ -60,8 +61,8 @@ func (c *converter) key() {
 	}
 }
 
-// keyNumber returns -1 for a bad number. A word that is none is not repeated in the
-// message, since it may be a secret that slipped onto a line of its own.
+// keyNumber parses a key number and returns -1 if it is invalid. The message does not quote a word
+// that is not a number, because it may be a secret that ended up on a line of its own.
 func (c *converter) keyNumber(at plan.Place, word string) int {
 	word, _, _ = strings.Cut(word, "#")
 	switch n, err := strconv.ParseInt(word, 10, 16); {

@@ -24,16 +24,16 @@ const (
 	oldCIB        = "var/lib/heartbeat/crm/cib.xml"
 )
 
-// An Input is heartbeat's files and the machine that converts them.
+// An Input holds heartbeat's files and facts about the machine that converts them.
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
-	Root fs.FS // the machine's files, for init scripts and units
-	// Hostname tells whether the machine is a node. Only then are Devices and Resolve
-	// used, to find the addresses that the files leave out.
+	Root fs.FS // the machine's root directory, for finding init scripts and units
+	// Hostname determines whether the machine is one of the nodes. Devices and Resolve are used
+	// only if it is, to find the addresses that the files omit.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr
-	// Ping makes ping nodes move services although ipfail is not configured.
+	// Ping makes ping nodes affect placement even if ipfail is not configured.
 	Ping bool
 }
 
@@ -44,7 +44,7 @@ type converter struct {
 	self   int // this machine's index in Nodes, or -1
 }
 
-// Convert returns the cluster that behaves as the files ask, or the reasons against it.
+// Convert converts heartbeat's files. If that is not possible, the plan's messages say why.
 func Convert(in Input) *plan.Plan {
 	c := &converter{Plan: &plan.Plan{}, in: in, self: -1}
 	if !c.readConfig() {
@@ -65,7 +65,7 @@ func Convert(in Input) *plan.Plan {
 	return c.Plan
 }
 
-// keepCIB takes over the configuration of a heartbeat that ran Pacemaker.
+// keepCIB reuses the CIB of a heartbeat cluster that ran Pacemaker.
 func (c *converter) keepCIB(crm directive) {
 	if _, err := fs.Stat(c.in.Dir, resourcesFile); err == nil {
 		c.Warnf(plan.Place{File: resourcesFile}, "haresources is not used, because %s turns the crm on", crm.at)
@@ -105,7 +105,8 @@ func (c *converter) upgrade(at plan.Place, data []byte) error {
 	for _, note := range up.Notes {
 		c.Notef(at, "%s", note)
 	}
-	// Heartbeat knew nodes by UUID. Their attributes must follow them to their numbers.
+	// Heartbeat identified nodes by UUID. Replace the UUIDs with the new node IDs, so that the
+	// nodes keep their attributes.
 	for n := range document.Children(document.Section(up.CIB, "nodes"), "node") {
 		if i := slices.Index(c.Names(), strings.ToLower(document.Get(n, "uname"))); i >= 0 {
 			document.Set(n, "id", strconv.Itoa(c.Nodes[i].ID))

@@ -19,13 +19,14 @@ const (
 	converted = `node cluster autojoin keepalive deadtime warntime initdead deadping udpport bcast udp mcast mcast6 ucast ucast6
 		serial rds tipc baud hopfudge ping ping6 ping_group hbaping auto_failback nice_failback crm pacemaker release2 respawn failfast
 		watchdog stonith stonith_host logfacility logfile debugfile use_logd debug compression quorum_server`
-	// internals tuned the inside of heartbeat; nobody can notice that they are gone.
+	// internals lists the directives that tuned heartbeat's internals. Dropping them has no visible
+	// effect.
 	internals = `uuidfrom apiauth conn_logd_time rtprio realtime hbgenmethod msgfmt compression_threshold traditional_compression
 		max_rexmit_delay log_badpack syslogmsgfmt coredumps coreroot register_to_apphbd env memreserve normalpoll crm_daemon_dir
 		crmd_spawns_pengine record_config_changes record_pengine_inputs enable_config_writes`
 )
 
-// A directive is a line of ha.cf. One that is absent has no name.
+// A directive is a line of ha.cf. A directive with an empty name stands for one that is absent.
 type directive struct {
 	at   plan.Place
 	name string
@@ -40,7 +41,7 @@ func (d directive) value() string {
 	return d.args[0]
 }
 
-// why puts the directive's place in front of a reason.
+// why prefixes a reason with the directive's file and line.
 func (d directive) why(reason string) string { return d.at.String() + ": " + reason }
 
 type directives []directive
@@ -56,7 +57,7 @@ func (ds directives) last(names ...string) directive {
 	return directive{at: plan.Place{File: configFile}}
 }
 
-// Parameter returns what the text of a ha.cf says for a directive, or "".
+// Parameter returns the value of a directive in the text of a ha.cf, or "".
 func Parameter(config []byte, name string) string { return parseConfig(lines(config)).last(name).rest }
 
 func lines(data []byte) []string {
@@ -80,7 +81,7 @@ func parseConfig(lines []string) directives {
 func (c *converter) read(name string) ([]string, bool) {
 	data, err := fs.ReadFile(c.in.Dir, name)
 	if err != nil {
-		c.Errorf(plan.Place{File: name}, "cannot %v: copy it from another node, or name its folder with --from", err)
+		c.Errorf(plan.Place{File: name}, "cannot %v: copy it from another node, or name its directory with --from", err)
 	}
 	return lines(data), err == nil
 }
@@ -103,7 +104,8 @@ func (c *converter) readConfig() bool {
 
 const on, off = "on", "off"
 
-// choice returns on, off or one of the other words. An absent directive is off.
+// choice parses a directive's value as on, off or one of the words in others. An absent directive
+// is off.
 func (c *converter) choice(d directive, others ...string) string {
 	word := strings.ToLower(d.value())
 	switch yes, ok := value.Bool(word); {
@@ -117,7 +119,7 @@ func (c *converter) choice(d directive, others ...string) string {
 	return off
 }
 
-// duration reads seconds, with or without a fraction, or milliseconds.
+// duration parses a directive's value as seconds, optionally with a fraction, or as milliseconds.
 func (c *converter) duration(name string, absent time.Duration) (time.Duration, directive) {
 	d := c.config.last(name)
 	if d.name == "" {
@@ -130,7 +132,7 @@ func (c *converter) duration(name string, absent time.Duration) (time.Duration, 
 	}
 	t, err := time.ParseDuration(number + unit)
 	if err != nil || strings.Trim(number, "0123456789.") != "" || t < time.Millisecond || t > 24*time.Hour {
-		c.Errorf(d.at, "%s %q is no time: give seconds without a unit (2, 0.5) or milliseconds (500ms), up to a day", name, d.value())
+		c.Errorf(d.at, "%s %q is not a time: give seconds without a unit (2, 0.5) or milliseconds (500ms), up to a day", name, d.value())
 		return absent, d
 	}
 	if len(d.args) > 1 {

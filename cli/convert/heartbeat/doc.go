@@ -3,6 +3,7 @@
 
 // Package heartbeat converts ha.cf, authkeys and haresources into a [plan.Plan].
 //
-// It refuses what heartbeat refused, and names each thing that the new cluster does
-// differently. The package is pure: files and facts about the machine come in an [Input].
+// It rejects what heartbeat rejected, and reports every way in which the new cluster behaves
+// differently. The package is pure: the files and the facts about the machine are passed in an
+// [Input].
 package heartbeat

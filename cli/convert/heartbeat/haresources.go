@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A word of haresources is a home node or a resource.
+// A word is one field of haresources: a home node or a resource.
 type word struct {
 	at   plan.Place
 	text string
 }
 
-// groups returns the words of each logical line. Comments go before lines are joined.
+// groups returns the words of each logical line. Comments are removed before continuation lines are
+// joined.
 func (c *converter) groups(text []string) [][]word {
 	var groups [][]word
 	var open []word
@@ -59,7 +60,8 @@ func (c *converter) services(failback bool, pings []plan.Location) {
 		for _, w := range words[1:] {
 			r := c.resource(w)
 			if line, twice := used[w.text]; twice && r.Type != "MailTo" && r.Type != "Delay" {
-				c.Warnf(w.at, "%s is on line %d too: each will take the other's for its own, and stop it; list it once, or make it a clone", w.text, line)
+				c.Warnf(w.at, "%s is on line %d too: each service will mistake the other's instance for its own "+
+					"and stop it; list it once, or make it a clone", w.text, line)
 			}
 			used[w.text] = w.at.Line
 			s.Members = append(s.Members, r)

@@ -16,13 +16,13 @@ const defaultPort = 694
 
 // A medium is a network device that heartbeat used.
 type medium struct {
-	directive // the first that names it
+	directive // the first directive that names it
 	device    string
-	peers     []string // of its ucast lines
+	peers     []string // the addresses from its ucast lines
 }
 
-// links gives each node an address on each device. Heartbeat needed none for broadcast
-// and only the peer's for unicast, so a node fills in what it knows of its networks.
+// links gives each node an address on each device. Heartbeat needed no addresses for broadcast, and
+// only the peer's for unicast, so the missing ones are derived from this machine's networks.
 func (c *converter) links() {
 	media := c.media()
 	if len(media) == 0 {
@@ -58,7 +58,7 @@ func (c *converter) links() {
 	}
 }
 
-// linkByNames is the last resort: whichever network the names of the nodes are on.
+// linkByNames is the fallback: it uses the node names as addresses.
 func (c *converter) linkByNames(at plan.Place) {
 	for i, name := range c.Names() {
 		if !slices.ContainsFunc(c.resolve(name), netip.Addr.IsGlobalUnicast) {
@@ -68,7 +68,7 @@ func (c *converter) linkByNames(at plan.Place) {
 	}
 }
 
-// linkName is the name in /etc/hosts for a node's address on a further device.
+// linkName returns the name in /etc/hosts for a node's address on an additional device.
 func linkName(node, device string) string {
 	short, _, _ := strings.Cut(node, ".")
 	return short + "-" + device
@@ -84,7 +84,7 @@ func (c *converter) addLink(m *medium, addrs []string) {
 	}
 }
 
-// addresses returns each node's address on a medium, "" where it is not known.
+// addresses returns each node's address on a medium, with "" for unknown addresses.
 func (c *converter) addresses(m *medium) []string {
 	addrs := make([]string, len(c.Nodes))
 	var unclaimed []string
@@ -112,7 +112,7 @@ func (c *converter) addresses(m *medium) []string {
 	return addrs
 }
 
-// owner returns the node that is known to have a ucast address, or -1.
+// owner returns the index of the node that a ucast address belongs to, or -1 if that is unknown.
 func (c *converter) owner(m *medium, peer string) int {
 	for _, a := range c.resolve(peer) {
 		if slices.ContainsFunc(c.in.Devices[m.device], func(p netip.Prefix) bool { return p.Addr() == a }) {
@@ -125,7 +125,7 @@ func (c *converter) owner(m *medium, peer string) int {
 	return slices.Index(c.Names(), strings.ToLower(peer))
 }
 
-// onDevice returns the address of a node's name that lies in a network of the device.
+// onDevice returns an address of the node's name that is in one of the device's networks.
 func (c *converter) onDevice(device, node string, own bool) string {
 	for _, name := range []string{node, linkName(node, device)} {
 		for _, a := range c.resolve(name) {
@@ -138,8 +138,9 @@ func (c *converter) onDevice(device, node string, own bool) string {
 	return ""
 }
 
-// ownAddress returns the device's first address in the peer's network, or else its first
-// of that family. Floating addresses come behind the machine's own.
+// ownAddress returns the device's first address in the peer's network or, failing that, its first
+// address of the same family. The first is used because floating addresses are listed after the
+// machine's own.
 func (c *converter) ownAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {
@@ -155,7 +156,7 @@ func (c *converter) ownAddress(device, peer string) string {
 	return routed
 }
 
-// resolve returns a host's addresses, sorted so that all nodes pick the same.
+// resolve returns a host's addresses, sorted so that all nodes choose the same one.
 func (c *converter) resolve(host string) []netip.Addr {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{a}
@@ -205,7 +206,7 @@ func (c *converter) media() []*medium {
 	return media
 }
 
-// host reports whether a word is an address or can be a name, and complains if not.
+// host reports whether a word is an address or a valid host name, and adds an error if it is not.
 func (c *converter) host(d directive, word string) bool {
 	_, err := netip.ParseAddr(word)
 	ok := err == nil || strings.Trim(strings.ToLower(word), hostCharacters) == "" && strings.Trim(word, "0123456789.") != ""
@@ -218,7 +219,7 @@ func (c *converter) host(d directive, word string) bool {
 func (c *converter) multicast(d directive) {
 	if len(d.args) > 1 {
 		if a, err := netip.ParseAddr(d.args[1]); err != nil || !a.IsMulticast() {
-			c.Errorf(d.at, "%s: %q is no multicast address, such as 239.0.0.1", d.name, d.args[1])
+			c.Errorf(d.at, "%s: %q is not a multicast address, such as 239.0.0.1", d.name, d.args[1])
 		}
 	}
 	if len(d.args) < 3 {
@@ -231,7 +232,7 @@ func (c *converter) multicast(d directive) {
 func (c *converter) port(d directive, word string) {
 	switch n, err := strconv.ParseUint(word, 10, 16); {
 	case err != nil || n == 0:
-		c.Errorf(d.at, "%s: %q is no port: give 1 to 65535", d.name, word)
+		c.Errorf(d.at, "%s: %q is not a port: give 1 to 65535", d.name, word)
 	case n != defaultPort:
 		c.Port = int(n)
 	}

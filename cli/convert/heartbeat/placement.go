@@ -13,20 +13,20 @@ import (
 // Each score outweighs the sum of those before it.
 const (
 	homeScore     = "100"
-	stickiness    = 1000 // of each member of a service
+	stickiness    = 1000 // for each member of a service
 	handOverScore = "50000"
 	pingScore     = "100000"
 	maxPings      = 9 // more would add up to INFINITY
 )
 
-// hb_standby and hb_takeover hand services over through transient node attributes, one
+// hb_standby and hb_takeover move services with transient node attributes. There is one attribute
 // for the services of each home node.
 const (
-	// HandOver and the name of a home node are the name of the attribute.
+	// HandOver is the prefix of the attribute's name. The name of the home node follows it.
 	HandOver = "heartbeat-"
-	// Gives is its value on the node that gives those services up.
+	// Gives is the attribute's value on the node that gives the services up.
 	Gives = "gives"
-	// Takes is its value on the node that takes them.
+	// Takes is the attribute's value on the node that takes the services over.
 	Takes = "takes"
 )
 
@@ -43,11 +43,11 @@ func (c *converter) failback() bool {
 	return choice == on
 }
 
-// place ties a service to its home node.
+// place adds the constraints that make a service prefer its home node.
 //
-// The rule for handing over adds to a score and never subtracts, because a node with a
-// negative one could not take over when its peer dies. It ends with a restart: of the
-// giver where services fail back, and of the taker where they do not.
+// The handover rule only adds to scores, because a node with a negative score could not take over
+// if its peer died. A handover lasts until a node restarts: the giving node if services fail back,
+// and the taking node if they do not.
 func place(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {
@@ -62,7 +62,7 @@ func place(s *plan.Service, home string, failback bool) {
 	s.Locations = []plan.Location{{Score: homeScore, Node: home, Why: "the first word of its line"}, handOver}
 }
 
-// pings adds a clone for each ping node and returns the rules that each service gets.
+// pings adds a clone for each ping node and returns the location rules to add to every service.
 func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Location {
 	var rules []plan.Location
 	seen := map[string]bool{}
@@ -101,15 +101,15 @@ func (c *converter) ping(d directive, name string, hosts []string, deadping time
 			c.Errorf(d.at, "ping node %q does not resolve: give its address", host)
 		}
 	}
-	const attempts = 2 // of a second each
+	const attempts = 2 // each takes one second
 	interval := max(deadping/4, time.Second).Truncate(time.Second)
 	r := &plan.Resource{ID: c.ID("ping", name), Class: "ocf", Provider: "pacemaker", Type: "ping", Description: name, Why: d.why("a ping node")}
 	r.Params.Set("name", r.ID, "")
 	r.Params.Set("host_list", strings.Join(hosts, " "), "")
 	r.Params.Set("attempts", attempts, "")
 	r.Params.Set("timeout", 1, "")
-	// Each node must notice a dead router before the first report counts, or services
-	// would flee to the node that merely looks later.
+	// Every node must notice a dead router before the first report takes effect. Otherwise services
+	// would move to a node that merely checks later.
 	round := interval + attempts*time.Second
 	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second), "with the attempts it adds up to deadping, but is at least one round of all nodes")
 	r.Watch(interval, time.Minute)

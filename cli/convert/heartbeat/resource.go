@@ -22,13 +22,14 @@ import (
 // timeout is generous because heartbeat had none.
 const timeout = 2 * time.Minute
 
-// packaged are services that distributions ship. Away from the nodes their absence
-// says nothing, while that of any other name suggests a script that was not copied.
+// packaged lists services that distributions ship. On a machine that is not a node, it is normal
+// for their scripts to be missing, whereas any other missing name suggests a script that was not
+// copied.
 const packaged = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
 	nfs-kernel-server nfs-server nfslock nginx nmb openvpn postfix postgresql proftpd redis samba sendmail slapd smb smbd squid tomcat vsftpd`
 
-// agentParameters returns the parameters of the OCF agent that heartbeat's script of
-// that name only wrapped, in the order of the script's arguments, and how many it needs.
+// agentParameters returns the parameters of the OCF agent that heartbeat's script of the same name
+// wrapped, in the order of the script's arguments. It also returns how many are required.
 func agentParameters(name string) (params []string, required int) {
 	needed, optional, _ := strings.Cut(map[string]string{
 		"Filesystem": "device directory | fstype options", "LVM": "volgrpname", "MailTo": "email | subject",
@@ -94,7 +95,7 @@ func (c *converter) ownScript(name string) bool {
 	return err == nil && !bytes.Contains(text, []byte("hto-mapfuncs"))
 }
 
-// address reads ADDRESS[/MASK][/DEVICE[:LABEL]][/BROADCAST].
+// address parses ADDRESS[/MASK][/DEVICE[:LABEL]][/BROADCAST].
 func address(text string) (*plan.Resource, error) {
 	parts := strings.Split(text, "/")
 	ip, parts := parts[0], parts[1:]
@@ -119,7 +120,8 @@ func address(text string) (*plan.Resource, error) {
 	return r, nil
 }
 
-// script looks for a name where heartbeat did, and then among systemd's units.
+// script looks for a script in the places that heartbeat searched, and then among the systemd
+// units.
 func (c *converter) script(at plan.Place, name string, args []string) (*plan.Resource, error) {
 	if strings.Trim(strings.ToLower(name), hostCharacters+"@+") != "" || strings.Trim(name, ".") == "" {
 		return nil, fmt.Errorf("%+q cannot name a script: give a file of resource.d or /etc/init.d, and :: in front of each argument", name)

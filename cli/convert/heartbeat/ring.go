@@ -48,7 +48,7 @@ func (c *converter) node(d directive, name string) {
 	switch {
 	case slices.Contains(c.Names(), name):
 	case strings.Trim(name, hostCharacters) != "":
-		c.Errorf(d.at, "node %+q is no host name: give what `uname -n` prints, without quotes", name)
+		c.Errorf(d.at, "node %+q is not a host name: give what `uname -n` prints, without quotes", name)
 	case len(c.Nodes) == conf.MaxNodes:
 		c.Errorf(d.at, "more than %d nodes are not possible", conf.MaxNodes)
 	default:
@@ -59,7 +59,7 @@ func (c *converter) node(d directive, name string) {
 	}
 }
 
-// timers converts the times and returns deadping.
+// timers converts the timeouts and returns deadping.
 func (c *converter) timers() time.Duration {
 	keep, keepLine := c.duration("keepalive", time.Second)
 	dead, deadLine := c.duration("deadtime", 30*time.Second)
@@ -67,7 +67,7 @@ func (c *converter) timers() time.Duration {
 		at := plan.Place{File: configFile, Line: cmp.Or(deadLine.at.Line, keepLine.at.Line)}
 		c.Errorf(at, "deadtime %v is too small: it must be more than twice keepalive %v", dead, keep)
 	}
-	consensus := dead * 12 / 22 // 1.2 times the token, as by default
+	consensus := dead * 12 / 22 // 1.2 times the token, which is the default ratio
 	if len(c.Nodes) <= 2 {
 		consensus = min(max(dead/6, 200*time.Millisecond), 2*time.Second, dead/2)
 	}
@@ -114,7 +114,7 @@ func (c *converter) logging() {
 		c.Ring.Set("logging.to_syslog", "no", d.why("logfacility none"))
 	} else if d.name != "" {
 		if !slices.Contains(conf.Facilities(), strings.ToLower(d.value())) {
-			c.Errorf(d.at, "logfacility %q is no facility of syslog%s", d.value(), plan.Meant(d.value(), conf.Facilities()))
+			c.Errorf(d.at, "logfacility %q is not a syslog facility%s", d.value(), plan.Meant(d.value(), conf.Facilities()))
 		}
 		c.Ring.Set("logging.to_syslog", "yes", d.why("logfacility"))
 		c.Ring.Set("logging.syslog_facility", strings.ToLower(d.value()), "")
@@ -124,7 +124,7 @@ func (c *converter) logging() {
 	}
 }
 
-// programs looks at what heartbeat ran beside itself, and returns ipfail's line.
+// programs checks the programs that heartbeat started, and returns the directive for ipfail.
 func (c *converter) programs() (ipfail directive) {
 	for _, d := range c.config.all("respawn", "failfast") {
 		if len(d.args) < 2 {

@@ -52,7 +52,8 @@ func (c *converter) fencing() {
 		"A service that does not stop is blocked, where heartbeat rebooted")
 }
 
-// stonithFile returns the words of a device's file, which may have been copied beside ha.cf.
+// stonithFile returns the words of a device's parameter file. It also looks for the file next to
+// ha.cf, where it may have been copied.
 func (c *converter) stonithFile(d directive, name string) []string {
 	data, err := fs.ReadFile(c.in.Root, path.Clean("/" + name)[1:])
 	for _, beside := range []string{strings.TrimPrefix(name, "/etc/ha.d/"), path.Base(name)} {
@@ -74,7 +75,7 @@ func (c *converter) stonithFile(d directive, name string) []string {
 
 func (c *converter) fence(d directive, from, plugin string, words []string) {
 	if from != "*" && !slices.Contains(c.Names(), from) {
-		c.Errorf(d.at, "stonith_host: %q is no node%s: name the one that uses the device, or *", from, plan.Meant(from, c.Names()))
+		c.Errorf(d.at, "stonith_host: %q is not a node%s: name the one that uses the device, or *", from, plan.Meant(from, c.Names()))
 	}
 	f := &plan.Fence{Resource: plan.Resource{Class: "stonith", Type: plugin, Why: d.why(d.name), Params: c.fenceParameters(d, plugin, words)}}
 	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(f.Params.Get("hostname")+" "+f.Params.Get("hostlist"), ",", " ")))
@@ -109,7 +110,7 @@ func (c *converter) fenceParameters(d directive, plugin string, words []string) 
 		c.Errorf(d.at, "the order of the parameters of %s is not known: write each as NAME=VALUE; `stonith -t %[1]s -n` lists the names", plugin)
 	}
 	for i, name := range names[:min(len(names), len(words))] {
-		if i == len(names)-1 { // the last takes the rest of the line
+		if i == len(names)-1 { // the last parameter takes the rest of the line
 			words[i] = strings.Join(words[i:], " ")
 		}
 		params.Set(name, words[i], "")

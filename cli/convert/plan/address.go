@@ -11,12 +11,12 @@ import (
 	"strconv"
 )
 
-// Address returns the resource for a floating address. The mask is a number of bits, a
-// dotted one, or "".
+// Address returns the resource for a floating IP address. The mask is a prefix length, a dotted
+// netmask, or "".
 func Address(ip, mask string) (*Resource, error) {
 	addr, err := netip.ParseAddr(ip)
 	if err != nil {
-		return nil, fmt.Errorf("%q is no IP address", ip)
+		return nil, fmt.Errorf("%q is not an IP address", ip)
 	}
 	if dotted, err := netip.ParseAddr(mask); err == nil && dotted.Is4() {
 		if m := binary.BigEndian.Uint32(dotted.AsSlice()); bits.OnesCount32(m) == bits.LeadingZeros32(^m) {
@@ -24,7 +24,7 @@ func Address(ip, mask string) (*Resource, error) {
 		}
 	}
 	if n, err := strconv.Atoi(mask); mask != "" && (err != nil || n < 1 || n > addr.BitLen()) {
-		return nil, fmt.Errorf("%q is no netmask for %s: give 1 to %d bits", mask, ip, addr.BitLen())
+		return nil, fmt.Errorf("%q is not a netmask for %s: give 1 to %d bits", mask, ip, addr.BitLen())
 	}
 	r := OCF("IPaddr2")
 	r.Params.Set("ip", ip, "")

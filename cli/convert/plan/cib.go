@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// CIB returns the validated CIB, with the reasons as comments if explain is set.
+// CIB returns the validated CIB. If explain is true, the reasons for the settings are included as
+// comments.
 func (p *Plan) CIB(explain bool) (*etree.Element, error) {
 	root := p.Existing
 	if root == nil {
@@ -26,10 +27,10 @@ func (p *Plan) CIB(explain bool) (*etree.Element, error) {
 	}
 	root, err := document.Parse(document.Format(root))
 	if err != nil {
-		return nil, fmt.Errorf("the files hold what a CIB cannot: %w", err)
+		return nil, fmt.Errorf("the files contain a value that a CIB cannot hold: %w", err)
 	}
 	if faults := schema.Validate(root, nil); len(faults) > 0 {
-		return nil, fmt.Errorf("the files hold what a CIB cannot: %s", faults[0])
+		return nil, fmt.Errorf("the files contain a value that a CIB cannot hold: %s", faults[0])
 	}
 	return root, nil
 }
@@ -68,10 +69,10 @@ func (w *cibWriter) plan(p *Plan) {
 
 func (w *cibWriter) section(name string) *etree.Element { return document.Section(w.root, name) }
 
-// add appends an element behind its reason, without the attributes that are empty.
+// add appends an element, preceded by a comment with its reason. Empty attributes are omitted.
 func (w *cibWriter) add(parent *etree.Element, why, tag string, attrs ...string) *etree.Element {
 	if w.explain && why != "" {
-		for strings.Contains(why, "--") { // which would end the comment
+		for strings.Contains(why, "--") { // "--" is not allowed in an XML comment
 			why = strings.ReplaceAll(why, "--", "- -")
 		}
 		document.Append(parent, etree.NewComment(" "+why+" "))

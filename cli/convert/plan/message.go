@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A Place is a line of a file, or the whole file where Line is 0.
+// A Place is a line of a file, or the whole file if Line is 0.
 type Place struct {
 	File string
 	Line int
@@ -25,14 +25,14 @@ func (p Place) String() string {
 	return fmt.Sprintf("%s:%d", p.File, p.Line)
 }
 
-// A Level says how much a message weighs.
+// A Level is the severity of a message.
 type Level string
 
-// The levels of messages.
+// These are the levels of messages.
 const (
-	Note    Level = "note"    // good to know
+	Note    Level = "note"    // for information only
 	Warning Level = "warning" // the cluster differs from what the files ask for
-	Error   Level = "error"   // no cluster comes of the files
+	Error   Level = "error"   // the files cannot be converted
 )
 
 // A Message is one remark about the files.
@@ -60,12 +60,13 @@ func (p *Plan) Errorf(at Place, format string, args ...any) {
 	p.Messages = append(p.Messages, Message{at, Error, fmt.Sprintf(format, args...)})
 }
 
-// Refused reports whether there is an error.
+// Refused reports whether any message is an error.
 func (p *Plan) Refused() bool {
 	return slices.ContainsFunc(p.Messages, func(m Message) bool { return m.Level == Error })
 }
 
-// Meant returns " (did you mean …?)" with the candidate that is most like word, or "".
+// Meant returns " (did you mean …?)" with the candidate that is most similar to word, or "" if none
+// is similar.
 func Meant(word string, candidates []string) string {
 	if best := nearest.Word(strings.ToLower(word), candidates); best != "" {
 		return fmt.Sprintf(" (did you mean %q?)", best)

@@ -15,21 +15,22 @@ import (
 // A Plan is a converted cluster. The zero value is ready to be filled.
 type Plan struct {
 	Messages []Message
-	// Obstacle says why the result can be looked at but not used on this machine.
+	// Obstacle, if not empty, explains why the result can be inspected but not installed on this
+	// machine.
 	Obstacle string
 
 	Nodes []Node
-	Ring  Settings // of corosync.conf, by their dotted path
-	Port  int      // of all links; 0 is the default
-	Key   []byte   // nil where the files hold no secret
+	Ring  Settings // corosync.conf settings, named by their dotted paths
+	Port  int      // the port of all links; 0 means the default
+	Key   []byte   // nil if the files contain no secret
 
 	Options  Settings
 	Services []*Service
 	Clones   []*Resource
 	Fences   []*Fence
 	Levels   []FenceLevel
-	Slots    int // what each node offers to services; 0 is no bound
-	// Existing is a CIB that is used in place of the fields above.
+	Slots    int // each node's capacity for services; 0 means unlimited
+	// Existing, if not nil, is a CIB to use instead of generating one from the fields above.
 	Existing *etree.Element
 
 	ids idSet
@@ -41,7 +42,7 @@ type Setting struct{ Name, Value, Why string }
 // Settings are kept in the order in which they were first set.
 type Settings []Setting
 
-// Set adds or replaces a setting. An empty value sets nothing.
+// Set adds or replaces a setting. It does nothing if the value is empty.
 func (s *Settings) Set(name string, value any, why string) {
 	next := Setting{name, fmt.Sprint(value), why}
 	if d, ok := value.(time.Duration); ok {
@@ -66,7 +67,7 @@ func (s *Settings) Get(name string) string {
 	return ""
 }
 
-// Duration writes a time as the CIB has them.
+// Duration formats a duration for the CIB.
 func Duration(d time.Duration) string {
 	if d%time.Second == 0 {
 		return fmt.Sprintf("%ds", d/time.Second)
@@ -81,7 +82,7 @@ type Node struct {
 	Links     Settings // ringN_addr
 }
 
-// AddLink gives the node its address on the next link.
+// AddLink sets the node's address on the next link.
 func (n *Node) AddLink(address, why string) {
 	n.Links.Set(fmt.Sprintf("ring%d_addr", len(n.Links)), address, why)
 }
@@ -95,40 +96,42 @@ type Resource struct {
 	Start, Stop, Monitor  Op
 }
 
-// An Op is an operation of a resource. One without a timeout is left out.
+// An Op is an operation of a resource. An operation without a timeout is omitted from the CIB.
 type Op struct {
 	Interval, Timeout time.Duration
 	OnFail            string
 }
 
-// OCF returns a resource for an agent of resource-agents.
+// OCF returns a resource that uses the named ocf:heartbeat agent.
 func OCF(agent string) *Resource { return &Resource{Class: "ocf", Provider: "heartbeat", Type: agent} }
 
-// Watch monitors the resource and gives all of its operations one timeout.
+// Watch adds a monitor with the given interval, and sets the same timeout for start, stop and
+// monitor.
 func (r *Resource) Watch(interval, timeout time.Duration) {
 	r.Start.Timeout, r.Stop.Timeout, r.Monitor.Timeout, r.Monitor.Interval = timeout, timeout, timeout, interval
 }
 
-// A Service is resources that run on one node and start in order.
+// A Service is a group of resources that run on one node and start in order.
 type Service struct {
 	ID, Why   string
-	Placement string // in words, for the summary
+	Placement string // a description for the summary
 	Members   []*Resource
 	Meta      Settings
 	Locations []Location
 	After     string // the id of a service that starts first
-	Soft      bool   // this service runs on when that one stops
+	Soft      bool   // this service keeps running if the After service stops
 	Slots     int
 }
 
-// A Location is a score on a node or, without Node, wherever an attribute compares so.
+// A Location is a score for one node or, if Node is empty, for the nodes on which an attribute
+// comparison is true.
 type Location struct {
 	Score, Why                  string
 	Node                        string
 	Attribute, Operation, Value string
 }
 
-// A Fence is a fence device and where it may not run.
+// A Fence is a fence device, with the constraints that keep it off certain nodes.
 type Fence struct {
 	Resource
 	Locations []Location
@@ -141,7 +144,7 @@ type FenceLevel struct {
 	Devices     []string
 }
 
-// ID returns an unused id made of the words.
+// ID returns an unused ID built from the words.
 func (p *Plan) ID(words ...string) string {
 	if p.ids == nil {
 		p.ids = idSet{}
@@ -149,7 +152,7 @@ func (p *Plan) ID(words ...string) string {
 	return p.ids.next(words...)
 }
 
-// An idSet counts how often each id was asked for.
+// An idSet counts how often each ID has been requested.
 type idSet map[string]int
 
 func (s idSet) next(words ...string) string {
@@ -178,7 +181,7 @@ func (p *Plan) Names() []string {
 	return names
 }
 
-// Summary says in words what cluster will come.
+// Summary describes the resulting cluster for the user.
 func (p *Plan) Summary() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Nodes: %s\n", strings.Join(p.Names(), ", "))

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// Corosync returns corosync.conf, after reading it as the daemon will.
+// Corosync returns corosync.conf, after checking that the daemon's parser accepts it.
 func (p *Plan) Corosync() ([]byte, error) {
 	root := &section{}
 	totem := root.sub("totem")
