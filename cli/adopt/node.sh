@@ -2,8 +2,9 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# What quorate adopt does on one node: VERB PROGRAM STACK, where PROGRAM is quorate and
-# STACK the one to change to. It is a script because the way back removes the program.
+# Runs one step of quorate adopt on a node. The arguments are VERB PROGRAM STACK, where
+# PROGRAM is the path of quorate and STACK is the stack to migrate to. This is a script
+# because migrating back to Pacemaker removes the program.
 # Every verb may be repeated.
 verb=$1 program=$2 to=$3
 export LC_ALL=C DEBIAN_FRONTEND=noninteractive
@@ -22,7 +23,7 @@ installed() {
 	esac
 }
 
-# tested PROGRAM...: reports what a corosync has to say about the configuration.
+# tested PROGRAM...: reports the result of checking the configuration with a corosync.
 tested() {
 	if said=$("$@" -t 2>&1); then
 		echo "$said" | sed -n 's/^warning: /remark /p'
@@ -87,7 +88,7 @@ check() {
 has_agent() {
 	case $to:$1 in
 	Pacemaker:ocf:quorate:* | Pacemaker:heartbeat:* | Pacemaker:stonith:fence_quorate*) return 1 ;;
-	Pacemaker:ocf:pacemaker:*) ;; # they come with it
+	Pacemaker:ocf:pacemaker:*) ;; # these agents are installed with Pacemaker
 	Pacemaker:ocf:*) [ -x "/usr/lib/ocf/resource.d/$(echo "${1#ocf:}" | tr : /)" ] ;;
 	Quorate:*) [ ! -x "$program" ] || "$program" crm_resource --show-metadata "$1" >/dev/null 2>&1 ;;
 	esac
@@ -124,10 +125,10 @@ prepare)
 	if packaged; then packages --download-only; fi
 	umask 077
 	mkdir -p /var/backups
-	# tar ends with 1 if a file changed meanwhile.
+	# tar exits with 1 if a file changed meanwhile.
 	tar -C / -czf "/var/backups/quorate-$(date -u +%Y%m%dT%H%M%SZ).tar.gz" etc/corosync var/lib/pacemaker/cib || [ $? = 1 ]
 	;;
-# systemctl ends with 5 for a unit that does not exist.
+# systemctl exits with 5 for a unit that does not exist.
 stop-manager) systemctl stop pacemaker.service || [ $? = 5 ] ;;
 stop-ring) for unit in corosync.service quorate.target; do systemctl stop $unit || [ $? = 5 ]; done ;;
 switch) switch ;;

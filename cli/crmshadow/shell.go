@@ -18,7 +18,7 @@ import (
 // prompt returns the prompt of a shell that works on the copy.
 func (c *call) prompt() string { return "shadow[" + c.name[:min(len(c.name), 40)] + "] # " }
 
-// instruct tells the user what to do next.
+// instruct prints an instruction for the user.
 func (c *call) instruct(text string) {
 	c.out.Printf("%s\n", text)
 	e := document.New("instruction")

@@ -227,7 +227,7 @@ func write(b *strings.Builder, e *etree.Element, escape escaper) {
 		if c, ok := n.it.(*etree.Comment); ok {
 			b.WriteString("<!--" + c.Data + "-->")
 		} else {
-			write(b, n.it.(*etree.Element), escape) //nolint:forcetypeassert // nodes gives these two
+			write(b, n.it.(*etree.Element), escape) //nolint:forcetypeassert // nodes returns only elements and comments
 		}
 	}
 	b.WriteString("</" + e.FullTag() + ">")

@@ -238,5 +238,5 @@ func copied(t etree.Token) etree.Token {
 	if c, ok := t.(*etree.Comment); ok {
 		return etree.NewComment(c.Data)
 	}
-	return document.Clone(t.(*etree.Element)) //nolint:forcetypeassert // nodes gives these two
+	return document.Clone(t.(*etree.Element)) //nolint:forcetypeassert // nodes returns only elements and comments
 }
