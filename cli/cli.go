@@ -59,7 +59,7 @@ type IO struct {
 	// Tool is the name under which the tool was invoked.
 	Tool string
 	// Objects returns the names of the cluster's objects of one kind, "node" or "resource", for
-	// shell completion. It is nil unless the tool was invoked for completion.
+	// shell completion. It may be nil.
 	Objects func(kind string) []string
 }
 
