@@ -6,6 +6,7 @@ package safety
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -55,20 +56,17 @@ location device switch 100: node3`)
 	c.awaitService(1, 2)
 }
 
-// fenceNode3 plays the power switch for a reboot that an administrator requests.
-func (c *cluster) fenceNode3(offTime time.Duration, boot func()) {
+// fenceNode3 plays the power switch for a reboot that an administrator requests. It
+// calls beforeConfirming while node3 is off, and returns the running request.
+func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	c.t.Helper()
 	c.write("hold-fencing", 0o644, "")
 	request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
 	lab.Until(c.t, limit, "the device runs", c.contains("fencing.log", "fenced"))
-	// A machine without power is silent, whereas a closed port would tell the others at once.
-	c.drop("ip daddr 127.0.0.13")
 	c.powerOff(3)
+	beforeConfirming()
 	c.check(os.Remove(c.path("hold-fencing")))
-	c.pause(offTime)
-	c.heal()
-	boot()
-	c.check(request.Wait())
+	return request
 }
 
 // fencingCluster starts a cluster whose DC and fence device are not on node3.
@@ -87,7 +85,7 @@ func fencingCluster(t *testing.T, totem ...string) *cluster {
 
 func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
 	c := fencingCluster(t)
-	c.fenceNode3(0, func() {})
+	c.check(c.fenceNode3(func() {}).Wait())
 	c.awaitService(1, 2)
 	c.start(3)
 	c.awaitOnline(1, 2, 3)
@@ -104,13 +102,15 @@ func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
 
 func TestRebootWithinTokenTimeoutIsNotShownAsFailed(t *testing.T) {
 	c := fencingCluster(t, "token: 40000", "consensus: 48000")
-	c.fenceNode3(15*time.Second, func() {
-		// As under systemd, the node is back in the ring before its controller runs.
+	// The node is back in the ring before the others learn the device's result, and
+	// its controller starts after that.
+	request := c.fenceNode3(func() {
 		c.startDaemons(3, "messagingd")
 		c.awaitOutput(3, "corosync-quorumtool -s", "Total votes:      3")
-		c.pause(2 * time.Second)
-		c.startDaemons(3, strings.TrimPrefix(allDaemons, "messagingd,"))
 	})
+	c.pause(2 * time.Second)
+	c.startDaemons(3, strings.TrimPrefix(allDaemons, "messagingd,"))
+	c.check(request.Wait())
 	c.awaitOnline(1, 2, 3)
 	c.pause(3 * time.Second)
 	if out := c.run(1, "crm_mon -1"); strings.Contains(out, "Failed Fencing") {
