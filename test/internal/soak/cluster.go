@@ -97,7 +97,7 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 	}
 	l.Fence().SetPowerOff(func(n *lab.Node) { c.fence(ctx, n) })
 	for _, n := range l.Nodes() {
-		c.run(ctx, n.Name, "quorate remote authkey") // It gives the key its owner and mode.
+		c.run(ctx, n.Name, "quorate remote authkey") // This sets the owner and mode of the key.
 	}
 	c.heal(ctx)
 	if err := await(ctx, stackTimeout, func() error { return c.online(ctx, layout.Nodes) }); err != nil {
