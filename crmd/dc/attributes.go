@@ -18,63 +18,63 @@ import (
 // does not come back in time, when it comes back with another controller, or when
 // it was fenced.
 
-// outdate begins to doubt a node's transient attributes.
-func (d *Controller) outdate(n *peer.Node) {
-	a := &d.Record(n).Attributes
+// startExpiry begins to doubt a node's transient attributes.
+func (s *nodeStates) startExpiry(n *peer.Node) {
+	a := &s.Record(n).Attributes
 	if a.Expiry.Set {
 		return
 	}
-	a.Expiry = nodes.MarkAt(d.Now.Mono + d.Cfg.Grace)
-	d.armAttributes()
+	a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
+	s.armAttributes()
 }
 
-// revive decides on a node's transient attributes when its controller joins again.
-func (d *Controller) revive(n *peer.Node, boot string) {
-	r := d.Record(n)
+// cancelExpiry decides on a node's transient attributes when its controller joins again.
+func (s *nodeStates) cancelExpiry(n *peer.Node, boot string) {
+	r := s.Record(n)
 	if !r.Attributes.Expiry.Set {
 		return
 	}
 	r.Attributes.Expiry = nodes.Mark{}
-	if !r.SameController(boot) && d.hasAttributes(n) {
-		d.eraseAttributes(n, nil)
+	if !r.SameController(boot) && s.hasAttributes(n) {
+		s.eraseAttributes(n, nil)
 	}
 }
 
-// attributesOver drops the attributes of nodes that did not come back.
-func (d *Controller) attributesOver() {
-	for _, n := range d.Peers.All() {
-		a := &d.Record(n).Attributes
-		if !a.Expiry.Set || a.Expiry.At > d.Now.Mono {
+// expireAttributes drops the attributes of nodes that did not come back.
+func (s *nodeStates) expireAttributes() {
+	for _, n := range s.Peers.All() {
+		a := &s.Record(n).Attributes
+		if !a.Expiry.Set || a.Expiry.At > s.Now.Mono {
 			continue
 		}
 		a.Expiry = nodes.Mark{}
-		if !n.Online() && d.hasAttributes(n) {
-			d.eraseAttributes(n, nil)
+		if !n.Online() && s.hasAttributes(n) {
+			s.eraseAttributes(n, nil)
 		}
 	}
-	d.armAttributes()
+	s.armAttributes()
 }
 
 // armAttributes sets the timer for the node whose time is over first.
-func (d *Controller) armAttributes() {
+func (s *nodeStates) armAttributes() {
 	var next nodes.Mark
-	for _, r := range d.Nodes.All() {
+	for _, r := range s.Nodes.All() {
 		if at := r.Attributes.Expiry; at.Set && (!next.Set || at.At < next.At) {
 			next = at
 		}
 	}
 	if next.Set {
-		d.Emit(step.SetTimer{Name: timerAttributes, At: next.At})
+		s.Emit(step.SetTimer{Name: timerAttributes, At: next.At})
 	}
 }
 
 // eraseAttributes drops a node's transient attributes. Where the CIB refuses that, they
 // go before the node is a member again.
-func (d *Controller) eraseAttributes(n *peer.Node, then func(error)) {
-	d.Record(n).Attributes.Stale = true
-	d.deleteOwn(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/transient_attributes", n.UUID()), func(err error) {
+func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
+	s.Record(n).Attributes.Stale = true
+	s.writer.deleteStatus(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/transient_attributes", n.UUID()), func(err error) {
 		if err == nil {
-			d.Record(n).Attributes.Stale = false
+			s.Record(n).Attributes.Stale = false
 		}
 		if then != nil {
 			then(err)
@@ -82,6 +82,6 @@ func (d *Controller) eraseAttributes(n *peer.Node, then func(error)) {
 	})
 }
 
-func (d *Controller) hasAttributes(n *peer.Node) bool {
-	return document.Child(d.NodeState(n.UUID()), "transient_attributes") != nil
+func (s *nodeStates) hasAttributes(n *peer.Node) bool {
+	return document.Child(s.NodeState(n.UUID()), "transient_attributes") != nil
 }

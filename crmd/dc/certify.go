@@ -8,31 +8,47 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
+// A certifier attaches to each start and promotion the evidence that it is safe.
+type certifier struct {
+	*view.Cluster
+	writer certificateWriter
+
+	cached   *status.Cluster // the CIB as the scheduler reads it, or nil
+	cachedAt cib.Version
+}
+
+// certificateWriter is what a [certifier] needs from the CIB writer.
+type certificateWriter interface {
+	isErasing(uuid string) bool
+}
+
 // certified returns an action with the certificate that it needs.
-func (d *Controller) certified(a graph.Action) graph.Action {
+func (ce *certifier) certified(a graph.Action) graph.Action {
 	if !a.NeedsCertificate() {
 		return a
 	}
-	ground := d.ground
+	ground := ce.ground
 	if a.Operation == "promote" {
-		ground = d.promotionGround
+		ground = ce.promotionGround
 	}
 	c := certificate.Certificate{Resource: a.Primitive.ID}
-	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
+	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
 		if uuid, name := document.ID(state), document.Get(state, "uname"); uuid != a.OnNodeUUID {
 			kind, evidence := ground(c.Resource, uuid, name)
 			c.Grounds = append(c.Grounds, certificate.Ground{Node: name, Kind: kind, Evidence: evidence})
 		}
 	}
-	for _, n := range d.Peers.All() {
-		if n.Name != "" && d.NodeState(n.UUID()) == nil {
+	for _, n := range ce.Peers.All() {
+		if n.Name != "" && ce.NodeState(n.UUID()) == nil {
 			c.Grounds = append(c.Grounds, certificate.Ground{Node: n.Name, Kind: certificate.NeverRan})
 		}
 	}
@@ -41,23 +57,23 @@ func (d *Controller) certified(a graph.Action) graph.Action {
 }
 
 // ground says how it is known that a resource does not run on a node.
-func (d *Controller) ground(rsc, uuid, name string) (certificate.Kind, string) {
-	if migration := d.migratedTo(rsc, uuid, name); migration != nil {
+func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
+	if migration := ce.migratedTo(rsc, uuid, name); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
 	}
-	last, n := history.Last(d.HistoryOf(uuid, rsc)), d.Peers.ByUUID(uuid)
+	last, n := history.Last(ce.HistoryOf(uuid, rsc)), ce.Peers.ByUUID(uuid)
 	switch {
-	case d.erasing[uuid] > 0, last == nil && d.Nodes.Get(uuid).IsFenced():
-		return certificate.Fenced, d.Nodes.Get(uuid).Report().Event.ID
+	case ce.writer.isErasing(uuid), last == nil && ce.Nodes.Get(uuid).IsFenced():
+		return certificate.Fenced, ce.Nodes.Get(uuid).Report().Event.ID
 	case last == nil, !history.Runs(last) && document.Get(last, "op-status") == "-1":
 		return certificate.NeverRan, ""
 	case !history.Runs(last) && document.Get(last, "operation") == "monitor":
 		return certificate.Probed, document.Get(last, "call-id")
 	case !history.Runs(last):
 		return certificate.Stopped, document.Get(last, "call-id")
-	case n != nil && !n.Online() && !d.Options.Bool("stonith-enabled") && d.isolationLeft() == 0:
+	case n != nil && !n.Online() && !ce.Options.Bool("stonith-enabled") && isolationLeft(ce.Cluster) == 0:
 		return certificate.LeaseExpired, ""
-	case d.waives(rsc, name):
+	case ce.waives(rsc, name):
 		return certificate.Waived, ""
 	}
 	return certificate.MayRun, document.Get(last, "operation_key")
@@ -65,8 +81,8 @@ func (d *Controller) ground(rsc, uuid, name string) (certificate.Kind, string) {
 
 // waives reports whether the configuration lets a resource start although its last record
 // on a node does not say that it has stopped.
-func (d *Controller) waives(rsc, node string) bool {
-	c := d.read()
+func (ce *certifier) waives(rsc, node string) bool {
+	c := ce.clusterState()
 	if c == nil {
 		return false
 	}
@@ -74,29 +90,29 @@ func (d *Controller) waives(rsc, node string) bool {
 	return r == nil || !slices.Contains(r.ActiveOn, n) || (n.Unclean || !n.Online) && !r.Is(status.NeedsFencing)
 }
 
-// read returns the CIB as the scheduler reads it, or nil if it cannot be read.
-func (d *Controller) read() *status.Cluster {
-	if d.reading == nil || d.readAt != d.Version {
-		c, err := status.Unpack(d.Root, status.Settings{Now: d.Now.Wall})
+// clusterState returns the CIB as the scheduler reads it, or nil if it cannot be read.
+func (ce *certifier) clusterState() *status.Cluster {
+	if ce.cached == nil || ce.cachedAt != ce.Version {
+		c, err := status.Unpack(ce.Root, status.Settings{Now: ce.Now.Wall})
 		if err != nil {
 			return nil
 		}
-		d.reading, d.readAt = c, d.Version
+		ce.cached, ce.cachedAt = c, ce.Version
 	}
-	return d.reading
+	return ce.cached
 }
 
 // promotionGround says how it is known that no instance of a resource is promoted on a node.
-func (d *Controller) promotionGround(rsc, uuid, name string) (certificate.Kind, string) {
-	for instance := range document.All(d.NodeState(uuid), "lrm_resource") {
+func (ce *certifier) promotionGround(rsc, uuid, name string) (certificate.Kind, string) {
+	for instance := range document.All(ce.NodeState(uuid), "lrm_resource") {
 		last := history.Last(instance)
 		if status.StripInstance(document.ID(instance)) != status.StripInstance(rsc) || !history.MayBePromoted(last) {
 			continue
 		}
-		if d.erasing[uuid] > 0 {
+		if ce.writer.isErasing(uuid) {
 			return certificate.Fenced, ""
 		}
-		if d.waivesPromoted(rsc, name, history.IsPending(last)) {
+		if ce.waivesPromoted(rsc, name, history.IsPending(last)) {
 			return certificate.Waived, ""
 		}
 		return certificate.MayRun, document.Get(last, "operation_key")
@@ -106,8 +122,8 @@ func (d *Controller) promotionGround(rsc, uuid, name string) (certificate.Kind, 
 
 // waivesPromoted reports whether the configuration allows a promotion although the last record
 // of the resource on a node leaves it promoted. A pending operation of an online node is never waived.
-func (d *Controller) waivesPromoted(rsc, node string, pending bool) bool {
-	c := d.read()
+func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
+	c := ce.clusterState()
 	if c == nil {
 		return false
 	}
@@ -126,16 +142,16 @@ func (d *Controller) waivesPromoted(rsc, node string, pending bool) bool {
 
 // migratedTo returns the record of a migration of a resource to an online node if that node has
 // run nothing of the resource since. The resource may have arrived there.
-func (d *Controller) migratedTo(rsc, uuid, name string) *etree.Element {
-	if n := d.Peers.ByUUID(uuid); n == nil || !n.Online() {
+func (ce *certifier) migratedTo(rsc, uuid, name string) *etree.Element {
+	if n := ce.Peers.ByUUID(uuid); n == nil || !n.Online() {
 		return nil
 	}
-	last, err := graph.ParseKey(document.Get(history.Last(d.HistoryOf(uuid, rsc)), "transition-key"))
+	last, err := graph.ParseKey(document.Get(history.Last(ce.HistoryOf(uuid, rsc)), "transition-key"))
 	if err != nil {
 		return nil
 	}
-	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
-		record := document.ChildWith(d.HistoryOf(document.ID(state), rsc), "lrm_rsc_op", "id", rsc+"_migrate_to_0")
+	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
+		record := document.ChildWith(ce.HistoryOf(document.ID(state), rsc), "lrm_rsc_op", "id", rsc+"_migrate_to_0")
 		key, err := graph.ParseKey(document.Get(record, "transition-key"))
 		if err == nil && document.Get(record, "migrate_target") == name && key.UUID == last.UUID && key.TransitionID > last.TransitionID {
 			return record
@@ -143,3 +159,6 @@ func (d *Controller) migratedTo(rsc, uuid, name string) *etree.Element {
 	}
 	return nil
 }
+
+// dropCache frees the cached cluster state.
+func (ce *certifier) dropCache() { ce.cached = nil }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
@@ -24,118 +23,76 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// CIBReplaced handles a document that replaced the one before; configured reports
-// whether its configuration is another one.
-func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
-	d.need = cib.Version{}
-	if configured {
-		d.newSettings()
-		d.void("the configuration was replaced")
-	}
-	d.handle(diffs)
-	d.saw(true)
-	d.void("the CIB was replaced")
-	clear(d.written)
-	d.lastQuorum = ""
-	d.writeIdentity()
-	d.SyncQuorum()
-	d.SyncNodeStates()
-	d.restoreRemoteStates()
-	d.rejoin()
-}
-
-// newSettings takes in that the configuration is another one.
-func (d *Controller) newSettings() {
-	d.watched, d.devicesRead = nil, false
-	d.warnOfSettings()
-}
-
-// CIBChanged handles one change of the document.
-func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
-	if s.Config {
-		d.newSettings()
-		d.SyncWatchdog()
-		d.SyncNodeStates() // what they say depends on the options
-		d.reconfigured("configuration change")
-	}
-	if s.Tickets {
-		d.void("ticket change")
-	}
-	d.handle(diffs)
-	d.doubt = d.doubt || !s.Routine
-	d.saw(false)
-}
-
-// handle acts on what changed in the status of nodes.
-func (d *Controller) handle(diffs []view.Difference) {
+// statusChanged acts on what changed in the status of nodes.
+func (t *transitions) statusChanged(diffs []view.Difference) {
 	for _, diff := range diffs {
-		expected := d.expectGone[diff.UUID] > 0
+		expected := t.writer.isDeleting(diff.UUID)
 		for i, o := range diff.Ops {
-			d.onRecord(diff.UUID, diff.Resources[i], o)
+			t.onRecord(diff.UUID, diff.Resources[i], o)
 		}
 		for _, id := range diff.GoneOps {
 			switch {
-			case d.expectedRemoval(diff.UUID, id):
+			case t.expectedRemoval(diff.UUID, id):
 			case !expected:
-				d.void("resource operation removal: " + id.Record)
-			case d.erasing[diff.UUID] == 0:
+				t.invalidate("resource operation removal: " + id.Record)
+			case !t.writer.isErasing(diff.UUID):
 				// The DC deletes something of this node too, but this removal may be somebody else's.
-				d.want("resource operation removal: " + id.Record)
+				t.schedule("resource operation removal: " + id.Record)
 			}
 		}
 		for _, name := range diff.Attrs {
-			d.tellAttribute(diff.UUID, name)
-			if !d.ownFailure(diff.UUID, name) && d.watches(name) {
-				d.want("transient attribute change: " + name)
+			t.alertAttribute(diff.UUID, name)
+			if !t.ownFailure(diff.UUID, name) && t.watches(name) {
+				t.schedule("transient attribute change: " + name)
 			}
 		}
 		for _, name := range diff.GoneAttrs {
-			d.tellAttribute(diff.UUID, name)
+			t.alertAttribute(diff.UUID, name)
 		}
-		if i := slices.IndexFunc(diff.GoneAttrs, d.watches); i >= 0 && !expected {
-			d.want("transient attribute removal: " + diff.GoneAttrs[i])
+		if i := slices.IndexFunc(diff.GoneAttrs, t.watches); i >= 0 && !expected {
+			t.schedule("transient attribute removal: " + diff.GoneAttrs[i])
 		}
 	}
-	d.settleInherited()
+	t.settleInherited()
 }
 
-// tellAttribute has alert agents know of an attribute's value or deletion. The DC does it for all.
-func (d *Controller) tellAttribute(uuid, name string) {
-	if document.Child(document.Section(d.Root, "alerts"), "alert") == nil || strings.HasPrefix(name, status.ProofPrefix) {
+// alertAttribute has alert agents know of an attribute's value or deletion. The DC does it for all.
+func (t *transitions) alertAttribute(uuid, name string) {
+	if document.Child(document.Section(t.Root, "alerts"), "alert") == nil || strings.HasPrefix(name, status.ProofPrefix) {
 		return
 	}
 	id, _ := strconv.ParseUint(uuid, 10, 32) // 0 for a remote node
-	node := cmp.Or(attrs.NodeName(d.Root, uuid), uuid)
-	found := attrs.Find(d.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: uuid, Name: name})
+	node := cmp.Or(attrs.NodeName(t.Root, uuid), uuid)
+	found := attrs.Find(t.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: uuid, Name: name})
 	if len(found) == 0 {
-		d.Tell(alerts.AttributeEvent(node, uint32(id), name, ""))
+		t.Tell(alerts.AttributeEvent(node, uint32(id), name, ""))
 	}
 	for _, nv := range found {
-		d.Tell(alerts.AttributeEvent(node, uint32(id), name, document.Get(nv, "value")))
+		t.Tell(alerts.AttributeEvent(node, uint32(id), name, document.Get(nv, "value")))
 	}
 }
 
 // watches reports whether a decision can depend on a node attribute. Monitoring
 // agents write theirs all the time, and mostly no rule asks for them.
-func (d *Controller) watches(attribute string) bool {
-	if d.watched == nil {
-		if d.Root == nil {
+func (t *transitions) watches(attribute string) bool {
+	if t.watched == nil {
+		if t.Root == nil {
 			return true
 		}
-		d.watched = status.Watches(d.Root)
+		t.watched = status.Watches(t.Root)
 	}
-	return d.watched(attribute)
+	return t.watched(attribute)
 }
 
 // onRecord handles a new or changed lrm_rsc_op.
-func (d *Controller) onRecord(uuid, rsc string, o *etree.Element) {
+func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	status, _ := strconv.Atoi(document.Get(o, "op-status"))
 	key, err := graph.ParseKey(document.Get(o, "transition-key"))
 	if status == -1 || (err != nil && document.Get(o, "transition-key") == "") {
 		return
 	}
 	if err != nil {
-		d.abort("record with a broken transition key: " + document.ID(o))
+		t.abort("record with a broken transition key: " + document.ID(o))
 		return
 	}
 	if document.Get(o, "interval") == "0" && document.ID(o) == rsc+"_last_failure_0" {
@@ -151,7 +108,7 @@ func (d *Controller) onRecord(uuid, rsc string, o *etree.Element) {
 	if _, op, _, err := graph.ParseOpKey(opKey); err == nil {
 		ev.op = op
 	}
-	d.onEvent(ev)
+	t.onEvent(ev)
 }
 
 // An event is one result as the CIB records it.
@@ -182,8 +139,8 @@ func effective(rc int) int {
 	return rc
 }
 
-func (d *Controller) onEvent(e event) {
-	r, id := d.find(e.key)
+func (t *transitions) onEvent(e event) {
+	r, id := t.find(e.key)
 	switch {
 	case e.timeout:
 		return // written by the DC itself
@@ -191,88 +148,88 @@ func (d *Controller) onEvent(e event) {
 		// Told again by a node that joined or whose executor restarted: it counts
 		// no failure, but may be what an action in flight waits for.
 		if r != nil && r.flights[id] != nil {
-			d.confirm(id, e.failed(), false, false)
+			t.confirm(id, e.failed(), false, false)
 		}
-		d.void("history refreshed: " + e.opKey)
+		t.invalidate("history refreshed: " + e.opKey)
 	case e.key.TransitionID == -1:
-		d.failure(e, false, true)
-		d.news("unexpected event: ", e)
+		t.noteFailure(e, false, true)
+		t.unexpectedResult("unexpected event: ", e)
 	case r != nil && r.ledger.State(id) >= replan.Done:
-		d.repeated(r, id, e)
+		t.repeated(r, id, e)
 	case r != nil:
-		d.result(r, id, e)
-	case e.key.UUID != d.te.uuid:
-		d.failure(e, false, false)
-		d.news("foreign event: ", e)
-		if e.interval == "0" && d.te.computing != 0 {
-			d.void("foreign event: " + e.opKey) // the scheduler saw it as pending
+		t.result(r, id, e)
+	case e.key.UUID != t.uuid:
+		t.noteFailure(e, false, false)
+		t.unexpectedResult("foreign event: ", e)
+		if e.interval == "0" && t.computing != 0 {
+			t.invalidate("foreign event: " + e.opKey) // the scheduler saw it as pending
 		}
 	default:
-		d.failure(e, false, false)
-		d.news("old event: ", e)
+		t.noteFailure(e, false, false)
+		t.unexpectedResult("old event: ", e)
 	}
 }
 
-// news asks for a computation because of a result that no action under way waits
+// unexpectedResult asks for a computation because of a result that no action under way waits
 // for.
-func (d *Controller) news(what string, e event) {
+func (t *transitions) unexpectedResult(what string, e event) {
 	if e.interval != "0" {
 		what = "change in recurring result: "
 	}
 	// A monitor that has passed fails an interval later at the soonest, which is brake enough.
 	if e.failed() && !e.found() && history.Millis(e.interval) < time.Second {
-		d.wantAfter(e.opKey+" "+e.uuid, what+e.opKey)
+		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
 		return
 	}
-	d.abort(what + e.opKey)
+	t.abort(what + e.opKey)
 }
 
 // repeated handles a record of an action that is confirmed already: the second
 // record of a failure says nothing new, a recurring operation that has changed
 // since does.
-func (d *Controller) repeated(r *run, id int, e event) {
+func (t *transitions) repeated(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e
-		d.failure(e, false, false)
-		d.news("", e)
+		t.noteFailure(e, false, false)
+		t.unexpectedResult("", e)
 	}
 }
 
 func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.status && e.call == o.call }
 
 // result confirms an action of the run under way.
-func (d *Controller) result(r *run, id int, e event) {
+func (t *transitions) result(r *run, id int, e event) {
 	a := r.actions[id]
 	canFail := a.Attr("CRM_meta_on_fail") == "ignore"
 	level, verdict := step.Info, "confirmed"
 	if e.failed() {
 		level, verdict = step.Warn, "failed"
 	}
-	d.Log(level, "Transition "+strconv.Itoa(r.id)+" action "+strconv.Itoa(id)+" ("+e.opKey+" on "+a.OnNode+") "+verdict,
+	t.Log(level, "Transition "+strconv.Itoa(r.id)+" action "+strconv.Itoa(id)+" ("+e.opKey+" on "+a.OnNode+") "+verdict,
 		"rc", e.rc, "target_rc", e.key.TargetRC, "op_status", e.status, "call_id", e.call)
 	r.results[id] = e
 	if e.failed() && e.found() {
-		d.abort(e.opKey + " failed")
+		t.abort(e.opKey + " failed")
 	} else if e.failed() {
-		d.wantAfter(e.opKey+" "+e.uuid, e.opKey+" failed")
+		t.abortWithBackoff(e.opKey+" "+e.uuid, e.opKey+" failed")
 	}
 	switch {
 	case !a.OfConnection() || a.Operation != "start" || e.failed():
 	case a.Attr("CRM_meta_container") != "":
-		d.abort("guest node " + e.rsc + " is up, and is probed before anything starts there")
+		t.abort("guest node " + e.rsc + " is up, and is probed before anything starts there")
 	default:
-		d.want("remote node " + e.rsc + " is up")
+		t.schedule("remote node " + e.rsc + " is up")
 	}
-	d.confirm(id, e.failed(), canFail, false)
-	d.failure(e, canFail, false)
+	t.confirm(id, e.failed(), canFail, false)
+	t.noteFailure(e, canFail, false)
 }
 
-// failure counts a result that is a failure.
-func (d *Controller) failure(e event, ignore, always bool) {
+// noteFailure counts a result that is a failure.
+func (t *transitions) noteFailure(e event, ignore, always bool) {
 	if !e.failed() {
 		return
 	}
-	name := attrs.NodeName(d.Root, e.uuid)
+	name := attrs.NodeName(t.Root, e.uuid)
 	if name == "" {
 		return
 	}
@@ -283,5 +240,5 @@ func (d *Controller) failure(e event, ignore, always bool) {
 	if always && !slices.Contains([]string{"start", "stop", "promote", "demote"}, op) {
 		op = "asyncmon"
 	}
-	d.countFailure(e.uuid, name, e.rsc, op, history.Millis(strconv.Itoa(int(ms))), ignore)
+	t.countFailure(e.uuid, name, e.rsc, op, history.Millis(strconv.Itoa(int(ms))), ignore)
 }

@@ -23,17 +23,17 @@ type removal struct {
 	at                     time.Duration
 }
 
-// removalSeen is how long after its action a removal is expected at most: the action
+// removalTimeout is how long after its action a removal is expected at most: the action
 // may have no answer.
-const removalSeen = time.Minute
+const removalTimeout = time.Minute
 
 // expectRemoval notes what an action removes from the history of a node.
-func (d *Controller) expectRemoval(a *graph.Action, key string) {
-	n := d.nodeOf(a)
+func (t *transitions) expectRemoval(a *graph.Action, key string) {
+	n := nodeOf(t.Cluster, a)
 	if n == nil || a.Primitive == nil {
 		return
 	}
-	r := removal{uuid: a.OnNodeUUID, resource: a.Primitive.ID, at: d.Now.Mono}
+	r := removal{uuid: a.OnNodeUUID, resource: a.Primitive.ID, at: t.Now.Mono}
 	switch a.Operation {
 	case "lrm_delete", "delete":
 	case history.Cancel:
@@ -41,22 +41,22 @@ func (d *Controller) expectRemoval(a *graph.Action, key string) {
 	default:
 		return
 	}
-	maps.DeleteFunc(d.removals, func(_ string, old removal) bool { return d.Now.Mono-old.at > removalSeen })
-	d.removals[key] = r
+	maps.DeleteFunc(t.removals, func(_ string, old removal) bool { return t.Now.Mono-old.at > removalTimeout })
+	t.removals[key] = r
 }
 
-// removed ends what an action explains, once the document shows what it did. The
+// endRemoval ends what an action explains, once the document shows what it did. The
 // next removal of the same record is somebody else's.
-func (d *Controller) removed(key string, v cib.Version) {
-	if _, known := d.removals[key]; known {
-		d.whenSeen(v, func() { delete(d.removals, key) })
+func (t *transitions) endRemoval(key string, v cib.Version) {
+	if _, known := t.removals[key]; known {
+		t.writer.whenSeen(v, func() { delete(t.removals, key) })
 	}
 }
 
 // expectedRemoval reports whether an action explains that a record is gone.
-func (d *Controller) expectedRemoval(uuid string, id view.OpID) bool {
-	for _, r := range d.removals {
-		if r.uuid == uuid && r.resource == id.Resource && (r.record == "" || r.record == id.Record) && d.Now.Mono-r.at <= removalSeen {
+func (t *transitions) expectedRemoval(uuid string, id view.OpID) bool {
+	for _, r := range t.removals {
+		if r.uuid == uuid && r.resource == id.Resource && (r.record == "" || r.record == id.Record) && t.Now.Mono-r.at <= removalTimeout {
 			return true
 		}
 	}
@@ -65,19 +65,19 @@ func (d *Controller) expectedRemoval(uuid string, id view.OpID) bool {
 
 // setFailure writes an attribute of a failure that has asked for a computation
 // itself.
-func (d *Controller) setFailure(uuid string, up cib.AttrUpdate) {
+func (t *transitions) setFailure(uuid string, up cib.AttrUpdate) {
 	name := uuid + " " + up.Name
-	d.failures[name]++
-	d.setAttr(up, func(v cib.Version, _ error) {
-		d.whenSeen(v, func() {
-			if d.failures[name]--; d.failures[name] == 0 {
-				delete(d.failures, name)
+	t.failures[name]++
+	t.writer.setAttr(up, func(v cib.Version, _ error) {
+		t.writer.whenSeen(v, func() {
+			if t.failures[name]--; t.failures[name] == 0 {
+				delete(t.failures, name)
 			}
 		})
 	})
 }
 
 // ownFailure reports whether this DC is writing an attribute of a failure.
-func (d *Controller) ownFailure(uuid, name string) bool {
-	return (strings.HasPrefix(name, "fail-count-") || strings.HasPrefix(name, "last-failure-")) && d.failures[uuid+" "+name] > 0
+func (t *transitions) ownFailure(uuid, name string) bool {
+	return (strings.HasPrefix(name, "fail-count-") || strings.HasPrefix(name, "last-failure-")) && t.failures[uuid+" "+name] > 0
 }

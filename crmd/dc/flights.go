@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition"
 	"github.com/quorate/quorate/transition/graph"
@@ -49,8 +51,8 @@ func (f *flight) timeout() time.Duration { return history.Millis(f.action.Attr("
 
 // find returns the action of the present run that a transition key names, also
 // where an earlier run fired it.
-func (d *Controller) find(key graph.Key) (r *run, id int) {
-	if r = d.te.run; r == nil || key.UUID != d.te.uuid {
+func (t *transitions) find(key graph.Key) (r *run, id int) {
+	if r = t.run; r == nil || key.UUID != t.uuid {
 		return nil, 0
 	}
 	id, ok := r.ledger.Find(key)
@@ -61,55 +63,69 @@ func (d *Controller) find(key graph.Key) (r *run, id int) {
 }
 
 // confirm reports an action's result to the transition engine.
-func (d *Controller) confirm(id int, failed, canFail, quiet bool) {
-	r := d.te.run
+func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
+	r := t.run
 	if r == nil || r.ledger.State(id) >= replan.Done {
 		return
 	}
 	if f := r.flights[id]; f != nil {
-		d.landed(f, failed)
+		t.noteCompletion(f, failed)
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
-		d.want("what was under way has ended")
+		t.schedule("what was under way has ended")
 	}
 	if !r.lost {
-		d.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})
+		t.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})
 	}
 }
 
 // confirmIn confirms the action of a transition key, which may have another id by now.
-func (d *Controller) confirmIn(key graph.Key, err error) {
-	if r, id := d.find(key); r != nil {
-		d.confirm(id, err != nil, false, err != nil)
+func (t *transitions) confirmIn(key graph.Key, err error) {
+	if r, id := t.find(key); r != nil {
+		t.confirm(id, err != nil, false, err != nil)
 	}
 }
 
-// landed notes the end of an action that was in flight.
-func (d *Controller) landed(f *flight, failed bool) {
+// noteCompletion notes the end of an action that was in flight.
+func (t *transitions) noteCompletion(f *flight, failed bool) {
 	switch {
 	case f.action.Kind == graph.RscOp:
-		if d.te.progress == nil {
-			d.te.progress = map[string]time.Duration{}
+		if t.progress == nil {
+			t.progress = map[string]time.Duration{}
 		}
-		d.te.progress[f.action.OnNode] = d.Now.Mono
-	case f.action.Operation == "stonith" && !failed && d.Options.Bool("shutdown-lock"):
+		t.progress[f.action.OnNode] = t.Now.Mono
+	case f.action.Operation == "stonith" && !failed && t.Options.Bool("shutdown-lock"):
 		// The locks of a fenced node are erased with its history.
-		d.want("fencing has ended the shutdown locks of " + f.action.OnNode)
+		t.schedule("fencing has ended the shutdown locks of " + f.action.OnNode)
 	}
 }
 
 // confirmLater returns a function that confirms an action in flight. Use it in callbacks:
 // a new plan may have given the action's ID to another action by the time they run.
-func (d *Controller) confirmLater(a *graph.Action) func(error) {
-	key := d.te.run.flights[a.ID].key
-	return func(err error) { d.confirmIn(key, err) }
+func (t *transitions) confirmLater(a *graph.Action) func(error) {
+	key := t.run.flights[a.ID].key
+	return func(err error) { t.confirmIn(key, err) }
 }
 
 // notRun ends an action that was refused, canceled or could not be sent. Whatever depends on it
 // is skipped, the resource is not blamed, and the next attempt is subject to backoff.
-func (d *Controller) notRun(a *graph.Action, why string) {
-	d.Log(step.Warn, "action did not run", "key", a.OperationKey, "node", a.OnNode, "why", why)
-	d.wantAfter(a.OperationKey+" "+a.OnNode, a.OperationKey+" did not run")
-	d.confirm(a.ID, true, false, true)
+func (t *transitions) notRun(a *graph.Action, why string) {
+	t.Log(step.Warn, "action did not run", "key", a.OperationKey, "node", a.OnNode, "why", why)
+	t.abortWithBackoff(a.OperationKey+" "+a.OnNode, a.OperationKey+" did not run")
+	t.confirm(a.ID, true, false, true)
 }
+
+// nodeOf is the cluster node that carries an action out.
+func nodeOf(v *view.Cluster, a *graph.Action) *peer.Node {
+	if a.RouterNode != "" {
+		return v.Peers.ByName(a.RouterNode)
+	}
+	if n := v.Peers.ByUUID(a.OnNodeUUID); n != nil {
+		return n
+	}
+	return v.Peers.ByName(a.OnNode)
+}
+
+// skip ends an action that did not run, so that nothing that depends on it runs either.
+func (t *transitions) skip(a *graph.Action) { t.confirm(a.ID, true, false, true) }

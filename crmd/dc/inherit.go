@@ -24,7 +24,7 @@ import (
 
 // inherit adds such operations to the run that the next plan continues. It creates that run
 // if r is nil and there is something to inherit.
-func (d *Controller) inherit(r *run) *run {
+func (t *transitions) inherit(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
 		for _, f := range r.flights {
@@ -32,27 +32,27 @@ func (d *Controller) inherit(r *run) *run {
 		}
 	}
 	overdue := map[string]bool{}
-	for state := range document.Children(document.Section(d.Root, "status"), "node_state") {
+	for state := range document.Children(document.Section(t.Root, "status"), "node_state") {
 		for rsc, record := range pendingRecords(state) {
 			key, err := graph.ParseKey(document.Get(record, "transition-key"))
-			if d.te.overdue[key.String()] {
+			if t.overdue[key.String()] {
 				overdue[key.String()] = true
 			}
 			if err != nil || awaited[key.String()] || overdue[key.String()] {
 				continue
 			}
-			a := d.actionOf(state, rsc, record)
+			a := t.actionOf(state, rsc, record)
 			if a == nil {
 				continue
 			}
 			if r == nil {
 				r = &run{ledger: replan.NewLedger(&graph.Graph{}), flights: map[int]*flight{}}
 			}
-			d.Log(step.Info, "waiting for an operation that is already running", "key", a.OperationKey, "node", a.OnNode)
-			r.flights[r.ledger.Inherit(a)] = &flight{action: a, key: key, began: d.Now.Mono, inherited: true}
+			t.Log(step.Info, "waiting for an operation that is already running", "key", a.OperationKey, "node", a.OnNode)
+			r.flights[r.ledger.Inherit(a)] = &flight{action: a, key: key, began: t.Now.Mono, inherited: true}
 		}
 	}
-	d.te.overdue = overdue
+	t.overdue = overdue
 	return r
 }
 
@@ -71,7 +71,7 @@ func pendingRecords(state *etree.Element) iter.Seq2[*etree.Element, *etree.Eleme
 
 // actionOf rebuilds the action of a pending record. It returns nil if no online controller
 // could report the result.
-func (d *Controller) actionOf(state, resource, record *etree.Element) *graph.Action {
+func (t *transitions) actionOf(state, resource, record *etree.Element) *graph.Action {
 	rsc, agent := document.ID(resource), history.AgentOf(resource)
 	a := &graph.Action{
 		Kind:         graph.RscOp,
@@ -81,10 +81,10 @@ func (d *Controller) actionOf(state, resource, record *etree.Element) *graph.Act
 		OnNodeUUID:   document.ID(state),
 		Primitive:    &graph.Primitive{ID: rsc, Class: agent.Class, Provider: agent.Provider, Type: agent.Type},
 	}
-	if holders := d.Holders(a.OnNode); len(holders) > 0 {
+	if holders := t.Holders(a.OnNode); len(holders) > 0 {
 		a.RouterNode = holders[0].Name
 	}
-	if n := d.nodeOf(a); n == nil || !n.Online() {
+	if n := nodeOf(t.Cluster, a); n == nil || !n.Online() {
 		return nil
 	}
 	for _, name := range []string{"migrate_source", "migrate_target"} {
@@ -92,7 +92,7 @@ func (d *Controller) actionOf(state, resource, record *etree.Element) *graph.Act
 			a.Attributes = append(a.Attributes, graph.Attr{Name: "CRM_meta_" + name, Value: node})
 		}
 	}
-	if c := d.read(); c != nil {
+	if c := t.certifier.clusterState(); c != nil {
 		if r := c.FindResource(status.StripInstance(rsc), status.MatchBasename); r != nil {
 			meta := c.OpMeta(r, c.FindNode(a.OnNode), a.Operation, 0, r.Operation(a.Operation, 0, true))
 			a.Attributes = append(a.Attributes, graph.Attr{Name: "CRM_meta_timeout", Value: meta["timeout"]})
@@ -102,26 +102,26 @@ func (d *Controller) actionOf(state, resource, record *etree.Element) *graph.Act
 }
 
 // settleInherited stops waiting for the inherited operations that are no longer pending.
-func (d *Controller) settleInherited() {
-	r := d.te.run
+func (t *transitions) settleInherited() {
+	r := t.run
 	if r == nil {
 		return
 	}
 	var ended []int
 	for id, f := range r.flights {
-		if f.inherited && !d.isPending(f) {
+		if f.inherited && !t.stillPending(f) {
 			ended = append(ended, id)
 		}
 	}
 	slices.Sort(ended)
 	for _, id := range ended {
-		d.void("an inherited operation has ended: " + r.flights[id].action.OperationKey)
-		d.confirm(id, true, false, true)
+		t.invalidate("an inherited operation has ended: " + r.flights[id].action.OperationKey)
+		t.confirm(id, true, false, true)
 	}
 }
 
-func (d *Controller) isPending(f *flight) bool {
-	records := d.HistoryOf(f.action.OnNodeUUID, f.action.Primitive.ID)
+func (t *transitions) stillPending(f *flight) bool {
+	records := t.HistoryOf(f.action.OnNodeUUID, f.action.Primitive.ID)
 	return slices.ContainsFunc(slices.Collect(document.Children(records, "lrm_rsc_op")), func(record *etree.Element) bool {
 		key, _ := graph.ParseKey(document.Get(record, "transition-key"))
 		return history.IsPending(record) && key == f.key
@@ -132,8 +132,8 @@ func (d *Controller) isPending(f *flight) bool {
 // which starts when its agent starts. An executor that has work finishes some operation within
 // the longest timeout of that work, so an action is late only if the executor has been silent
 // for longer. Its queues are first in, first out, which bounds the wait.
-func (d *Controller) mayBeQueued(r *run, f *flight) bool {
-	if n := d.nodeOf(f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
+func (t *transitions) mayBeQueued(r *run, f *flight) bool {
+	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false
 	}
 	var others []*flight
@@ -147,6 +147,6 @@ func (d *Controller) mayBeQueued(r *run, f *flight) bool {
 		since = min(since, o.began)
 		longest = max(longest, o.timeout())
 	}
-	since = max(since, d.te.progress[f.action.OnNode])
-	return d.Now.Mono < since+longest+queueSlack
+	since = max(since, t.progress[f.action.OnNode])
+	return t.Now.Mono < since+longest+queueSlack
 }

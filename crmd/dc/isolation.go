@@ -12,29 +12,30 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/view"
 )
 
 // isolationLeft is how long the DC still waits for nodes that may be cut off, and
 // stop their resources by themselves. A DC without quorum does not wait: it is
 // the one that has to stop. Where there is fencing, that is what is waited for.
-func (d *Controller) isolationLeft() time.Duration {
-	if d.Options.Bool("stonith-enabled") || (!d.Quorum.Quorate && d.Options.Text("no-quorum-policy") != "ignore") {
+func isolationLeft(v *view.Cluster) time.Duration {
+	if v.Options.Bool("stonith-enabled") || (!v.Quorum.Quorate && v.Options.Text("no-quorum-policy") != "ignore") {
 		return 0
 	}
 	var left time.Duration
-	for _, r := range d.Nodes.All() {
-		if !r.Isolated.Set || d.Now.Mono-r.Isolated.At >= d.Cfg.IsolationLimit {
+	for _, r := range v.Nodes.All() {
+		if !r.Isolated.Set || v.Now.Mono-r.Isolated.At >= v.Cfg.IsolationLimit {
 			continue
 		}
-		left = max(left, r.Isolated.At+d.isolation(d.Peers.ByUUID(r.ID), d.NodeState(r.ID))-d.Now.Mono)
+		left = max(left, r.Isolated.At+stopTime(v, v.Peers.ByUUID(r.ID), v.NodeState(r.ID))-v.Now.Mono)
 	}
 	return left
 }
 
-// isolation is how long a node that is cut off gets to stop what it ran, one
+// stopTime is how long a node that is cut off gets to stop what it ran, one
 // resource after the other. How long that takes nobody has measured yet, but its
 // agents' last operations there are on record.
-func (d *Controller) isolation(n *peer.Node, state *etree.Element) time.Duration {
+func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
 	var ran time.Duration
 	for r := range document.All(state, "lrm_resource") {
 		o := history.Last(r)
@@ -47,9 +48,9 @@ func (d *Controller) isolation(n *peer.Node, state *etree.Element) time.Duration
 	}
 	wait := max(2*ran, oldIsolation)
 	if n != nil && n.Sheds {
-		wait = max(ran*5/4+isolationSlack, d.Cfg.Isolation)
+		wait = max(ran*5/4+isolationSlack, v.Cfg.Isolation)
 	}
-	return min(wait, d.Cfg.IsolationLimit)
+	return min(wait, v.Cfg.IsolationLimit)
 }
 
 const (
@@ -59,3 +60,16 @@ const (
 	// isolationSlack is for the two sides to notice the cut at different moments.
 	isolationSlack = 40 * time.Millisecond
 )
+
+// graceLeft is how long the DC still waits for controllers to come back whose
+// nodes are in the ring. Their resources run on, and nothing of them may start
+// elsewhere: a controller (or the messaging daemon under it) that died is back
+// in a moment where a supervisor restarts it. Only after that it is a failure of
+// the node.
+func graceLeft(v *view.Cluster) time.Duration {
+	var left time.Duration
+	for _, r := range v.Nodes.All() {
+		left = max(left, r.GraceLeft(v.Now.Mono, v.Cfg.Grace))
+	}
+	return left
+}

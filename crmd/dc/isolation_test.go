@@ -37,14 +37,13 @@ func TestAnIsolatedNodeGetsTheTimeThatItsAgentsTake(t *testing.T) {
 		v.Root, v.HaveQuorum, v.Quorum.Quorate = root, true, true
 		v.Nodes.Get("2").Isolated = nodes.MarkAt(0)
 		v.ReadOptions()
-		d := New(v)
 		for _, sheds := range []bool{false, true} {
 			want := tc.old
 			if sheds {
 				want = tc.sheds
 			}
 			v.Peers.Get(2).Sheds = sheds
-			if got := d.isolationLeft(); got != want {
+			if got := isolationLeft(v); got != want {
 				t.Errorf("the DC waits %v, want %v, after a node (sheds %v) ran\n%s", got, want, sheds, tc.ops)
 			}
 		}

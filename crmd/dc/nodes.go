@@ -20,49 +20,49 @@ import (
 // addNode makes sure that the CIB has one entry for a node that has joined. A
 // machine that was replaced under its name has another id: it takes over the
 // entry of the former one, with its attributes. The writes are part of b.
-func (d *Controller) addNode(n *peer.Node, b *batch) {
-	delete(d.removing, n.Name)
-	nodes := document.Section(d.Root, "nodes")
+func (j *joins) addNode(n *peer.Node, b *batch) {
+	j.states.cancelRemoval(n.Name)
+	nodes := document.Section(j.Root, "nodes")
 	own := document.ChildWith(nodes, "node", "id", n.UUID())
 	for _, former := range namesakes(nodes, "node", n) {
 		xpath := fmt.Sprintf("//nodes/node[@id='%s']", xpathSafe(document.ID(former)))
 		if own != nil {
-			d.writeThen("removal of the former "+n.Name, cib.Request{Op: cib.OpDelete, XPath: xpath}, b.one())
+			j.writer.writeThen("removal of the former "+n.Name, cib.Request{Op: cib.OpDelete, XPath: xpath}, b.one())
 			continue
 		}
-		d.Log(step.Warn, "node has another id now", "node", n.Name, "was", document.ID(former), "is", n.UUID())
+		j.Log(step.Warn, "node has another id now", "node", n.Name, "was", document.ID(former), "is", n.UUID())
 		own = document.Clone(former)
 		document.Set(own, "id", n.UUID())
 		document.Set(own, "uname", n.Name)
-		d.writeThen("id of "+n.Name, cib.Request{Op: cib.OpReplace, XPath: xpath, Data: document.Compact(own)}, b.one())
+		j.writer.writeThen("id of "+n.Name, cib.Request{Op: cib.OpReplace, XPath: xpath, Data: document.Compact(own)}, b.one())
 	}
-	for _, former := range namesakes(document.Section(d.Root, "status"), "node_state", n) {
-		d.deleteOwn(document.ID(former), fmt.Sprintf("//node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
+	for _, former := range namesakes(document.Section(j.Root, "status"), "node_state", n) {
+		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("//node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
 	}
 	if own == nil || document.Get(own, "uname") != n.Name {
-		d.listNode(n, b.one())
+		j.listNode(n, b.one())
 	}
 }
 
-func (d *Controller) listNode(n *peer.Node, then func(cib.Version, error)) {
+func (j *joins) listNode(n *peer.Node, then func(cib.Version, error)) {
 	e := document.New("nodes")
 	document.Add(e, "node", "id", n.UUID(), "uname", n.Name)
-	d.writeThen("node "+n.Name, cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}, then)
+	j.writer.writeThen("node "+n.Name, cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}, then)
 }
 
-// keepMembers writes what the CIB has lost of the members.
-func (d *Controller) keepMembers() {
-	nodes := document.Section(d.Root, "nodes")
-	for _, m := range d.book.In(join.Confirmed) {
-		n := d.Peers.ByMember(m)
+// restoreMembers writes what the CIB has lost of the members.
+func (j *joins) restoreMembers() {
+	nodes := document.Section(j.Root, "nodes")
+	for _, m := range j.round.In(join.Confirmed) {
+		n := j.Peers.ByMember(m)
 		if n == nil {
 			continue
 		}
 		if document.ChildWith(nodes, "node", "id", n.UUID()) == nil {
-			d.Log(step.Warn, "a member is missing in the list of nodes: it is put back", "node", n.Name)
-			d.listNode(n, nil)
+			j.Log(step.Warn, "a member is missing in the list of nodes: it is put back", "node", n.Name)
+			j.listNode(n, nil)
 		}
-		d.tellFeatures(m, n)
+		j.syncFeatureSet(m, n)
 	}
 }
 
@@ -80,9 +80,9 @@ func namesakes(section *etree.Element, tag string, n *peer.Node) []*etree.Elemen
 	return list
 }
 
-// tellFeatures writes which features a member has where the CIB differs.
-func (d *Controller) tellFeatures(m messaging.MemberID, n *peer.Node) {
-	if d.Seen.Attr(n.UUID(), "#feature-set") != d.features[m] {
-		d.setAttr(cib.AttrUpdate{Node: n.Name, Name: "#feature-set", Value: d.features[m]}, nil)
+// syncFeatureSet writes which features a member has where the CIB differs.
+func (j *joins) syncFeatureSet(m messaging.MemberID, n *peer.Node) {
+	if j.Seen.Attr(n.UUID(), "#feature-set") != j.features[m] {
+		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "#feature-set", Value: j.features[m]}, nil)
 	}
 }

@@ -30,31 +30,31 @@ const (
 	lost
 )
 
-func (d *Controller) presence(n *peer.Node) presence {
-	r := d.Record(n)
-	since, missing := d.missingSince(n)
-	expected := document.Get(d.NodeState(n.UUID()), "expected")
+func (s *nodeStates) presence(n *peer.Node) presence {
+	r := s.Record(n)
+	since, missing := s.missingSince(n)
+	expected := document.Get(s.NodeState(n.UUID()), "expected")
 	switch {
-	case !n.Ring || !d.Options.Bool("stonith-enabled"):
+	case !n.Ring || !s.Options.Bool("stonith-enabled"):
 		return asSeen
-	case r.Is(nodes.CrashLooping) && expected == "down" && !d.Runs(n.UUID()):
+	case r.Is(nodes.CrashLooping) && expected == "down" && !s.Runs(n.UUID()):
 		return gone
 	case r.Is(nodes.Unconfirmed, nodes.CrashLooping):
 		return lost
 	case r.Clean():
 		return gone
-	case !missing || d.Now.Mono < since+d.Options.Duration("dc-deadtime"):
+	case !missing || s.Now.Mono < since+s.Options.Duration("dc-deadtime"):
 		return asSeen
 	}
-	limit := d.Options.Duration("node-pending-timeout")
+	limit := s.Options.Duration("node-pending-timeout")
 	switch {
 	case expected == "member" && !n.Online():
 		return lost
-	case !n.Online() && limit > 0 && d.Now.Mono >= since+limit:
+	case !n.Online() && limit > 0 && s.Now.Mono >= since+limit:
 		return lost
-	case expected == "down" && !d.Runs(n.UUID()):
+	case expected == "down" && !s.Runs(n.UUID()):
 		return gone
-	case expected == "" && !n.Online() && d.Options.Bool("startup-fencing"):
+	case expected == "" && !n.Online() && s.Options.Bool("startup-fencing"):
 		return lost // as if it were not in the ring
 	case expected == "" && !n.Online():
 		return gone
@@ -63,26 +63,26 @@ func (d *Controller) presence(n *peer.Node) presence {
 }
 
 // missingSince returns the time since which a node has been in the ring without a controller that joins.
-func (d *Controller) missingSince(n *peer.Node) (since time.Duration, missing bool) {
-	mark := d.Record(n).Missing
-	return mark.At, mark.Set && (!n.Online() || d.waived[n.Member])
+func (s *nodeStates) missingSince(n *peer.Node) (since time.Duration, missing bool) {
+	mark := s.Record(n).Missing
+	return mark.At, mark.Set && (!n.Online() || s.joins.isWaived(n.Member))
 }
 
 // watchMissing sets the timer for the next limit that a missing controller will exceed.
-func (d *Controller) watchMissing() {
+func (s *nodeStates) watchMissing() {
 	var next time.Duration
-	for _, n := range d.Peers.All() {
-		since, missing := d.missingSince(n)
+	for _, n := range s.Peers.All() {
+		since, missing := s.missingSince(n)
 		if !missing {
 			continue
 		}
 		for _, limit := range []string{"dc-deadtime", "node-pending-timeout"} {
-			if at := since + d.Options.Duration(limit); at > d.Now.Mono && (next == 0 || at < next) {
+			if at := since + s.Options.Duration(limit); at > s.Now.Mono && (next == 0 || at < next) {
 				next = at
 			}
 		}
 	}
 	if next > 0 {
-		d.Emit(step.SetTimer{Name: timerMissing, At: next})
+		s.Emit(step.SetTimer{Name: timerMissing, At: next})
 	}
 }

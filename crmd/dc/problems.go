@@ -7,41 +7,62 @@ import (
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 )
+
+// A warnings logs each problem of the configuration once.
+type warnings struct {
+	*view.Cluster
+
+	settings       map[string]bool // problems of settings that have been logged
+	devices        map[string]bool // problems of fence devices that have been logged
+	devicesChecked bool            // the devices of this configuration have been checked
+}
 
 // maxProblems bounds what one configuration is warned of.
 const maxProblems = 100
 
-// warnOfSettings names the settings that are not understood or have no effect,
+// checkSettings names the settings that are not understood or have no effect,
 // each once while it stands in the configuration.
-func (d *Controller) warnOfSettings() {
-	if d.Root == nil {
+func (w *warnings) checkSettings() {
+	if w.Root == nil {
 		return
 	}
 	var texts []string
-	for _, p := range options.Problems(d.Root, d.Now.Wall) {
+	for _, p := range options.Problems(w.Root, w.Now.Wall) {
 		texts = append(texts, p.Text)
 	}
-	d.problems = d.warnOf(texts, d.problems)
+	w.settings = w.warnOnce(texts, w.settings)
 }
 
-// warnOfDevices does the same for what keeps fence devices from working. It is asked for
+// checkDevices does the same for what keeps fence devices from working. It is asked for
 // with a computation only: at a cold start the nodes enter the CIB one by one, and until
 // then devices name nodes that there are none of.
-func (d *Controller) warnOfDevices() {
-	if !d.devicesRead {
-		d.devicesRead = true
-		d.faults = d.warnOf(append(fencing.Problems(d.Root, d.Now.Wall), d.FenceAgents.Problems(d.Root, d.Now.Wall)...), d.faults)
+func (w *warnings) checkDevices() {
+	if !w.devicesChecked {
+		w.devicesChecked = true
+		w.devices = w.warnOnce(append(fencing.Problems(w.Root, w.Now.Wall), w.FenceAgents.Problems(w.Root, w.Now.Wall)...), w.devices)
 	}
 }
 
-func (d *Controller) warnOf(texts []string, known map[string]bool) (told map[string]bool) {
+func (w *warnings) warnOnce(texts []string, known map[string]bool) (told map[string]bool) {
 	told = map[string]bool{}
 	for _, text := range texts[:min(len(texts), maxProblems)] {
 		if !known[text] && !told[text] {
-			d.Log(step.Warn, "setting in the CIB: "+text)
+			w.Log(step.Warn, "setting in the CIB: "+text)
 		}
 		told[text] = true
 	}
 	return told
+}
+
+// forgetDevices makes the next scheduler run check the fence devices again.
+func (w *warnings) forgetDevices() { w.devicesChecked = false }
+
+// recheckDevices checks the fence devices again if they have been checked before.
+func (w *warnings) recheckDevices() {
+	if w.devicesChecked {
+		w.devicesChecked = false
+		w.checkDevices()
+	}
 }

@@ -23,50 +23,49 @@ import (
 
 // begin carries a graph out. Beside is the run that went on while the graph was
 // computed, nil where there was none.
-func (d *Controller) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
-	t := &d.te
+func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
 	if t.uuid == "" {
-		t.uuid = d.Cfg.NewID()
+		t.uuid = t.Cfg.NewID()
 	}
 	id, err := strconv.Atoi(g.Attr("transition_id"))
 	if err != nil || id <= t.last {
 		id = t.last + 1
 	}
 	source := cmp.Or(reply.InputFile, "an input that is not kept")
-	r := &run{id: id, source: source, began: d.Now.Mono, flights: map[int]*flight{}, results: map[int]event{}}
+	r := &run{id: id, source: source, began: t.Now.Mono, flights: map[int]*flight{}, results: map[int]event{}}
 	opts := transition.Options{
-		BatchLimit: batchLimit(g), NodeLimit: d.nodeLimit(), MigrationLimit: d.Options.Int("migration-limit"),
+		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
-	beside = d.inherit(beside)
+	beside = t.inherit(beside)
 	if beside == nil {
 		r.ledger = replan.NewLedger(g)
 	} else {
-		g, opts.Running = d.goOn(r, beside, g)
+		g, opts.Running = t.continueRun(r, beside, g)
 	}
 	r.index(g)
 	t.last, t.run = id, r
-	d.noteMaintenance(g)
-	d.Input(fsa.InPESuccess, "a graph was computed")
-	d.Log(step.Info, fmt.Sprintf("Processing graph %d derived from %s", id, source),
+	t.noteMaintenance(g)
+	t.Input(fsa.InPESuccess, "a graph was computed")
+	t.Log(step.Info, fmt.Sprintf("Processing graph %d derived from %s", id, source),
 		"actions", len(r.actions), "synapses", len(g.Synapses), "under_way", len(opts.Running))
-	d.Emit(step.Begin{Graph: g, Opts: opts})
+	t.Emit(step.Begin{Graph: g, Opts: opts})
 }
 
-// goOn has r continue what the run beside its computation has under way.
-func (d *Controller) goOn(r, beside *run, g *graph.Graph) (*graph.Graph, []transition.Running) {
-	plan := beside.ledger.Next(d.Root, g)
+// continueRun has r continue what the run beside its computation has under way.
+func (t *transitions) continueRun(r, beside *run, g *graph.Graph) (*graph.Graph, []transition.Running) {
+	plan := beside.ledger.Next(t.Root, g)
 	r.ledger = plan.Ledger
 	if plan.Again {
-		d.want("a result came in while the plan was made")
+		t.schedule("a result came in while the plan was made")
 	}
 	if len(plan.Held) > 0 {
-		d.Log(step.Info, "what is under way is awaited first", "resources", plan.Held)
+		t.Log(step.Info, "what is under way is awaited first", "resources", plan.Held)
 	}
 	var running []transition.Running
 	for _, m := range plan.Running {
 		f := beside.flights[m.Former]
 		r.flights[m.ID] = f
-		running = append(running, transition.Running{ActionID: m.ID, For: d.Now.Mono - max(f.began, f.extended)})
+		running = append(running, transition.Running{ActionID: m.ID, For: t.Now.Mono - max(f.began, f.extended)})
 	}
 	return plan.Graph, running
 }
@@ -94,8 +93,8 @@ func batchLimit(g *graph.Graph) int {
 	return n
 }
 
-func (d *Controller) nodeLimit() int {
-	if n := d.Options.Int("node-action-limit"); n > 0 {
+func (t *transitions) nodeLimit() int {
+	if n := t.Options.Int("node-action-limit"); n > 0 {
 		return n
 	}
 	return defaultNodeLimit
@@ -104,9 +103,9 @@ func (d *Controller) nodeLimit() int {
 // defaultNodeLimit is the same for all nodes. Each executor bounds what runs by its own processors.
 const defaultNodeLimit = 8
 
-// Step takes in a step of the transition engine.
-func (d *Controller) Step(s transition.Step) {
-	r := d.te.run
+// onStep takes in a step of the transition engine.
+func (t *transitions) onStep(s transition.Step) {
+	r := t.run
 	if r == nil || r.lost {
 		return
 	}
@@ -115,78 +114,79 @@ func (d *Controller) Step(s transition.Step) {
 		if r.aborted != "" && r.prio[s.Action.ID] < transition.Infinity {
 			// It crossed the abort: nothing new starts, least of all after quorum is
 			// lost.
-			d.confirm(s.Action.ID, true, true, true)
+			t.confirm(s.Action.ID, true, true, true)
 			return
 		}
-		d.fire(r, s.Action)
+		t.fire(r, s.Action)
 	case *transition.Timeout:
-		d.timedOut(r, s.Action)
+		t.timedOut(r, s.Action)
 	case *transition.Done:
-		d.runDone(r, *s)
+		t.runDone(r, *s)
 	}
 }
 
-// TransitionLost handles a transition engine that went away, or refused. The next
+// transitionLost handles a transition engine that went away, or refused. The next
 // transition goes on from what is under way.
-func (d *Controller) TransitionLost(err error) {
-	r := d.te.run
+func (t *transitions) transitionLost(err error) {
+	r := t.run
 	if r == nil {
 		return
 	}
-	d.Log(step.Error, "transition engine lost", "error", err.Error(), "in_flight", len(r.flights))
+	t.Log(step.Error, "transition engine lost", "error", err.Error(), "in_flight", len(r.flights))
 	r.lost = true
-	wait := max(runRetry, min(d.repeats("transition engine"), computeRetry))
+	wait := max(runRetry, min(t.backoff.next("transition engine", t.Now.Mono), computeRetry))
 	if errors.Is(err, transition.ErrInvalid) {
 		wait = computeRetry
 	}
-	d.te.notBefore = d.Now.Mono + wait
-	d.want("the transition engine was lost")
+	t.notBefore = t.Now.Mono + wait
+	t.schedule("the transition engine was lost")
 }
 
-func (d *Controller) runDone(r *run, done transition.Done) {
+func (t *transitions) runDone(r *run, done transition.Done) {
 	level := step.Info
 	if done.Status == "Terminated" {
 		level = step.Warn
 	}
-	d.Log(level, fmt.Sprintf("Transition %d (Complete=%d, Pending=%d, Fired=%d, Skipped=%d, Incomplete=%d, Source=%s): %s",
+	t.Log(level, fmt.Sprintf("Transition %d (Complete=%d, Pending=%d, Fired=%d, Skipped=%d, Incomplete=%d, Source=%s): %s",
 		r.id, done.Completed, done.Pending, done.Fired, done.Skipped, done.Incomplete, r.source, done.Status), "why", done.Why)
-	d.Emit(step.RunEnded{Done: done, Took: d.Now.Mono - r.began})
-	d.te.run, d.reading = nil, nil
-	if done.Follow == transition.FollowRestart && d.te.deferred == 0 {
-		d.want(done.Why)
+	t.Emit(step.RunEnded{Done: done, Took: t.Now.Mono - r.began})
+	t.run = nil
+	t.certifier.dropCache()
+	if done.Follow == transition.FollowRestart && t.deferred == 0 {
+		t.schedule(done.Why)
 	}
-	if r.leaves && !d.te.wanted {
-		d.Log(step.Info, "everything here is stopped, and this node is the dc: it leaves last")
-		d.released = true
-		d.Send(&wire.Message{Shutdown: &wire.Shutdown{To: d.Cfg.Self}})
+	if r.leaves && !t.pending {
+		t.Log(step.Info, "everything here is stopped, and this node is the dc: it leaves last")
+		t.released = true
+		t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
 		return
 	}
-	if !d.te.wanted && d.te.computing == 0 {
-		d.Input(fsa.InTESuccess, "the transition is done")
-		d.armRecheck()
+	if !t.pending && t.computing == 0 {
+		t.Input(fsa.InTESuccess, "the transition is done")
+		t.armRecheck()
 	}
 }
 
 // failNode fails what is in flight or still to be done on a node that is gone,
 // save its fencing. A shutdown that was asked for is hereby done.
-func (d *Controller) failNode(n *peer.Node) {
-	r := d.te.run
+func (t *transitions) failNode(n *peer.Node) {
+	r := t.run
 	if r == nil {
 		return
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.actions)) {
 		a := r.actions[id]
-		if a.Kind == graph.PseudoEvent || a.Operation == "stonith" || d.nodeOf(a) != n {
+		if a.Kind == graph.PseudoEvent || a.Operation == "stonith" || nodeOf(t.Cluster, a) != n {
 			continue
 		}
 		switch inFlight := r.flights[id] != nil; {
 		case inFlight && a.Operation == "do_shutdown":
-			d.confirm(id, false, false, false)
+			t.confirm(id, false, false, false)
 		case inFlight:
-			d.Log(step.Warn, "action was in flight on a node that is gone", "key", a.OperationKey, "node", n.Name)
-			d.confirm(id, true, false, true)
+			t.Log(step.Warn, "action was in flight on a node that is gone", "key", a.OperationKey, "node", n.Name)
+			t.confirm(id, true, false, true)
 		default:
-			d.confirm(id, true, false, true)
+			t.confirm(id, true, false, true)
 		}
 	}
 }

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/view"
+)
+
+// markDown writes that a node is safely down: nothing of it is active any more.
+func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
+	e := document.New("node_state", "id", n.UUID(), "uname", n.Name, "in_ccm", "false", "crmd", "offline",
+		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
+	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
+	s.writer.writeStatus("fencing of "+n.Name, e)
+	s.eraseAttributes(n, nil)
+	s.writer.eraseHistory(n.UUID(), then)
+}
+
+// remoteDown writes that nothing runs on a remote or guest node any more.
+func (s *nodeStates) remoteDown(name string, then func(error)) {
+	s.writer.writeStatus("fencing of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10)))
+	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
+	s.writer.eraseHistory(name, then)
+}
+
+// remove deletes a node's entries. Where the CIB refuses that, [Controller.rewrite] does
+// it again.
+func (s *nodeStates) remove(name string) {
+	b := &batch{then: func(err error) {
+		if err == nil {
+			delete(s.removing, name)
+		}
+	}}
+	for _, x := range []string{"//nodes/node[@uname='%s']", "//status/node_state[@uname='%s']"} {
+		s.writer.writeThen("removal of "+name, cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(x, xpathSafe(name))}, b.one())
+	}
+}
+
+// removeNode drops a node that left for good from the CIB.
+func (s *nodeStates) removeNode(name string) {
+	s.removing[name] = true
+	s.remove(name)
+	s.transitions.invalidate("node " + name + " removed")
+}

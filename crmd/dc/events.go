@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/messaging"
+)
+
+// CIBReplaced handles a document that replaced the one before; configured reports
+// whether its configuration is another one.
+func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
+	d.writer.forgetVersion()
+	if configured {
+		d.configChanged()
+		d.transitions.invalidate("the configuration was replaced")
+	}
+	d.transitions.statusChanged(diffs)
+	d.writer.runCallbacks(true)
+	d.transitions.invalidate("the CIB was replaced")
+	d.states.forgetWritten()
+	d.states.writeIdentity()
+	d.states.syncQuorum()
+	d.states.syncNodeStates()
+	d.states.restoreRemoteStates()
+	d.joins.rejoin()
+}
+
+// CIBChanged handles one change of the document.
+func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
+	if s.Config {
+		d.configChanged()
+		d.states.syncWatchdog()
+		d.states.syncNodeStates() // what they say depends on the options
+		d.transitions.reconfigured("configuration change")
+	}
+	if s.Tickets {
+		d.transitions.invalidate("ticket change")
+	}
+	d.transitions.statusChanged(diffs)
+	if !s.Routine {
+		d.states.markDirty()
+	}
+	d.writer.runCallbacks(false)
+}
+
+// configChanged takes in that the configuration is another one.
+func (d *Controller) configChanged() {
+	d.transitions.forgetWatched()
+	d.warnings.forgetDevices()
+	d.warnings.checkSettings()
+}
+
+// NodeGone handles a node whose controller or ring membership was
+// lost.
+func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
+	d.transitions.failNode(n)
+	d.fencer.runnerLost(n)
+	if why != messaging.ReasonProcDown {
+		d.states.startExpiry(n)
+	}
+	d.transitions.invalidate("node " + n.Name + " left")
+}
+
+// ControllerLost handles a node of the ring whose controller did not come back.
+func (d *Controller) ControllerLost(n *peer.Node) {
+	d.Log(step.Warn, "the controller of a node did not come back", "node", n.Name)
+	d.transitions.invalidate("controller of " + n.Name + " lost")
+}
+
+// CrashLoopChanged handles the beginning or the end of a crash loop of a node's controller.
+func (d *Controller) CrashLoopChanged(n *peer.Node) {
+	d.transitions.invalidate("the crash loop of the controller on " + n.Name + " began or ended")
+	d.joins.offerNewcomers()
+	d.states.syncNodeStates()
+}
+
+// MemberLeft handles a controller that left the group.
+func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
+	d.joins.forgetMember(m)
+	if d.Record(n).Is(nodes.CrashLooping) {
+		// The node has no part in the plan, so its deaths must not cancel the recovery of other nodes.
+		d.transitions.failNode(n)
+		d.fencer.runnerLost(n)
+	} else {
+		d.NodeGone(n, why)
+	}
+	d.joins.advance() // it may have been the only one that was waited for
+}
+
+// FenceDescribed resumes the work that waited for the metadata of a fence agent.
+func (d *Controller) FenceDescribed() {
+	d.warnings.recheckDevices()
+	d.fencer.resumeUnfencings()
+}

@@ -1,0 +1,110 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/pengine/replan"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+func (t *transitions) firedFencing(target string) bool {
+	if t.run == nil {
+		return false
+	}
+	for _, f := range t.run.flights {
+		if f.action.Operation == "stonith" && strings.EqualFold(f.action.OnNode, target) {
+			return true
+		}
+	}
+	return false
+}
+
+// confirmFencing tells the graph how its fencing of the target ended.
+func (t *transitions) confirmFencing(e fencing.Event, failed bool) {
+	for _, id := range t.fencingActions(e) {
+		t.confirm(id, failed, false, failed)
+	}
+}
+
+// confirmFencingLater returns a function that confirms the actions that are waiting for a result now. It finds them by
+// their transition keys, because a new plan may have renumbered them by the time it is called.
+func (t *transitions) confirmFencingLater(e fencing.Event) func(error) {
+	var keys []graph.Key
+	for _, id := range t.fencingActions(e) {
+		keys = append(keys, t.run.flights[id].key)
+	}
+	return func(err error) {
+		for _, key := range keys {
+			t.confirmIn(key, err)
+		}
+	}
+}
+
+// fencingActions returns the IDs of the running actions that a result answers.
+func (t *transitions) fencingActions(e fencing.Event) []int {
+	if t.run == nil {
+		return nil
+	}
+	var ids []int
+	for id, f := range t.run.flights {
+		a := f.action
+		if a.Operation == "stonith" && strings.EqualFold(a.OnNode, e.Target) {
+			if want := a.Attr("CRM_meta_stonith_action"); want == e.Action || (want != "on" && e.Action != "on") {
+				ids = append(ids, id)
+			}
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// noteUnfenced records that a node was let in, and with which parameters. Without that
+// the policy engine would have it let in before each start, and miss changed ones.
+func (t *transitions) noteUnfenced(target string) {
+	if t.run == nil {
+		return
+	}
+	for _, f := range t.run.flights { // one at most
+		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, target) {
+			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-all", Value: a.Attr("CRM_meta_digests_all")}, nil)
+			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-secure", Value: a.Attr("CRM_meta_digests_secure")}, nil)
+			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#node-unfenced", Value: strconv.FormatInt(t.Now.Wall.Unix(), 10)}, nil)
+		}
+	}
+}
+
+// awaitsFencing reports whether an action would connect a remote node that is being fenced,
+// or start something there. The policy engine does not order these, and:
+//
+//  1. the device cuts the power, and answers late; 2. the machine has booted and runs a
+//     resource again; 3. the answer erases its history; 4. the resource starts elsewhere too.
+func (t *transitions) awaitsFencing(r *run, a *graph.Action) bool {
+	name := a.OnNode
+	if a.OfConnection() {
+		name = a.Primitive.ID
+	} else if a.RouterNode == "" {
+		return false
+	}
+	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {
+		return false
+	}
+	if t.fencer.takesDown(name) {
+		return true
+	}
+	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 || !a.OfConnection() {
+		return false // a machine that cannot be fenced may come back by itself
+	}
+	for id, f := range r.actions {
+		if f.Kind == graph.CrmEvent && f.Operation == "stonith" && f.OnNode == name && len(f.Downed) > 0 && r.ledger.State(id) < replan.Done {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/join"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A fencer coordinates fencing operations and acts on their results.
+type fencer struct {
+	*view.Cluster
+	joins       fenceJoins
+	states      fenceStates
+	transitions fenceTransitions
+	writer      fenceWriter
+
+	coordinator *fencing.Coordinator
+	unfencings  []fencing.Request // requests that wait for the metadata of fence agents
+	halfFenced  []string          // targets that a device has cut off in an operation still in progress
+}
+
+// fenceJoins is what a [fencer] needs from the join protocol.
+type fenceJoins interface {
+	isWaived(m messaging.MemberID) bool
+	phase(m messaging.MemberID) join.Phase
+}
+
+// fenceStates is what a [fencer] needs from the node states.
+type fenceStates interface {
+	markDown(n *peer.Node, then func(error))
+	remoteDown(name string, then func(error))
+	syncNodeStates()
+}
+
+// fenceTransitions is what a [fencer] needs from the transitions.
+type fenceTransitions interface {
+	confirmFencing(e fencing.Event, failed bool)
+	confirmFencingLater(e fencing.Event) func(error)
+	confirmLater(a *graph.Action) func(error)
+	firedFencing(target string) bool
+	invalidate(why string)
+	noteUnfenced(target string)
+	schedule(why string)
+	skip(a *graph.Action)
+}
+
+// fenceWriter is what a [fencer] needs from the CIB writer.
+type fenceWriter interface {
+	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
+}
+
+// takesDown reports whether an operation in progress will take a target down.
+func (f *fencer) takesDown(target string) bool { return f.coordinator.TakesDown(target) }
+
+// armFenceTimer sets the timer for the coordinator's next deadline.
+func (f *fencer) armFenceTimer() {
+	if at, ok := f.coordinator.Deadline(); ok {
+		f.Emit(step.SetTimer{Name: timerFence, At: at})
+	}
+}

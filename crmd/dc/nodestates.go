@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/join"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A nodeStates keeps the node states, the quorum flag and the cluster's identity in the CIB up to date.
+type nodeStates struct {
+	*view.Cluster
+	joins       stateJoins
+	transitions stateTransitions
+	writer      stateWriter
+
+	written    map[messaging.NodeID]string // node_state attributes as last written
+	lastQuorum string                      // have-quorum as last written
+	dirty      bool                        // the CIB has changed since it was last verified
+	removing   map[string]bool             // names of removed nodes that may still be in the CIB
+}
+
+// stateJoins is what a [nodeStates] needs from the join protocol.
+type stateJoins interface {
+	isWaived(m messaging.MemberID) bool
+	phase(m messaging.MemberID) join.Phase
+	restoreMembers()
+}
+
+// stateTransitions is what a [nodeStates] needs from the transitions.
+type stateTransitions interface {
+	invalidate(why string)
+	schedule(why string)
+}
+
+// stateWriter is what a [nodeStates] needs from the CIB writer.
+type stateWriter interface {
+	behind() bool
+	deleteStatus(uuid, xpath string, then func(error))
+	eraseHistory(uuid string, then func(error))
+	write(what string, req cib.Request)
+	writeStatus(what string, nodeState *etree.Element)
+	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
+	writing() bool
+}
+
+func newNodeStates(c *view.Cluster) *nodeStates {
+	return &nodeStates{Cluster: c, written: map[messaging.NodeID]string{}, removing: map[string]bool{}}
+}
+
+// markDirty requests that the CIB be verified against what this DC knows.
+func (s *nodeStates) markDirty() { s.dirty = true }
+
+// forgetWritten forgets what was written to a CIB that has been replaced.
+func (s *nodeStates) forgetWritten() {
+	clear(s.written)
+	s.lastQuorum = ""
+}
+
+// cancelRemoval stops the retries to delete a removed node, because it has joined again.
+func (s *nodeStates) cancelRemoval(name string) { delete(s.removing, name) }

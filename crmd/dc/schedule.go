@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/transition"
+)
+
+// schedule asks for a computation.
+func (t *transitions) schedule(why string) {
+	if !t.pending {
+		t.pending, t.why, t.since = true, why, t.Now.Mono
+		if delay := t.Options.Duration("transition-delay"); delay > 0 {
+			t.notBefore = max(t.notBefore, t.Now.Mono+delay)
+		}
+	}
+}
+
+// invalidate asks for a computation, and for nobody to act on the present one: quorum or
+// membership are others now.
+func (t *transitions) invalidate(why string) {
+	if t.computing != 0 && !t.stale {
+		t.stale = true
+		t.staleRuns++
+		t.Emit(step.StopCompute{})
+	}
+	t.abort(why)
+}
+
+// reconfigured does the same for another configuration, unless that has been the fate of
+// the computations before: a plan for the configuration of a moment ago is no worse than
+// one that is being carried out when a change comes, and the next one follows at once.
+func (t *transitions) reconfigured(why string) {
+	if t.staleRuns >= maxStaleRuns {
+		t.abort(why)
+		return
+	}
+	t.invalidate(why)
+}
+
+// abort asks for a computation, and for nothing new to start until there is one.
+func (t *transitions) abort(why string) {
+	t.schedule(why)
+	r := t.run
+	if r == nil || r.lost {
+		return
+	}
+	if r.aborted == "" {
+		r.aborted = why
+		t.Log(step.Info, "transition aborted", "transition", r.id, "why", why)
+	}
+	t.Emit(step.Abort{Abort: transition.Abort{Priority: transition.Infinity, Follow: transition.FollowRestart, Why: why}})
+}
+
+// armRecheck computes again after cluster-recheck-interval, or when the policy
+// engine said that something will change by itself.
+func (t *transitions) armRecheck() {
+	wait := t.Options.Duration("cluster-recheck-interval")
+	if !t.recheckBy.IsZero() {
+		if until := t.recheckBy.Sub(t.Now.Wall) + recheckFloor; wait == 0 || until < wait {
+			wait = max(until, recheckFloor)
+		}
+	}
+	if wait > 0 {
+		t.Emit(step.SetTimer{Name: timerRecheck, At: t.Now.Mono + wait})
+	}
+}
+
+// abortWithBackoff asks for a computation because something failed, at once or when the
+// failure has waited.
+func (t *transitions) abortWithBackoff(key, why string) {
+	pause := t.backoff.next(key, t.Now.Mono)
+	if pause == 0 {
+		t.abort(why)
+		return
+	}
+	if t.pending {
+		return
+	}
+	t.Log(step.Warn, "a failure repeats itself: it waits before it is acted on", "key", key, "in_a_row", t.backoff.count(key), "wait", pause)
+	if at := t.Now.Mono + pause; t.deferred == 0 || at < t.deferred {
+		t.deferred = at
+	}
+}
+
+// halt stops the current transition without requesting another one.
+func (t *transitions) halt(why string) {
+	if t.run != nil {
+		t.Emit(step.Abort{Abort: transition.Abort{Priority: transition.Infinity, Follow: transition.FollowWait, Why: why}})
+	}
+}
+
+// recheck requests the periodic scheduler run, unless a transition is in progress.
+func (t *transitions) recheck() {
+	if t.run == nil {
+		t.schedule("cluster recheck interval passed")
+	}
+}

@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/join"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A transitions runs the scheduler and executes its graphs. One scheduler run is in progress at a time.
+// An event during that run requests the next one, and cancels the current one only if its result could do harm.
+type transitions struct {
+	*view.Cluster
+	certifier transitionCertifier
+	fencer    transitionFencer
+	joins     transitionJoins
+	states    transitionStates
+	warnings  transitionWarnings
+	writer    transitionWriter
+
+	uuid string // identifies this DC's transitions
+	last int    // the number of the last transition
+	run  *run   // the transition in progress, or nil
+
+	pending   bool          // a scheduler run has been requested
+	why       string        // the reason for that request
+	since     time.Duration // when the request was first made
+	deferred  time.Duration // when the backoff of a repeated failure ends, or 0
+	notBefore time.Duration // the earliest time for the next scheduler run
+	recheckBy time.Time     // when the scheduler expects its result to change, or zero
+
+	computing  step.Token // the scheduler run in progress, or 0
+	stale      bool       // that run was canceled
+	staleRuns  int        // the number of consecutive canceled runs
+	concurrent *run       // the transition that was in progress when that run began, or nil
+
+	settled  bool // some DC has run the scheduler since the cluster started
+	released bool // this node was told to shut down, so it makes no more decisions
+
+	progress map[string]time.Duration    // when each node's executor last finished an action, by node name
+	overdue  map[string]bool             // transition keys of inherited operations that timed out
+	removals map[string]removal          // expected removals of history, by transition key
+	failures map[string]int              // failure attributes that are being written
+	watched  func(attribute string) bool // reports whether decisions depend on an attribute; built on demand
+	backoff  backoff
+}
+
+// transitionCertifier is what a [transitions] needs from the certifier.
+type transitionCertifier interface {
+	certified(a graph.Action) graph.Action
+	clusterState() *status.Cluster
+	dropCache()
+}
+
+// transitionFencer is what a [transitions] needs from fencing.
+type transitionFencer interface {
+	fireFencing(a *graph.Action)
+	takesDown(target string) bool
+}
+
+// transitionJoins is what a [transitions] needs from the join protocol.
+type transitionJoins interface {
+	allOffered() bool
+	electionSettled() bool
+	joinsSettled() bool
+	phase(m messaging.MemberID) join.Phase
+}
+
+// transitionStates is what a [transitions] needs from the node states.
+type transitionStates interface {
+	remoteDown(name string, then func(error))
+}
+
+// transitionWarnings is what a [transitions] needs from the configuration checks.
+type transitionWarnings interface {
+	checkDevices()
+}
+
+// transitionWriter is what a [transitions] needs from the CIB writer.
+type transitionWriter interface {
+	behind() bool
+	deleteStatus(uuid, xpath string, then func(error))
+	isDeleting(uuid string) bool
+	isErasing(uuid string) bool
+	requireVersion(v cib.Version)
+	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
+	waitDeadline() time.Duration
+	whenSeen(v cib.Version, f func())
+	writeStatus(what string, nodeState *etree.Element)
+	writing() bool
+}
+
+func newTransitions(c *view.Cluster) *transitions {
+	return &transitions{
+		Cluster:  c,
+		settled:  c.Settled,
+		removals: map[string]removal{},
+		failures: map[string]int{},
+		backoff:  backoff{},
+	}
+}
+
+// idle reports whether no scheduler run or transition is in progress or requested.
+func (t *transitions) idle() bool {
+	return t.run == nil && !t.pending && t.deferred == 0 && t.computing == 0
+}
+
+// isPending reports whether a scheduler run has been requested.
+func (t *transitions) isPending() bool { return t.pending }
+
+// isComputing reports whether a scheduler run is in progress.
+func (t *transitions) isComputing() bool { return t.computing != 0 }
+
+// hasComputed reports whether any DC has run the scheduler since the cluster started.
+func (t *transitions) hasComputed() bool { return t.settled }
+
+// lastID returns the number of the last transition.
+func (t *transitions) lastID() int { return t.last }
+
+// forgetWatched discards the set of watched attributes after a configuration change.
+func (t *transitions) forgetWatched() { t.watched = nil }

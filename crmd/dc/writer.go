@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+)
+
+// A writer makes the DC's writes to the CIB, and tracks whether the local copy shows them yet.
+type writer struct {
+	*view.Cluster
+
+	inFlight      map[step.Token]func(cib.Version, error) // handlers of the writes that have no answer yet
+	required      cib.Version                             // the version that shows all answered writes
+	requiredSince time.Duration                           // when required was last raised
+	callbacks     []awaited
+	deleting      map[string]int // deletions in progress, by node UUID
+	erasing       map[string]int // erasures of a fenced node's history in progress, by node UUID
+	backoff       backoff
+	onEraseFailed func(why string) // called when a fenced node's history could not be erased
+}
+
+func newWriter(c *view.Cluster, onEraseFailed func(why string)) *writer {
+	return &writer{
+		Cluster:       c,
+		inFlight:      map[step.Token]func(cib.Version, error){},
+		deleting:      map[string]int{},
+		erasing:       map[string]int{},
+		backoff:       backoff{},
+		onEraseFailed: onEraseFailed,
+	}
+}
+
+// writing reports whether any write is waiting for its answer.
+func (w *writer) writing() bool { return len(w.inFlight) > 0 }
+
+// waitDeadline returns when the writer stops waiting for the CIB to show its writes.
+func (w *writer) waitDeadline() time.Duration { return w.requiredSince + versionTimeout }
+
+// forgetVersion stops waiting for a version of a CIB that has been replaced.
+func (w *writer) forgetVersion() { w.required = cib.Version{} }
+
+// isDeleting reports whether this DC is deleting a part of a node's status.
+func (w *writer) isDeleting(uuid string) bool { return w.deleting[uuid] > 0 }
+
+// isErasing reports whether this DC is erasing the history of a fenced node.
+func (w *writer) isErasing(uuid string) bool { return w.erasing[uuid] > 0 }
