@@ -12,13 +12,11 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The transient attributes of a node are those of its present life. When a node
-// leaves the ring nobody knows yet whether its life is over: its messaging daemon
-// may have been restarted alone. So they stay for a while. They go when the node
-// does not come back in time, when it comes back with another controller, or when
-// it was fenced.
+// Transient attributes belong to one incarnation of a node. A node that leaves the ring may only have
+// restarted its messaging daemon, so its attributes are kept for a grace period. They are deleted if
+// the node does not return in time, returns with another controller, or is fenced.
 
-// startExpiry begins to doubt a node's transient attributes.
+// startExpiry starts the grace period for a node's transient attributes.
 func (s *nodeStates) startExpiry(n *peer.Node) {
 	a := &s.Record(n).Attributes
 	if a.Expiry.Set {
@@ -28,7 +26,8 @@ func (s *nodeStates) startExpiry(n *peer.Node) {
 	s.armAttributes()
 }
 
-// cancelExpiry decides on a node's transient attributes when its controller joins again.
+// cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes
+// only if it still runs the same controller.
 func (s *nodeStates) cancelExpiry(n *peer.Node, boot string) {
 	r := s.Record(n)
 	if !r.Attributes.Expiry.Set {
@@ -55,7 +54,7 @@ func (s *nodeStates) expireAttributes() {
 	s.armAttributes()
 }
 
-// armAttributes sets the timer for the node whose time is over first.
+// armAttributes sets the timer for the grace period that ends first.
 func (s *nodeStates) armAttributes() {
 	var next nodes.Mark
 	for _, r := range s.Nodes.All() {
@@ -68,8 +67,8 @@ func (s *nodeStates) armAttributes() {
 	}
 }
 
-// eraseAttributes drops a node's transient attributes. Where the CIB refuses that, they
-// go before the node is a member again.
+// eraseAttributes deletes a node's transient attributes. If the CIB refuses, the deletion is repeated
+// before the node is admitted again.
 func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
 	s.Record(n).Attributes.Stale = true
 	s.writer.deleteStatus(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/transient_attributes", n.UUID()), func(err error) {

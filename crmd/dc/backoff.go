@@ -7,32 +7,30 @@ import (
 	"time"
 )
 
-// Without a brake a resource that fails right after each start is restarted many
-// times a second, and so is a transition whose action is refused each time. The
-// first failures are acted on at once; then each one waits twice as long as the one
-// before. Whatever else happens in the cluster is not held up: its computation takes
-// the failure along.
+// Without backoff, a resource that fails right after each start would be restarted many times a
+// second, and so would a transition whose action is always refused. The first failures are handled at
+// once; after that, the delay doubles with each failure. Other events are not delayed, and a scheduler
+// run that they cause handles the failure too.
 
-// Bounds of the brake.
+// Limits of the backoff.
 const (
-	freeFailures  = 3 // in a row, acted on at once
+	freeFailures  = 3 // consecutive failures that are handled at once
 	minBackoff    = 500 * time.Millisecond
 	maxBackoff    = 30 * time.Second
-	streakTimeout = time.Minute // without a failure: the row is over
+	streakTimeout = time.Minute // a streak ends after this time without a failure
 	maxStreaks    = 4096
 )
 
 // A backoff holds the current streak of failures for each key.
 type backoff map[string]streak
 
-// A streak is a row of failures of one operation on one node.
+// A streak is a series of consecutive failures of one operation on one node.
 type streak struct {
 	count int
 	last  time.Duration
 }
 
-// next counts a failure and returns how long it is to wait for a computation of
-// its own.
+// next counts a failure and returns how long to delay the response to it.
 func (b backoff) next(key string, now time.Duration) time.Duration {
 	s := b[key]
 	if s.count > 0 && now-s.last > streakTimeout {

@@ -56,7 +56,7 @@ func (ce *certifier) certified(a graph.Action) graph.Action {
 	return a
 }
 
-// ground says how it is known that a resource does not run on a node.
+// ground returns the evidence that a resource does not run on a node.
 func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
 	if migration := ce.migratedTo(rsc, uuid, name); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
@@ -102,7 +102,7 @@ func (ce *certifier) clusterState() *status.Cluster {
 	return ce.cached
 }
 
-// promotionGround says how it is known that no instance of a resource is promoted on a node.
+// promotionGround returns the evidence that no instance of a resource is promoted on a node.
 func (ce *certifier) promotionGround(rsc, uuid, name string) (certificate.Kind, string) {
 	for instance := range document.All(ce.NodeState(uuid), "lrm_resource") {
 		last := history.Last(instance)

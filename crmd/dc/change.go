@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// statusChanged acts on what changed in the status of nodes.
+// statusChanged handles changes in the status of nodes.
 func (t *transitions) statusChanged(diffs []view.Difference) {
 	for _, diff := range diffs {
 		expected := t.writer.isDeleting(diff.UUID)
@@ -36,7 +36,8 @@ func (t *transitions) statusChanged(diffs []view.Difference) {
 			case !expected:
 				t.invalidate("resource operation removal: " + id.Record)
 			case !t.writer.isErasing(diff.UUID):
-				// The DC deletes something of this node too, but this removal may be somebody else's.
+				// The DC is deleting a part of this node's status too, but it may not have caused this
+				// removal.
 				t.schedule("resource operation removal: " + id.Record)
 			}
 		}
@@ -56,7 +57,8 @@ func (t *transitions) statusChanged(diffs []view.Difference) {
 	t.settleInherited()
 }
 
-// alertAttribute has alert agents know of an attribute's value or deletion. The DC does it for all.
+// alertAttribute notifies alert agents that an attribute was set or deleted. The DC does this for all
+// nodes.
 func (t *transitions) alertAttribute(uuid, name string) {
 	if document.Child(document.Section(t.Root, "alerts"), "alert") == nil || strings.HasPrefix(name, status.ProofPrefix) {
 		return
@@ -72,8 +74,8 @@ func (t *transitions) alertAttribute(uuid, name string) {
 	}
 }
 
-// watches reports whether a decision can depend on a node attribute. Monitoring
-// agents write theirs all the time, and mostly no rule asks for them.
+// watches reports whether a decision can depend on a node attribute. Monitoring agents update their
+// attributes often, and usually no rule refers to them.
 func (t *transitions) watches(attribute string) bool {
 	if t.watched == nil {
 		if t.Root == nil {
@@ -96,7 +98,7 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 		return
 	}
 	if document.Get(o, "interval") == "0" && document.ID(o) == rsc+"_last_failure_0" {
-		return // its twin RSC_last_0 says the same
+		return // the record RSC_last_0 holds the same result
 	}
 	rc, _ := strconv.Atoi(document.Get(o, "rc-code"))
 	opKey := document.Get(o, "operation_key")
@@ -121,14 +123,14 @@ type event struct {
 
 func (e *event) failed() bool { return e.rc != e.key.TargetRC || (e.status > 1) }
 
-// found reports whether the event is a probe that has found its resource running. The plan
-// is void then, and nothing has failed.
+// found reports whether the event is a probe that found its resource running. Such a result makes the
+// plan stale, but is not a failure.
 func (e *event) found() bool {
 	const running, promoted = 0, 8
 	return e.op == "monitor" && e.interval == "0" && e.status == 0 && (e.rc == running || e.rc == promoted)
 }
 
-// effective maps degraded results to the good ones that they are.
+// effective maps a degraded exit code to the corresponding successful one.
 func effective(rc int) int {
 	switch rc {
 	case 190:
@@ -145,8 +147,8 @@ func (t *transitions) onEvent(e event) {
 	case e.timeout:
 		return // written by the DC itself
 	case e.refresh:
-		// Told again by a node that joined or whose executor restarted: it counts
-		// no failure, but may be what an action in flight waits for.
+		// A node repeats its results when it joins or when its executor restarts. A repeated result
+		// does not count as a failure, but an action in flight may be waiting for it.
 		if r != nil && r.flights[id] != nil {
 			t.confirm(id, e.failed(), false, false)
 		}
@@ -170,13 +172,12 @@ func (t *transitions) onEvent(e event) {
 	}
 }
 
-// unexpectedResult asks for a computation because of a result that no action under way waits
-// for.
+// unexpectedResult requests a scheduler run for a result that no action is waiting for.
 func (t *transitions) unexpectedResult(what string, e event) {
 	if e.interval != "0" {
 		what = "change in recurring result: "
 	}
-	// A monitor that has passed fails an interval later at the soonest, which is brake enough.
+	// A monitor fails at most once per interval, so only short intervals need backoff.
 	if e.failed() && !e.found() && history.Millis(e.interval) < time.Second {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
 		return
@@ -184,9 +185,8 @@ func (t *transitions) unexpectedResult(what string, e event) {
 	t.abort(what + e.opKey)
 }
 
-// repeated handles a record of an action that is confirmed already: the second
-// record of a failure says nothing new, a recurring operation that has changed
-// since does.
+// repeated handles a record of an action that has already been confirmed. It ignores the second record
+// of a failure, but not a changed result of a recurring operation.
 func (t *transitions) repeated(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e
@@ -197,7 +197,7 @@ func (t *transitions) repeated(r *run, id int, e event) {
 
 func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.status && e.call == o.call }
 
-// result confirms an action of the run under way.
+// result confirms an action of the current transition.
 func (t *transitions) result(r *run, id int, e event) {
 	a := r.actions[id]
 	canFail := a.Attr("CRM_meta_on_fail") == "ignore"
@@ -224,7 +224,7 @@ func (t *transitions) result(r *run, id int, e event) {
 	t.noteFailure(e, canFail, false)
 }
 
-// noteFailure counts a result that is a failure.
+// noteFailure updates the fail count if a result is a failure.
 func (t *transitions) noteFailure(e event, ignore, always bool) {
 	if !e.failed() {
 		return

@@ -19,23 +19,22 @@ import (
 	"github.com/quorate/quorate/pengine"
 )
 
-// Bounds of the DC's cycle.
+// Timeouts and limits of scheduler runs.
 const (
-	runRetry      = 250 * time.Millisecond // for the transition engine to be back
-	computeRetry  = time.Second            // after the policy engine or the transition engine failed
-	computeLimit  = 2 * time.Minute        // for one computation
-	quorumTimeout = time.Second            // for the quorum view to follow a configuration change
-	recheckFloor  = time.Second            // the soonest recheck
-	// maxStaleRuns is how many computations in a row a change of the configuration may make
-	// void. Where it changes all the time, no plan would ever count otherwise.
+	runRetry      = 250 * time.Millisecond // delay before the transition engine is tried again
+	computeRetry  = time.Second            // delay after the scheduler or the transition engine failed
+	computeLimit  = 2 * time.Minute        // timeout of one scheduler run
+	quorumTimeout = time.Second            // wait for the quorum view to follow the membership
+	recheckFloor  = time.Second            // minimum delay of a recheck
+	// maxStaleRuns is the number of consecutive scheduler runs that configuration changes may cancel.
+	// Without a limit, a configuration that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
-	// replanAfter is how long a transition may go on, or come to its end, after a new
-	// plan is wanted. Most end within it, and the plan after them is a plain one.
+	// replanAfter is how long a transition may continue after a new plan was requested. Most
+	// transitions end within this time, so the next plan need not account for their actions.
 	replanAfter = 200 * time.Millisecond
 )
 
-// maybeCompute asks the policy engine when a computation is wanted and nothing
-// stands in its way.
+// maybeCompute starts a scheduler run if one has been requested and nothing blocks it.
 func (t *transitions) maybeCompute() {
 	if t.released {
 		return
@@ -59,7 +58,7 @@ func (t *transitions) maybeCompute() {
 	t.Input(fsa.InPECalc, t.why)
 	t.computing, t.pending, t.stale, t.deferred = t.NextToken(), false, false, 0
 	if !t.settled {
-		// A successor is not to wait for starting nodes again.
+		// A later DC must not wait for booting nodes again.
 		t.settled = true
 		t.Send(&wire.Message{Offer: &wire.Offer{Settled: true}})
 	}
@@ -77,7 +76,7 @@ func (t *transitions) maybeCompute() {
 	}})
 }
 
-// blockedBy returns why no computation may begin now, "" where one may.
+// blockedBy returns why a scheduler run cannot begin now, or "" if it can.
 func (t *transitions) blockedBy() string {
 	switch {
 	case t.Root == nil || t.Stale:
@@ -106,9 +105,8 @@ func (t *transitions) blockedBy() string {
 	return ""
 }
 
-// startupWaitLeft is how long the first computation of a cluster still waits for
-// configured nodes that have not joined: a node that is just booting is not to be
-// fenced.
+// startupWaitLeft returns how much longer the cluster's first scheduler run waits for configured nodes
+// that have not joined. The wait keeps nodes that are still booting from being fenced.
 func (t *transitions) startupWaitLeft() time.Duration {
 	if t.settled {
 		return 0
@@ -125,7 +123,7 @@ func (t *transitions) startupWaitLeft() time.Duration {
 	return 0
 }
 
-// computeTimedOut gives up a policy engine that does not answer.
+// computeTimedOut cancels a scheduler run that has not answered in time.
 func (t *transitions) computeTimedOut() {
 	if t.computing != 0 {
 		t.Emit(step.StopCompute{})
@@ -135,20 +133,20 @@ func (t *transitions) computeTimedOut() {
 
 var errNoPlan = errors.New("no answer within " + computeLimit.String())
 
-// onComputed takes in the policy engine's answer.
+// onComputed handles the result of a scheduler run.
 func (t *transitions) onComputed(ev step.Computed) {
 	if t.computing != ev.Token {
 		return
 	}
 	t.Emit(step.StopTimer{Name: timerCompute})
-	beside, void := t.concurrent, t.stale
+	previous, stale := t.concurrent, t.stale
 	t.computing, t.stale, t.concurrent = 0, false, nil
-	if !void {
+	if !stale {
 		t.staleRuns = 0
 	}
 	switch {
-	case void:
-		return // the next one is wanted already
+	case stale:
+		return // the next run has already been requested
 	case ev.Err != nil:
 		t.Log(step.Error, "policy engine failed", "error", ev.Err.Error())
 		t.notBefore = t.Now.Mono + computeRetry
@@ -162,10 +160,10 @@ func (t *transitions) onComputed(ev step.Computed) {
 		t.Log(step.Warn, "policy engine warning", "text", w)
 	}
 	t.recheckBy = ev.Reply.RecheckBy
-	t.begin(ev.Graph, ev.Reply, beside)
+	t.begin(ev.Graph, ev.Reply, previous)
 }
 
-// armTimers sets the timers that follow from the state.
+// armTimers sets the timer for the time at which a delayed scheduler run may begin.
 func (t *transitions) armTimers() {
 	if !t.pending {
 		if t.deferred > 0 {
@@ -173,7 +171,7 @@ func (t *transitions) armTimers() {
 		}
 		return
 	}
-	// What holds a computation back by time alone ends at a known moment.
+	// Wait for the last of the conditions that end at a known time.
 	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationLeft(t.Cluster))
 	if t.run != nil {
 		wait = max(wait, t.since+replanAfter-t.Now.Mono)
@@ -189,8 +187,8 @@ func (t *transitions) armTimers() {
 	}
 }
 
-// withLostQuorum tells the policy engine that this partition has lost its quorum, where it is
-// to fence itself for that. One that is only starting never had any.
+// withLostQuorum marks the scheduler's input if this partition has lost quorum and no-quorum-policy
+// tells it to fence itself. A partition that is still starting has not lost quorum.
 func (t *transitions) withLostQuorum(root *etree.Element) *etree.Element {
 	if t.Quorum.Quorate || !t.WasQuorate || !slices.Contains([]string{"fence", "suicide"}, t.Options.Text("no-quorum-policy")) {
 		return root

@@ -81,15 +81,14 @@ func New(c *view.Cluster) *Controller {
 	return d
 }
 
-// Release steps down as DC: no new action starts, and the successor computes from
-// the CIB.
+// Release gives up the DC role. No new action starts, and the next DC plans from the CIB.
 func (d *Controller) Release(cause string) {
 	d.Input(fsa.InReleaseDC, cause)
 	d.transitions.halt(cause)
 	d.Input(fsa.InReleaseSuccess, cause)
 }
 
-// Proceed does whatever an event has made possible.
+// Proceed does the work that the last event has made possible. Call it after every event.
 func (d *Controller) Proceed() {
 	d.writer.expireVersionWait()
 	d.transitions.fenceGuests()
@@ -100,11 +99,11 @@ func (d *Controller) Proceed() {
 	d.transitions.armTimers()
 }
 
-// The names of this half's timers.
+// The names of the DC's timers.
 const (
 	timerJoin       = "join"
 	timerOffer      = "offer"
-	timerHold       = "hold" // something that holds a computation back is over
+	timerHold       = "hold" // a delayed scheduler run may begin
 	timerRecheck    = "recheck"
 	timerFence      = "fence"
 	timerRefence    = "refence"
@@ -114,7 +113,7 @@ const (
 	timerMissing    = "missing"
 )
 
-// Timer handles a timer of this half.
+// Timer handles the expiry of one of the DC's timers.
 func (d *Controller) Timer(name string) {
 	switch name {
 	case timerJoin:
@@ -143,7 +142,7 @@ func (d *Controller) Idle() bool {
 	return d.State == fsa.Idle && d.transitions.idle() && !d.writer.writing()
 }
 
-// Transition is the number of the last transition.
+// Transition returns the number of the last transition.
 func (d *Controller) Transition() int { return d.transitions.lastID() }
 
 // publishState tells the members when the DC becomes busy or idle.
@@ -154,11 +153,10 @@ func (d *Controller) publishState() {
 	}
 }
 
-// Phase is how far a member is in its join.
+// Phase returns how far a member has come in its join.
 func (d *Controller) Phase(m messaging.MemberID) join.Phase { return d.joins.phase(m) }
 
-// Waits tells what holds the next computation back, "" where none is wanted or
-// nothing does.
+// Waits returns what blocks the next scheduler run, or "" if no run is requested or nothing blocks it.
 func (d *Controller) Waits() string {
 	if !d.transitions.isPending() {
 		return ""

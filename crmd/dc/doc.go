@@ -1,21 +1,35 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package dc is the DC's half of a controller. It is made when a node is elected
-// and dropped when another one is: nothing of it outlives that. It takes members
-// in, keeps node states true, has the policy engine compute when something
-// changed, has the graph carried out, and has nodes fenced. It is pure.
+// Package dc implements the role of the designated controller (DC). A [Controller] is created when
+// a node wins the election and is discarded when the node loses the role. It admits members, keeps
+// node states up to date, runs the scheduler, executes transition graphs and coordinates fencing.
 //
-// It knows the nodes' halves only by their messages, also that of its own node.
+// The package is a pure core without goroutines, clocks or I/O, and is not safe for concurrent use.
+// It communicates with every node, including its own, only through messages.
 //
-// What makes it safe:
-//   - It computes only from a document that contains all that it wrote itself and
-//     all results that it was told of.
-//   - An action is confirmed by its result in the CIB, so that the next
-//     computation sees what was confirmed.
+// # Structure
+//
+// Controller is a facade over parts that each own their state:
+//   - joins runs the join protocol (joins.go).
+//   - transitions runs the scheduler and executes its graphs (transitions.go).
+//   - fencer coordinates fencing and unfencing (fencer.go).
+//   - nodeStates keeps the CIB's description of the nodes up to date (nodestates.go).
+//   - writer makes CIB writes and tracks their completion (writer.go).
+//   - certifier attaches safety evidence to actions (certify.go).
+//   - warnings logs problems of the configuration (problems.go).
+//
+// All parts share the view of the cluster. A part reaches another part only through a callback or
+// an interface that is declared next to its own type. Events that concern several parts are in
+// events.go, and the others are in forward.go.
+//
+// # Guarantees
+//
+//   - The scheduler's input contains all of the DC's own writes and all results reported to it.
+//   - An action is confirmed by its result in the CIB, so the next scheduler run sees that result.
 //   - A change that the graph did not expect aborts the graph.
-//   - A node obeys only the DC that it elected; the election is by virtual
-//     synchrony, so two controllers that see each other agree on it.
-//   - A fenced node's history is erased before its fencing is confirmed to the
-//     graph; without confirmation nothing that waits for it runs.
+//   - A node obeys only the DC that it elected. The election relies on virtual synchrony, so two
+//     controllers that see each other agree on the DC.
+//   - A fenced node's history is erased before the fencing is confirmed to the graph, and no action
+//     that depends on the fencing runs without that confirmation.
 package dc

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// markDown writes that a node is safely down: nothing of it is active any more.
+// markDown records in the CIB that a node is down and runs no resources.
 func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	e := document.New("node_state", "id", n.UUID(), "uname", n.Name, "in_ccm", "false", "crmd", "offline",
 		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
@@ -23,15 +23,14 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
-// remoteDown writes that nothing runs on a remote or guest node any more.
+// remoteDown records in the CIB that a remote or guest node is down and runs no resources.
 func (s *nodeStates) remoteDown(name string, then func(error)) {
 	s.writer.writeStatus("fencing of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10)))
 	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
 	s.writer.eraseHistory(name, then)
 }
 
-// remove deletes a node's entries. Where the CIB refuses that, [Controller.rewrite] does
-// it again.
+// remove deletes a node's entries. If the CIB refuses, [nodeStates.rewrite] tries again.
 func (s *nodeStates) remove(name string) {
 	b := &batch{then: func(err error) {
 		if err == nil {
@@ -43,7 +42,7 @@ func (s *nodeStates) remove(name string) {
 	}
 }
 
-// removeNode drops a node that left for good from the CIB.
+// removeNode deletes a node that has been removed from the cluster from the CIB.
 func (s *nodeStates) removeNode(name string) {
 	s.removing[name] = true
 	s.remove(name)

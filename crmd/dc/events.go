@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// CIBReplaced handles a document that replaced the one before; configured reports
-// whether its configuration is another one.
+// CIBReplaced handles the replacement of the whole CIB. The argument configured reports whether the
+// configuration has changed.
 func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.writer.forgetVersion()
 	if configured {
@@ -30,12 +30,12 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.joins.rejoin()
 }
 
-// CIBChanged handles one change of the document.
+// CIBChanged handles one change of the CIB.
 func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 	if s.Config {
 		d.configChanged()
 		d.states.syncWatchdog()
-		d.states.syncNodeStates() // what they say depends on the options
+		d.states.syncNodeStates() // node states depend on the cluster options
 		d.transitions.reconfigured("configuration change")
 	}
 	if s.Tickets {
@@ -48,15 +48,14 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 	d.writer.runCallbacks(false)
 }
 
-// configChanged takes in that the configuration is another one.
+// configChanged discards what was derived from the previous configuration.
 func (d *Controller) configChanged() {
 	d.transitions.forgetWatched()
 	d.warnings.forgetDevices()
 	d.warnings.checkSettings()
 }
 
-// NodeGone handles a node whose controller or ring membership was
-// lost.
+// NodeGone handles the loss of a node's controller or of its ring membership.
 func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
 	d.transitions.failNode(n)
 	d.fencer.runnerLost(n)
@@ -89,7 +88,7 @@ func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messagin
 	} else {
 		d.NodeGone(n, why)
 	}
-	d.joins.advance() // it may have been the only one that was waited for
+	d.joins.advance() // the join may have been waiting only for this member
 }
 
 // FenceDescribed resumes the work that waited for the metadata of a fence agent.

@@ -14,17 +14,16 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// What this DC has asked for changes the CIB too. Such a change is no news.
+// The DC's own requests change the CIB too. Those changes must not trigger a scheduler run.
 
-// A removal is a record that an action of this DC removes, or all of a resource's
-// where record is "".
+// A removal identifies the history that an action of this DC removes: one record, or all records of
+// the resource if record is "".
 type removal struct {
 	uuid, resource, record string
 	at                     time.Duration
 }
 
-// removalTimeout is how long after its action a removal is expected at most: the action
-// may have no answer.
+// removalTimeout limits how long a removal is expected, because its action may never be answered.
 const removalTimeout = time.Minute
 
 // expectRemoval notes what an action removes from the history of a node.
@@ -45,15 +44,15 @@ func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	t.removals[key] = r
 }
 
-// endRemoval ends what an action explains, once the document shows what it did. The
-// next removal of the same record is somebody else's.
+// endRemoval stops expecting an action's removal once the CIB shows it. A later removal of the same
+// record has another cause.
 func (t *transitions) endRemoval(key string, v cib.Version) {
 	if _, known := t.removals[key]; known {
 		t.writer.whenSeen(v, func() { delete(t.removals, key) })
 	}
 }
 
-// expectedRemoval reports whether an action explains that a record is gone.
+// expectedRemoval reports whether an action of this DC explains the removal of a record.
 func (t *transitions) expectedRemoval(uuid string, id view.OpID) bool {
 	for _, r := range t.removals {
 		if r.uuid == uuid && r.resource == id.Resource && (r.record == "" || r.record == id.Record) && t.Now.Mono-r.at <= removalTimeout {
@@ -63,8 +62,8 @@ func (t *transitions) expectedRemoval(uuid string, id view.OpID) bool {
 	return false
 }
 
-// setFailure writes an attribute of a failure that has asked for a computation
-// itself.
+// setFailure writes a failure attribute. The change does not trigger a scheduler run, because the
+// failure itself has already requested one.
 func (t *transitions) setFailure(uuid string, up cib.AttrUpdate) {
 	name := uuid + " " + up.Name
 	t.failures[name]++
@@ -77,7 +76,7 @@ func (t *transitions) setFailure(uuid string, up cib.AttrUpdate) {
 	})
 }
 
-// ownFailure reports whether this DC is writing an attribute of a failure.
+// ownFailure reports whether this DC is writing the given failure attribute.
 func (t *transitions) ownFailure(uuid, name string) bool {
 	return (strings.HasPrefix(name, "fail-count-") || strings.HasPrefix(name, "last-failure-")) && t.failures[uuid+" "+name] > 0
 }

@@ -25,8 +25,8 @@ func newFencer(c *view.Cluster) *fencer {
 	return f
 }
 
-// adoptFencing takes over what the last DC left: operations under way, and nodes
-// that were fenced of which the CIB does not say so yet.
+// adoptFencing takes over the previous DC's unfinished work: operations in progress, and fenced nodes
+// that the CIB does not yet show as down.
 func (f *fencer) adoptFencing() {
 	f.send(f.coordinator.Adopt(f.Now.Mono, f.Now.Wall, f.levels, f.Options.Duration("stonith-timeout"), f.runners()))
 	for _, n := range f.Peers.All() {
@@ -64,8 +64,8 @@ func (f *fencer) levels(action, target string) [][]fencing.Device {
 	return fencing.LevelsTo(action, f.Root, f.Devices(""), target)
 }
 
-// runners lists the nodes that may run fence devices, this one first. A node that
-// has not joined yet obeys this DC all the same.
+// runners lists the nodes that may run fence devices, starting with this node. It includes nodes that
+// have not joined yet, because they already obey this DC.
 func (f *fencer) runners() []fencing.Runner {
 	var list []fencing.Runner
 	for _, n := range f.Peers.All() {
@@ -81,7 +81,7 @@ func (f *fencer) runners() []fencing.Runner {
 	return list
 }
 
-// fireFencing carries out a graph's fencing action.
+// fireFencing executes a fencing action of the graph.
 func (f *fencer) fireFencing(a *graph.Action) {
 	target := a.OnNode
 	action := a.Attr("CRM_meta_stonith_action")
@@ -95,10 +95,10 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if n := f.Peers.ByName(target); action != "on" && n != nil && f.Record(n).Is(nodes.Unconfirmed) {
 		f.Log(step.Info, "a node was fenced just now, and is to leave", "target", target)
-		return // what comes of that is the answer
+		return // the outcome of that fencing confirms the action
 	}
 	if n := f.Peers.ByName(target); action == "on" && n != nil && f.joins.phase(n.Member) != join.Confirmed {
-		// What ran there when it was cut off may still run, and must stop before it has the disks again.
+		// Resources may still run on the node. They must stop before it regains access to the disks.
 		f.Log(step.Info, "a node is unfenced once it has joined", "target", target)
 		f.transitions.skip(a)
 		return
@@ -133,8 +133,8 @@ func delayOf(a *graph.Action) time.Duration {
 	return d
 }
 
-// scheduleRetry has a target fenced again after the pause that its failures ask for, as
-// often as the cluster is to try by itself.
+// scheduleRetry arranges another attempt to fence a target after its backoff, unless
+// stonith-max-attempts has been reached.
 func (f *fencer) scheduleRetry(action, target string) (wait time.Duration, again bool) {
 	wait, failed := f.Fences.Pause(f.Now.Mono, action, target)
 	if failed >= f.Options.Int("stonith-max-attempts") {
@@ -148,7 +148,7 @@ func (f *fencer) scheduleRetry(action, target string) (wait time.Duration, again
 // maxUnfencings bounds the requests that wait for the metadata of agents.
 const maxUnfencings = 1024
 
-// resumeUnfencings goes on with what waited for the metadata of a fence agent.
+// resumeUnfencings starts the requests that waited for the metadata of a fence agent.
 func (f *fencer) resumeUnfencings() {
 	held := f.unfencings
 	f.unfencings = nil
@@ -157,8 +157,8 @@ func (f *fencer) resumeUnfencings() {
 	}
 }
 
-// dropUnfencings fails the waiting requests to let in a node that is to be fenced now.
-// Carried out later, they would undo that.
+// dropUnfencings fails the waiting requests to unfence a node that is about to be fenced. If they ran
+// later, they would undo the fencing.
 func (f *fencer) dropUnfencings(target string) {
 	var kept []fencing.Request
 	for _, req := range f.unfencings {
@@ -171,8 +171,8 @@ func (f *fencer) dropUnfencings(target string) {
 	f.unfencings = kept
 }
 
-// startFencing begins an operation. Unfencing waits for the agents to say whether it needs
-// their devices; fencing never waits.
+// startFencing begins an operation. Unfencing waits for the agents' metadata, which says which devices
+// take part in it. Fencing never waits.
 func (f *fencer) startFencing(req fencing.Request) {
 	if req.Action != "on" {
 		f.dropUnfencings(req.Target)
@@ -218,7 +218,7 @@ func (f *fencer) jitter(id string, n int64) int64 {
 	return int64(h % uint64(n)) //nolint:gosec // n is positive and small
 }
 
-// onFenceRequest fences for somebody else.
+// onFenceRequest starts a fencing that a client has requested.
 func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 	if f.Root == nil {
 		return
@@ -233,7 +233,7 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 	})
 }
 
-// onFenceRan takes in how a run of a device ended.
+// onFenceRan handles the result of running a fence device.
 func (f *fencer) onFenceRan(a fencing.Answer) {
 	if a.CutOff != "" {
 		f.noteCutOff(a.CutOff)
@@ -241,14 +241,14 @@ func (f *fencer) onFenceRan(a fencing.Answer) {
 	f.send(f.coordinator.Answered(f.Now.Mono, f.Now.Wall, a, f.runners()))
 }
 
-// onFenced acts on a finished operation.
+// onFenced handles a finished operation.
 func (f *fencer) onFenced(e fencing.Event) {
 	f.settleCutOff(e)
 	if e.Abandoned {
 		if f.Remote(e.Target) != "" {
 			f.transitions.schedule("the fencing of a remote node was abandoned")
 		}
-		return // it was another DC's; this one decides for itself
+		return // the operation belonged to another DC
 	}
 	if e.Withdrawn() {
 		f.replanWithout(e)
@@ -301,7 +301,7 @@ func (f *fencer) replanWithout(e fencing.Event) {
 	f.states.syncNodeStates()
 }
 
-// confirmDown takes in that nothing runs any more on a node that was fenced.
+// confirmDown handles the confirmation that a fenced node runs no resources.
 func (f *fencer) confirmDown(n *peer.Node, e fencing.Event) {
 	f.states.markDown(n, f.transitions.confirmFencingLater(e))
 	if !f.transitions.firedFencing(e.Target) {
@@ -309,7 +309,7 @@ func (f *fencer) confirmDown(n *peer.Node, e fencing.Event) {
 	}
 }
 
-// onFenceManual takes an operator's word that a node is down.
+// onFenceManual handles an operator's confirmation that a node is down.
 func (f *fencer) onFenceManual(msg *wire.FenceManual) {
 	e := wire.FenceEvent{
 		ID: f.Cfg.NewID(), Target: msg.Target, Action: "off", Device: "manual_ack", Client: msg.Client, Origin: msg.Origin,

@@ -65,13 +65,13 @@ func (t *transitions) fencingActions(e fencing.Event) []int {
 	return ids
 }
 
-// noteUnfenced records that a node was let in, and with which parameters. Without that
-// the policy engine would have it let in before each start, and miss changed ones.
+// noteUnfenced records that a node was unfenced, and with which parameters. Without this record, the
+// scheduler would unfence the node before every start and would miss parameter changes.
 func (t *transitions) noteUnfenced(target string) {
 	if t.run == nil {
 		return
 	}
-	for _, f := range t.run.flights { // one at most
+	for _, f := range t.run.flights { // at most one action matches
 		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, target) {
 			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-all", Value: a.Attr("CRM_meta_digests_all")}, nil)
 			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-secure", Value: a.Attr("CRM_meta_digests_secure")}, nil)
@@ -80,11 +80,10 @@ func (t *transitions) noteUnfenced(target string) {
 	}
 }
 
-// awaitsFencing reports whether an action would connect a remote node that is being fenced,
-// or start something there. The policy engine does not order these, and:
-//
-//  1. the device cuts the power, and answers late; 2. the machine has booted and runs a
-//     resource again; 3. the answer erases its history; 4. the resource starts elsewhere too.
+// awaitsFencing reports whether an action would connect a remote node that is being fenced, or start a
+// resource on that node. The scheduler does not order these actions after the fencing. If the device
+// answered late, the machine could boot and start a resource first. The answer would then erase the
+// node's history, and the resource would start on a second node.
 func (t *transitions) awaitsFencing(r *run, a *graph.Action) bool {
 	name := a.OnNode
 	if a.OfConnection() {

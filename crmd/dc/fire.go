@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// fire carries one action of the graph out.
+// fire executes one action of the graph.
 func (t *transitions) fire(r *run, a *graph.Action) {
 	if t.awaitsFencing(r, a) {
 		t.Log(step.Info, "an action waits for the fencing of its remote node", "key", a.OperationKey, "node", a.OnNode)
@@ -64,8 +64,8 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: t.certifier.certified(*a)}})
 }
 
-// fireShutdown tells a node to leave, now that nothing runs there. It is
-// confirmed when the node has left.
+// fireShutdown tells a node to leave after its resources have stopped. The action is confirmed when
+// the node has left.
 func (t *transitions) fireShutdown(a *graph.Action) {
 	n := nodeOf(t.Cluster, a)
 	if n == nil || !n.Online() {
@@ -73,7 +73,7 @@ func (t *transitions) fireShutdown(a *graph.Action) {
 		return
 	}
 	if n.ID == t.Cfg.Self {
-		// The DC goes last: when the rest of the graph is done.
+		// The DC leaves last, when the rest of the graph is done.
 		t.run.leaves = true
 		t.confirm(a.ID, false, false, false)
 		return
@@ -82,8 +82,8 @@ func (t *transitions) fireShutdown(a *graph.Action) {
 	t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: n.ID}})
 }
 
-// fireClearFailcount forgets the failures of a resource on a node: all, or those
-// of one operation.
+// fireClearFailcount clears the failures of a resource on a node, either all of them or those of one
+// operation.
 func (t *transitions) fireClearFailcount(a *graph.Action) {
 	if a.Primitive == nil {
 		t.confirm(a.ID, false, false, false)
@@ -108,8 +108,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 	}
 }
 
-// timedOut notes that an action has no result. The transition engine has marked
-// it failed and aborted; the CIB is told too, so that the policy engine sees it.
+// timedOut handles an action that has no result in time. The transition engine has already failed the
+// action and aborted the graph. The timeout is also written to the CIB, so that the scheduler sees it.
 func (t *transitions) timedOut(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {
@@ -141,7 +141,7 @@ func (t *transitions) timedOut(r *run, a *graph.Action) {
 	t.countFailure(a.OnNodeUUID, a.OnNode, a.Primitive.ID, a.Operation, res.Op.Interval, a.Attr("CRM_meta_on_fail") == "ignore")
 }
 
-// countFailure raises the fail count of a resource on a node, and notes when.
+// countFailure raises the fail count of a resource on a node and records the time of the failure.
 func (t *transitions) countFailure(uuid, node, rsc, op string, interval time.Duration, ignore bool) {
 	value := "value++"
 	switch {
@@ -163,7 +163,7 @@ func (t *transitions) countFailure(uuid, node, rsc, op string, interval time.Dur
 	}
 }
 
-// onAck takes in the result of an action that leaves no record.
+// onAck handles the result of an action that leaves no record in the CIB.
 func (t *transitions) onAck(a *wire.Ack) {
 	key, err := graph.ParseKey(a.Key)
 	if err != nil || key.UUID != t.uuid {

@@ -15,22 +15,22 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A run is one transition being carried out. A new one may begin while actions of
-// it are under way: the new one goes on from them (see package replan).
+// A run is the execution of one transition. A new run may begin while actions of the previous one are
+// in flight, and then takes those actions over (see package replan).
 type run struct {
 	id      int
-	source  string // file of the input that it was computed from
+	source  string // the file that holds the scheduler's input
 	began   time.Duration
 	ledger  *replan.Ledger
 	actions map[int]*graph.Action
 	prio    map[int]int
 	flights map[int]*flight
 	results map[int]event
-	inputs  map[int][]graph.Input // of pseudo events
-	guests  []*graph.Action       // pseudo events that fence a guest node, and were not reached yet
+	inputs  map[int][]graph.Input // the inputs of each pseudo event
+	guests  []*graph.Action       // pseudo events that fence a guest node and are not complete yet
 	aborted string
 	leaves  bool // this node itself leaves when the graph is done
-	lost    bool // the transition engine went away: nothing is fired any more
+	lost    bool // the transition engine is gone, so no more actions are fired
 }
 
 // A flight is an action that was fired and has no result.
@@ -49,8 +49,8 @@ const queueSlack = 10 * time.Second
 
 func (f *flight) timeout() time.Duration { return history.Millis(f.action.Attr("CRM_meta_timeout")) }
 
-// find returns the action of the present run that a transition key names, also
-// where an earlier run fired it.
+// find returns the action of the current run that a transition key identifies, even if an earlier run
+// fired it.
 func (t *transitions) find(key graph.Key) (r *run, id int) {
 	if r = t.run; r == nil || key.UUID != t.uuid {
 		return nil, 0
@@ -80,7 +80,8 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 }
 
-// confirmIn confirms the action of a transition key, which may have another id by now.
+// confirmIn confirms the action with the given transition key. The action's ID may have changed since
+// it was fired.
 func (t *transitions) confirmIn(key graph.Key, err error) {
 	if r, id := t.find(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)
@@ -116,7 +117,7 @@ func (t *transitions) notRun(a *graph.Action, why string) {
 	t.confirm(a.ID, true, false, true)
 }
 
-// nodeOf is the cluster node that carries an action out.
+// nodeOf returns the cluster node that executes an action.
 func nodeOf(v *view.Cluster, a *graph.Action) *peer.Node {
 	if a.RouterNode != "" {
 		return v.Peers.ByName(a.RouterNode)

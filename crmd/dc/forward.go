@@ -15,27 +15,27 @@ import (
 
 // The methods in this file pass an event to the one part that handles it.
 
-// Down takes in that nothing runs any more on a node that was fenced.
+// Down handles the confirmation that a fenced node runs no resources.
 func (d *Controller) Down(n *peer.Node, e fencing.Event) {
 	d.fencer.confirmDown(n, e)
 }
 
-// OnFenceManual takes an operator's word that a node is down.
+// OnFenceManual handles an operator's confirmation that a node is down.
 func (d *Controller) OnFenceManual(msg *wire.FenceManual) {
 	d.fencer.onFenceManual(msg)
 }
 
-// OnFenceRan takes in how a run of a device ended.
+// OnFenceRan handles the result of running a fence device.
 func (d *Controller) OnFenceRan(a fencing.Answer) {
 	d.fencer.onFenceRan(a)
 }
 
-// OnFenceRequest fences for somebody else.
+// OnFenceRequest starts a fencing that a client has requested.
 func (d *Controller) OnFenceRequest(msg *wire.FenceRequest) {
 	d.fencer.onFenceRequest(msg)
 }
 
-// OnFenced acts on a finished operation.
+// OnFenced handles a finished fencing operation.
 func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
 }
@@ -45,68 +45,64 @@ func (d *Controller) OfferNewcomers() {
 	d.joins.offerNewcomers()
 }
 
-// OnAnnounce takes in that a member has not joined.
+// OnAnnounce handles a member's announcement that it has not joined.
 func (d *Controller) OnAnnounce(from messaging.MemberID, a *wire.Announce) {
 	d.joins.onAnnounce(from, a)
 }
 
-// OnJoinConfirm takes a member in, once the CIB has it. A member that is not in the list
-// of nodes is none to the policy engine, whatever runs there. Where the CIB refuses it,
-// the member is asked again after a while.
+// OnJoinConfirm registers a member in the CIB and then admits it.
 func (d *Controller) OnJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	d.joins.onJoinConfirm(from, n, msg)
 }
 
-// OnJoinRequest takes in the answer of a member to the offer.
+// OnJoinRequest handles a member's answer to the join offer.
 func (d *Controller) OnJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.JoinRequest) {
 	d.joins.onJoinRequest(from, n, r)
 }
 
-// Removed drops a node that left for good from the CIB.
+// Removed deletes a node that has been removed from the cluster from the CIB.
 func (d *Controller) Removed(name string) {
 	d.states.removeNode(name)
 }
 
-// SyncNodeStates writes node_state attributes that are not true any more.
+// SyncNodeStates updates the node_state attributes that are out of date.
 func (d *Controller) SyncNodeStates() {
 	d.states.syncNodeStates()
 }
 
-// SyncQuorum writes the ring's word on quorum where the CIB differs.
+// SyncQuorum updates have-quorum in the CIB if it differs from the ring's quorum state.
 func (d *Controller) SyncQuorum() {
 	d.states.syncQuorum()
 }
 
-// SyncWatchdog writes have-watchdog where the CIB differs.
+// SyncWatchdog updates have-watchdog in the CIB if it is out of date.
 func (d *Controller) SyncWatchdog() {
 	d.states.syncWatchdog()
 }
 
-// Computed takes in the policy engine's answer.
+// Computed handles the result of a scheduler run.
 func (d *Controller) Computed(ev step.Computed) {
 	d.transitions.onComputed(ev)
 }
 
-// OnAck takes in the result of an action that leaves no record.
+// OnAck handles the result of an action that leaves no record in the CIB.
 func (d *Controller) OnAck(a *wire.Ack) {
 	d.transitions.onAck(a)
 }
 
-// Step takes in a step of the transition engine.
+// Step handles a step of the transition engine.
 func (d *Controller) Step(s transition.Step) {
 	d.transitions.onStep(s)
 }
 
-// TransitionLost handles a transition engine that went away, or refused. The next
-// transition goes on from what is under way.
+// TransitionLost handles a transition engine that has exited or has refused a graph. The next
+// transition takes over the actions in flight.
 func (d *Controller) TransitionLost(err error) {
 	d.transitions.transitionLost(err)
 }
 
-// WriteDone answers a Write or Attr.
-//
-// It is told of those of this node's own half too: the DC computes from a document
-// that shows them.
+// WriteDone handles the answer to a [step.Write] or [step.Attr]. Call it for the local node's writes
+// too, so that the scheduler's input includes them.
 func (d *Controller) WriteDone(token step.Token, v cib.Version, err error) {
 	d.writer.writeDone(token, v, err)
 }

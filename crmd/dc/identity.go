@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// writeIdentity puts the cluster's own properties into the CIB where they
-// differ.
+// writeIdentity updates dc-uuid and the cluster properties that the DC maintains.
 func (s *nodeStates) writeIdentity() {
 	if document.Get(s.Root, "dc-uuid") != s.UUID() {
 		s.writer.write("dc-uuid", cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib dc-uuid="%s"/>`, s.UUID()))})
@@ -40,7 +39,7 @@ func (s *nodeStates) writeIdentity() {
 	s.writer.write("cluster properties", cib.Request{Op: cib.OpModify, Section: "crm_config", CanCreate: true, Data: document.Compact(e)})
 }
 
-// property returns a cluster property as it stands in the CIB, without defaults.
+// property returns the value of a cluster property in the CIB, without applying defaults.
 func (s *nodeStates) property(name string) string {
 	section := document.Section(s.Root, "crm_config")
 	if section == nil {
@@ -54,7 +53,7 @@ func (s *nodeStates) property(name string) string {
 	return ""
 }
 
-// syncQuorum writes the ring's word on quorum where the CIB differs.
+// syncQuorum updates have-quorum in the CIB if it differs from the ring's quorum state.
 func (s *nodeStates) syncQuorum() {
 	if s.Root == nil || !s.HaveQuorum {
 		return
@@ -76,10 +75,11 @@ func (s *nodeStates) syncQuorum() {
 	s.transitions.invalidate("quorum changed")
 }
 
-// haveWatchdog goes by the DC's own node for SBD, as Pacemaker does.
+// haveWatchdog returns the value for have-watchdog. As in Pacemaker, only the DC's own node is checked
+// for SBD.
 func (s *nodeStates) haveWatchdog() bool { return s.WatchesSBD || fencing.WatchdogWait(s.Options) > 0 }
 
-// syncWatchdog writes have-watchdog where the CIB differs.
+// syncWatchdog updates have-watchdog in the CIB if it is out of date.
 func (s *nodeStates) syncWatchdog() {
 	if s.Root != nil && s.Options.Bool("have-watchdog") != s.haveWatchdog() {
 		s.writeIdentity()

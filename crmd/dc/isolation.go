@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// isolationLeft is how long the DC still waits for nodes that may be cut off, and
-// stop their resources by themselves. A DC without quorum does not wait: it is
-// the one that has to stop. Where there is fencing, that is what is waited for.
+// isolationLeft returns how much longer the DC waits for isolated nodes to stop their own resources. A
+// DC without quorum does not wait, because its own partition must stop. If fencing is enabled, the DC
+// waits for the fencing instead.
 func isolationLeft(v *view.Cluster) time.Duration {
 	if v.Options.Bool("stonith-enabled") || (!v.Quorum.Quorate && v.Options.Text("no-quorum-policy") != "ignore") {
 		return 0
@@ -32,9 +32,8 @@ func isolationLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// stopTime is how long a node that is cut off gets to stop what it ran, one
-// resource after the other. How long that takes nobody has measured yet, but its
-// agents' last operations there are on record.
+// stopTime returns the time that an isolated node is given to stop its resources in sequence. The
+// stops have not been timed, so the estimate uses the duration of each resource's last operation.
 func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
 	var ran time.Duration
 	for r := range document.All(state, "lrm_resource") {
@@ -54,18 +53,17 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 }
 
 const (
-	// oldIsolation is the least for a node of the first release, which elects a DC of
-	// its own and computes before it stops anything.
+	// oldIsolation is the minimum for a node of the first release, which elects its own DC and runs
+	// the scheduler before it stops anything.
 	oldIsolation = 500 * time.Millisecond
-	// isolationSlack is for the two sides to notice the cut at different moments.
+	// isolationSlack allows for the two sides noticing the partition at different times.
 	isolationSlack = 40 * time.Millisecond
 )
 
-// graceLeft is how long the DC still waits for controllers to come back whose
-// nodes are in the ring. Their resources run on, and nothing of them may start
-// elsewhere: a controller (or the messaging daemon under it) that died is back
-// in a moment where a supervisor restarts it. Only after that it is a failure of
-// the node.
+// graceLeft returns how much longer the DC waits for controllers to return to nodes that are still in
+// the ring. A supervisor restarts a dead controller or messaging daemon quickly. Meanwhile the node's
+// resources keep running and must not start elsewhere. The node counts as failed only after the grace
+// period.
 func graceLeft(v *view.Cluster) time.Duration {
 	var left time.Duration
 	for _, r := range v.Nodes.All() {

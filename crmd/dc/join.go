@@ -20,20 +20,19 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A join whose step was lost is made again, from both sides: the DC repeats what
-// the member has not answered, and a member that knows a DC and has not joined
-// announces itself. A repetition has the join id of the first time, so that a
-// late answer to either counts.
+// Both sides retry a join after a lost message. The DC repeats a message that the member has not
+// answered, and a member that knows a DC but has not joined announces itself. A retry keeps the
+// original join ID, so that a late answer to either message is accepted.
 
-// Times of joining.
+// Timing of the join protocol.
 const (
-	offerEvery = time.Second // between repetitions
+	offerEvery = time.Second // the interval between retries
 )
 
 // offerNewcomers invites the members that have not joined.
 func (j *joins) offerNewcomers() {
 	if !j.Election.Decided() {
-		return // who yields would not hear it; the winner offers when it is decided
+		return // members ignore offers during an election; the winner sends them afterward
 	}
 	var to []messaging.MemberID
 	for _, m := range j.Members {
@@ -46,7 +45,7 @@ func (j *joins) offerNewcomers() {
 	}
 	j.Input(fsa.InNodeJoin, "members are to be integrated")
 	if j.transitions.isComputing() {
-		j.transitions.invalidate("members are to be integrated") // it is for a cluster without them
+		j.transitions.invalidate("members are to be integrated") // the run's input lacks these members
 	}
 	id := j.round.Offer(to)
 	j.Log(step.Info, "join offered", "join_id", id, "members", len(to))
@@ -58,7 +57,7 @@ func (j *joins) offerNewcomers() {
 	j.states.syncNodeStates()
 }
 
-// offerAgain repeats what members that are joining have not answered.
+// offerAgain repeats the messages that joining members have not answered.
 func (j *joins) offerAgain() {
 	left := false
 	for _, m := range j.Members {
@@ -72,7 +71,7 @@ func (j *joins) offerAgain() {
 	}
 }
 
-// repeatJoin sends a member the DC's last word in its join again.
+// repeatJoin resends the DC's last message of a member's join.
 func (j *joins) repeatJoin(m messaging.MemberID) {
 	id := j.round.JoinID(m)
 	if j.round.Phase(m) == join.Finalized {
@@ -82,7 +81,7 @@ func (j *joins) repeatJoin(m messaging.MemberID) {
 	j.Send(&wire.Message{Offer: &wire.Offer{JoinID: id, To: []messaging.MemberID{m}, Settled: j.transitions.hasComputed()}})
 }
 
-// onAnnounce takes in that a member has not joined.
+// onAnnounce handles a member's announcement that it has not joined.
 func (j *joins) onAnnounce(from messaging.MemberID, a *wire.Announce) {
 	if a.To != j.Member || !j.Election.Decided() {
 		return
@@ -92,12 +91,12 @@ func (j *joins) onAnnounce(from messaging.MemberID, a *wire.Announce) {
 	case join.Welcomed, join.Finalized:
 		j.repeatJoin(from)
 	case join.None, join.Integrated, join.Confirmed:
-		j.round.Remove(from) // the member knows best
+		j.round.Remove(from) // the member's own view takes precedence
 		j.offerNewcomers()
 	}
 }
 
-// onJoinRequest takes in the answer of a member to the offer.
+// onJoinRequest handles a member's answer to the join offer.
 func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.JoinRequest) {
 	if !j.round.Request(from, r.JoinID) {
 		return
@@ -124,8 +123,8 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	j.advance()
 }
 
-// incompatible returns why a member of a feature set cannot join, "" where it
-// can: the first number must be the same.
+// incompatible returns why a member with the given feature set cannot join, or "" if it can. The major
+// version must match.
 func incompatible(featureSet string) string {
 	if major, _, _ := strings.Cut(featureSet, "."); major != "3" {
 		return "feature set " + featureSet + " does not go together with 3"
@@ -133,9 +132,9 @@ func incompatible(featureSet string) string {
 	return ""
 }
 
-// onJoinConfirm takes a member in, once the CIB has it. A member that is not in the list
-// of nodes is none to the policy engine, whatever runs there. Where the CIB refuses it,
-// the member is asked again after a while.
+// onJoinConfirm registers a member in the CIB and then admits it. The order matters because the
+// scheduler ignores a node that is not in the nodes section, even if it runs resources. If the CIB
+// refuses the writes, the join is retried later.
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if !joins() || j.registering[from] == msg.JoinID {
@@ -160,7 +159,7 @@ func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.J
 	})
 }
 
-// register writes what has to stand in the CIB before a node is a member.
+// register makes the CIB writes that must succeed before a node is admitted.
 func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 	b := &batch{then: then}
 	all := b.one()
@@ -169,7 +168,7 @@ func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 		gone := b.one()
 		j.states.eraseAttributes(n, func(err error) { gone(cib.Version{}, err) })
 	} else if !leaves && j.Seen.Attr(n.UUID(), "shutdown") != "" {
-		// It asked to be shut down in an earlier life.
+		// The shutdown request belongs to an earlier incarnation.
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, b.one())
 	}
 	all(cib.Version{}, nil)
@@ -188,9 +187,9 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.advance()
 }
 
-// hasHistory reports whether the CIB has of a node's operations what the node
-// itself says. If not, the node has to write it, not the DC: what the DC would
-// write may be older than a result that the node has written since.
+// hasHistory reports whether the CIB holds the operation history that a node has reported. If it does
+// not, the node must write the history itself, because the DC's copy may be older than a result that
+// the node has written since.
 func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 	lrm, err := document.Parse(said)
 	if err != nil {
@@ -204,7 +203,7 @@ func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 	return was != nil && history.Same(was, lrm)
 }
 
-// advance steps the state machine as phases of the join are passed.
+// advance moves the state machine forward when all members have completed a phase of the join.
 func (j *joins) advance() {
 	if j.State == fsa.Integration && len(j.pendingJoins(join.Welcomed)) == 0 {
 		j.Input(fsa.InIntegrated, "all members have answered the offer")
@@ -215,7 +214,7 @@ func (j *joins) advance() {
 	}
 }
 
-// joinTimedOut goes on without the members that do not answer.
+// joinTimedOut stops waiting for the members that have not answered.
 func (j *joins) joinTimedOut() {
 	for _, m := range j.pendingJoins(join.Welcomed, join.Integrated, join.Finalized) {
 		name := ""
@@ -230,8 +229,8 @@ func (j *joins) joinTimedOut() {
 	j.advance()
 }
 
-// rejoin has all members join again: what a document that replaced this one says
-// of them may be older than what they know themselves.
+// rejoin makes all members join again after the CIB was replaced, because the new CIB may hold an
+// outdated history for them.
 func (j *joins) rejoin() {
 	for _, m := range j.round.In(join.Confirmed) {
 		j.round.Remove(m)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A joins runs the join protocol, which admits the controllers of the group as members.
+// joins runs the join protocol, which admits the controllers of the group as members.
 type joins struct {
 	*view.Cluster
 	states      joinStates
@@ -28,7 +28,7 @@ type joins struct {
 	onOffer     func()                        // called after new members were invited
 }
 
-// joinStates is what a [joins] needs from the node states.
+// joinStates is what [joins] needs from the node states.
 type joinStates interface {
 	cancelExpiry(n *peer.Node, boot string)
 	cancelRemoval(name string)
@@ -36,7 +36,7 @@ type joinStates interface {
 	syncNodeStates()
 }
 
-// joinTransitions is what a [joins] needs from the transitions.
+// joinTransitions is what [joins] needs from the transitions.
 type joinTransitions interface {
 	hasComputed() bool
 	invalidate(why string)
@@ -44,7 +44,7 @@ type joinTransitions interface {
 	schedule(why string)
 }
 
-// joinWriter is what a [joins] needs from the CIB writer.
+// joinWriter is what [joins] needs from the CIB writer.
 type joinWriter interface {
 	deleteStatus(uuid, xpath string, then func(error))
 	requireVersion(v cib.Version)

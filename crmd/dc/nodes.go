@@ -17,9 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// addNode makes sure that the CIB has one entry for a node that has joined. A
-// machine that was replaced under its name has another id: it takes over the
-// entry of the former one, with its attributes. The writes are part of b.
+// addNode ensures that the CIB has exactly one entry for a joining node. A replacement machine with
+// the same name but another ID takes over the old entry and its attributes. The writes are added to b.
 func (j *joins) addNode(n *peer.Node, b *batch) {
 	j.states.cancelRemoval(n.Name)
 	nodes := document.Section(j.Root, "nodes")
@@ -50,7 +49,7 @@ func (j *joins) listNode(n *peer.Node, then func(cib.Version, error)) {
 	j.writer.writeThen("node "+n.Name, cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}, then)
 }
 
-// restoreMembers writes what the CIB has lost of the members.
+// restoreMembers restores the node entries and feature sets of members that the CIB has lost.
 func (j *joins) restoreMembers() {
 	nodes := document.Section(j.Root, "nodes")
 	for _, m := range j.round.In(join.Confirmed) {
@@ -66,7 +65,7 @@ func (j *joins) restoreMembers() {
 	}
 }
 
-// namesakes lists the entries of a node's name that have another id.
+// namesakes lists the entries that have a node's name but another ID.
 func namesakes(section *etree.Element, tag string, n *peer.Node) []*etree.Element {
 	var list []*etree.Element
 	if section == nil {
@@ -80,7 +79,7 @@ func namesakes(section *etree.Element, tag string, n *peer.Node) []*etree.Elemen
 	return list
 }
 
-// syncFeatureSet writes which features a member has where the CIB differs.
+// syncFeatureSet updates a member's #feature-set attribute if it is out of date.
 func (j *joins) syncFeatureSet(m messaging.MemberID, n *peer.Node) {
 	if j.Seen.Attr(n.UUID(), "#feature-set") != j.features[m] {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "#feature-set", Value: j.features[m]}, nil)

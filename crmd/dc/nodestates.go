@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A nodeStates keeps the node states, the quorum flag and the cluster's identity in the CIB up to date.
+// nodeStates keeps the node states, the quorum flag and the cluster's identity in the CIB up to date.
 type nodeStates struct {
 	*view.Cluster
 	joins       stateJoins
@@ -25,20 +25,20 @@ type nodeStates struct {
 	removing   map[string]bool             // names of removed nodes that may still be in the CIB
 }
 
-// stateJoins is what a [nodeStates] needs from the join protocol.
+// stateJoins is what [nodeStates] needs from the join protocol.
 type stateJoins interface {
 	isWaived(m messaging.MemberID) bool
 	phase(m messaging.MemberID) join.Phase
 	restoreMembers()
 }
 
-// stateTransitions is what a [nodeStates] needs from the transitions.
+// stateTransitions is what [nodeStates] needs from the transitions.
 type stateTransitions interface {
 	invalidate(why string)
 	schedule(why string)
 }
 
-// stateWriter is what a [nodeStates] needs from the CIB writer.
+// stateWriter is what [nodeStates] needs from the CIB writer.
 type stateWriter interface {
 	behind() bool
 	deleteStatus(uuid, xpath string, then func(error))

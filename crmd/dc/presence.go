@@ -12,21 +12,20 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node of the ring whose controller has not joined is "pending" to the policy engine
-// where there is fencing: nothing starts in the whole cluster before it was probed there
-// too. That is right for the seconds in which a node boots. A controller that does not
-// come at all must not hold up the cluster for ever.
+// If fencing is enabled, the scheduler treats a node that is in the ring but has not joined as
+// pending, and starts no resource anywhere until that node has been probed. This is correct while the
+// node boots, but a controller that never starts must not block the cluster forever.
 
-// A presence is how the CIB is to have a node of the ring.
+// A presence determines how the CIB describes a node that is in the ring.
 type presence int
 
 const (
-	// asSeen: the ring and the group say it.
+	// asSeen means that the state follows the ring and the group.
 	asSeen presence = iota
-	// gone: it counts as switched off. It left in good order or was fenced, and nothing
-	// has run there since.
+	// gone means that the node counts as powered off. It shut down cleanly or was fenced, and has run
+	// nothing since.
 	gone
-	// lost: it is to be fenced. Nobody has confirmed that nothing runs there.
+	// lost means that the node must be fenced, because it may still run resources.
 	lost
 )
 

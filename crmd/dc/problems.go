@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// A warnings logs each problem of the configuration once.
+// warnings logs each problem of the configuration once.
 type warnings struct {
 	*view.Cluster
 
@@ -19,11 +19,11 @@ type warnings struct {
 	devicesChecked bool            // the devices of this configuration have been checked
 }
 
-// maxProblems bounds what one configuration is warned of.
+// maxProblems limits the number of warnings for one configuration.
 const maxProblems = 100
 
-// checkSettings names the settings that are not understood or have no effect,
-// each once while it stands in the configuration.
+// checkSettings warns of settings that are invalid or have no effect. Each is logged once for as long
+// as it stays in the configuration.
 func (w *warnings) checkSettings() {
 	if w.Root == nil {
 		return
@@ -35,9 +35,9 @@ func (w *warnings) checkSettings() {
 	w.settings = w.warnOnce(texts, w.settings)
 }
 
-// checkDevices does the same for what keeps fence devices from working. It is asked for
-// with a computation only: at a cold start the nodes enter the CIB one by one, and until
-// then devices name nodes that there are none of.
+// checkDevices warns of problems that keep fence devices from working. It is called only before a
+// scheduler run: during a cold start, nodes enter the CIB one by one, and until then the devices refer
+// to nodes that do not exist yet.
 func (w *warnings) checkDevices() {
 	if !w.devicesChecked {
 		w.devicesChecked = true

@@ -43,12 +43,12 @@ func TestSettingsThatAreNotUnderstoodAreLoggedOnce(t *testing.T) {
 		what, pairs string
 		want        []string
 	}{
-		{"the office begins", flase, []string{complaint}},
-		{"a typing error more", flase + `<nvpair id="2" name="no-qorum-policy" value="stop"/>`, []string{`"no-qorum-policy" is no option: did you mean "no-quorum-policy"?`}},
-		{"both are mended", "", nil},
+		{"the node becomes the DC", flase, []string{complaint}},
+		{"another typo", flase + `<nvpair id="2" name="no-qorum-policy" value="stop"/>`, []string{`"no-qorum-policy" is no option: did you mean "no-quorum-policy"?`}},
+		{"both are fixed", "", nil},
 		{"the first is back", flase, []string{complaint}},
 	} {
-		if c.what != "the office begins" {
+		if c.what != "the node becomes the DC" {
 			set(c.pairs)
 			d.CIBChanged(view.Scope{Config: true}, nil)
 		}

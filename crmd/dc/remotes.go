@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The node that holds a connection writes the state of the machine behind it. The DC writes
-// what only it knows.
+// The node that holds the connection to a remote node writes that node's state. The DC writes only the
+// facts that the holder cannot know.
 
-// fenceGuests does so for guests whose container was stopped, or whose host was fenced. The
-// graph marks that point by a pseudo event, of which the transition engine says nothing.
+// fenceGuests marks a guest node as down once its container has stopped or its host has been fenced.
+// The graph represents that moment as a pseudo event, which the transition engine does not report.
 func (t *transitions) fenceGuests() {
 	r := t.run
 	if r == nil || len(r.guests) == 0 {
@@ -34,7 +34,7 @@ func (t *transitions) fenceGuests() {
 	})
 }
 
-// passed reports whether an action is done, or a pseudo event all whose inputs are.
+// passed reports whether an action is done. A pseudo event is done when all of its inputs are.
 func (r *run) passed(id int, known map[int]bool) bool {
 	inputs, pseudo := r.inputs[id]
 	if !pseudo {
@@ -47,8 +47,9 @@ func (r *run) passed(id int, known map[int]bool) bool {
 	return known[id]
 }
 
-// noteMaintenance writes which remote nodes enter or leave maintenance. Until the CIB says
-// so, each graph has that event, and whoever waits for an empty one waits for ever.
+// noteMaintenance records which remote nodes enter or leave maintenance. Until the CIB shows the
+// change, every graph repeats the event, and a client that waits for an empty graph would wait
+// forever.
 func (t *transitions) noteMaintenance(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -59,9 +60,9 @@ func (t *transitions) noteMaintenance(g *graph.Graph) {
 	}
 }
 
-// endShutdowns withdraws the requests of remote nodes to shut down whose holder is gone:
-// nobody would connect them again. One that still wants to asks the next holder. It reports
-// whether there were any.
+// endShutdowns deletes the shutdown requests of remote nodes that have lost their connection, because
+// such a node would never be reconnected. A node that still wants to shut down repeats its request on
+// the next connection. endShutdowns reports whether it deleted any request.
 func (t *transitions) endShutdowns() (found bool) {
 	for _, name := range t.Remotes() {
 		if t.Seen.Attr(name, "shutdown") != "" && len(t.Holders(name)) == 0 && t.backoff.next("shutdown of "+name, t.Now.Mono) == 0 {

@@ -21,9 +21,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// begin carries a graph out. Beside is the run that went on while the graph was
-// computed, nil where there was none.
-func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
+// begin starts to execute a graph. The argument previous is the run that continued while the graph was
+// computed, or nil.
+func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, previous *run) {
 	if t.uuid == "" {
 		t.uuid = t.Cfg.NewID()
 	}
@@ -36,11 +36,11 @@ func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
 	opts := transition.Options{
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
-	beside = t.inherit(beside)
-	if beside == nil {
+	previous = t.inherit(previous)
+	if previous == nil {
 		r.ledger = replan.NewLedger(g)
 	} else {
-		g, opts.Running = t.continueRun(r, beside, g)
+		g, opts.Running = t.continueRun(r, previous, g)
 	}
 	r.index(g)
 	t.last, t.run = id, r
@@ -51,9 +51,9 @@ func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, beside *run) {
 	t.Emit(step.Begin{Graph: g, Opts: opts})
 }
 
-// continueRun has r continue what the run beside its computation has under way.
-func (t *transitions) continueRun(r, beside *run, g *graph.Graph) (*graph.Graph, []transition.Running) {
-	plan := beside.ledger.Next(t.Root, g)
+// continueRun makes r take over the actions that the previous run has in flight.
+func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Graph, []transition.Running) {
+	plan := previous.ledger.Next(t.Root, g)
 	r.ledger = plan.Ledger
 	if plan.Again {
 		t.schedule("a result came in while the plan was made")
@@ -63,7 +63,7 @@ func (t *transitions) continueRun(r, beside *run, g *graph.Graph) (*graph.Graph,
 	}
 	var running []transition.Running
 	for _, m := range plan.Running {
-		f := beside.flights[m.Former]
+		f := previous.flights[m.Former]
 		r.flights[m.ID] = f
 		running = append(running, transition.Running{ActionID: m.ID, For: t.Now.Mono - max(f.began, f.extended)})
 	}
@@ -100,10 +100,10 @@ func (t *transitions) nodeLimit() int {
 	return defaultNodeLimit
 }
 
-// defaultNodeLimit is the same for all nodes. Each executor bounds what runs by its own processors.
+// defaultNodeLimit applies to all nodes. Each executor also limits its load by its processor count.
 const defaultNodeLimit = 8
 
-// onStep takes in a step of the transition engine.
+// onStep handles a step of the transition engine.
 func (t *transitions) onStep(s transition.Step) {
 	r := t.run
 	if r == nil || r.lost {
@@ -112,8 +112,8 @@ func (t *transitions) onStep(s transition.Step) {
 	switch s := s.(type) {
 	case *transition.Fire:
 		if r.aborted != "" && r.prio[s.Action.ID] < transition.Infinity {
-			// It crossed the abort: nothing new starts, least of all after quorum is
-			// lost.
+			// The engine fired this action before it saw the abort. The action must not start, because
+			// the abort may be due to a loss of quorum.
 			t.confirm(s.Action.ID, true, true, true)
 			return
 		}
@@ -125,8 +125,8 @@ func (t *transitions) onStep(s transition.Step) {
 	}
 }
 
-// transitionLost handles a transition engine that went away, or refused. The next
-// transition goes on from what is under way.
+// transitionLost handles a transition engine that has exited or has refused a graph. The next
+// transition takes over the actions in flight.
 func (t *transitions) transitionLost(err error) {
 	r := t.run
 	if r == nil {
@@ -167,8 +167,8 @@ func (t *transitions) runDone(r *run, done transition.Done) {
 	}
 }
 
-// failNode fails what is in flight or still to be done on a node that is gone,
-// save its fencing. A shutdown that was asked for is hereby done.
+// failNode fails all unfinished actions of a node that is gone, except its fencing. A shutdown in
+// flight is confirmed instead.
 func (t *transitions) failNode(n *peer.Node) {
 	r := t.run
 	if r == nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// schedule asks for a computation.
+// schedule requests a scheduler run.
 func (t *transitions) schedule(why string) {
 	if !t.pending {
 		t.pending, t.why, t.since = true, why, t.Now.Mono
@@ -18,8 +18,8 @@ func (t *transitions) schedule(why string) {
 	}
 }
 
-// invalidate asks for a computation, and for nobody to act on the present one: quorum or
-// membership are others now.
+// invalidate is like abort, but also cancels the scheduler run in progress. Use it when the run's
+// input is no longer safe to act on, such as after a change of quorum or membership.
 func (t *transitions) invalidate(why string) {
 	if t.computing != 0 && !t.stale {
 		t.stale = true
@@ -29,9 +29,9 @@ func (t *transitions) invalidate(why string) {
 	t.abort(why)
 }
 
-// reconfigured does the same for another configuration, unless that has been the fate of
-// the computations before: a plan for the configuration of a moment ago is no worse than
-// one that is being carried out when a change comes, and the next one follows at once.
+// reconfigured cancels the scheduler run after a configuration change, unless the last maxStaleRuns
+// runs were also canceled. A plan for a slightly older configuration is no worse than a transition
+// that is already executing when a change arrives, and the next plan follows at once.
 func (t *transitions) reconfigured(why string) {
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)
@@ -40,7 +40,7 @@ func (t *transitions) reconfigured(why string) {
 	t.invalidate(why)
 }
 
-// abort asks for a computation, and for nothing new to start until there is one.
+// abort requests a scheduler run and keeps the current transition from starting more actions.
 func (t *transitions) abort(why string) {
 	t.schedule(why)
 	r := t.run
@@ -54,8 +54,8 @@ func (t *transitions) abort(why string) {
 	t.Emit(step.Abort{Abort: transition.Abort{Priority: transition.Infinity, Follow: transition.FollowRestart, Why: why}})
 }
 
-// armRecheck computes again after cluster-recheck-interval, or when the policy
-// engine said that something will change by itself.
+// armRecheck sets the timer for the next periodic scheduler run: after cluster-recheck-interval, or
+// earlier if the scheduler expects its result to change with time.
 func (t *transitions) armRecheck() {
 	wait := t.Options.Duration("cluster-recheck-interval")
 	if !t.recheckBy.IsZero() {
@@ -68,8 +68,8 @@ func (t *transitions) armRecheck() {
 	}
 }
 
-// abortWithBackoff asks for a computation because something failed, at once or when the
-// failure has waited.
+// abortWithBackoff requests a scheduler run after a failure. It delays the run if the failure keeps
+// repeating.
 func (t *transitions) abortWithBackoff(key, why string) {
 	pause := t.backoff.next(key, t.Now.Mono)
 	if pause == 0 {

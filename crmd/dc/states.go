@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// desiredState is what the node_state of a node is to say.
+// desiredState returns the attributes that a node's node_state should have.
 func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 	attrs := [][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}}
 	switch s.presence(n) {
@@ -74,7 +74,7 @@ func (s *nodeStates) restoreRemoteStates() {
 	}
 }
 
-// syncNodeStates writes node_state attributes that are not true any more.
+// syncNodeStates updates the node_state attributes that are out of date.
 func (s *nodeStates) syncNodeStates() {
 	if s.Root == nil || !s.HaveQuorum {
 		return
@@ -114,9 +114,9 @@ func hasAttrs(state *etree.Element, attrs [][2]string) bool {
 	return true
 }
 
-// verify corrects what the document says against this DC's word: another DC, of
-// a partition that has just ended, may have written after it. It waits until the
-// document shows this DC's own writes.
+// verify corrects the CIB if it contradicts what this DC knows. The DC of a partition that has just
+// merged may have overwritten this DC's updates. verify does nothing until the CIB shows all of this
+// DC's writes.
 func (s *nodeStates) verify() {
 	if !s.dirty || s.Root == nil || s.writer.writing() || s.writer.behind() {
 		return
@@ -137,7 +137,7 @@ func (s *nodeStates) verify() {
 	s.syncNodeStates()
 }
 
-// stillMissing goes on without controllers that have not come in time.
+// stillMissing stops waiting for controllers that have not started in time.
 func (s *nodeStates) stillMissing() {
 	s.syncNodeStates()
 	for _, n := range s.Peers.All() {
@@ -147,7 +147,7 @@ func (s *nodeStates) stillMissing() {
 	}
 }
 
-// rewrite writes again what the CIB does not say, and plans with what it says.
+// rewrite retries after the CIB has refused a write, and requests a scheduler run.
 func (s *nodeStates) rewrite() {
 	s.dirty = true
 	for _, name := range slices.Sorted(maps.Keys(s.removing)) {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A transitions runs the scheduler and executes its graphs. One scheduler run is in progress at a time.
+// transitions runs the scheduler and executes its graphs. One scheduler run is in progress at a time.
 // An event during that run requests the next one, and cancels the current one only if its result could do harm.
 type transitions struct {
 	*view.Cluster
@@ -55,20 +55,20 @@ type transitions struct {
 	backoff  backoff
 }
 
-// transitionCertifier is what a [transitions] needs from the certifier.
+// transitionCertifier is what [transitions] needs from the certifier.
 type transitionCertifier interface {
 	certified(a graph.Action) graph.Action
 	clusterState() *status.Cluster
 	dropCache()
 }
 
-// transitionFencer is what a [transitions] needs from fencing.
+// transitionFencer is what [transitions] needs from fencing.
 type transitionFencer interface {
 	fireFencing(a *graph.Action)
 	takesDown(target string) bool
 }
 
-// transitionJoins is what a [transitions] needs from the join protocol.
+// transitionJoins is what [transitions] needs from the join protocol.
 type transitionJoins interface {
 	allOffered() bool
 	electionSettled() bool
@@ -76,17 +76,17 @@ type transitionJoins interface {
 	phase(m messaging.MemberID) join.Phase
 }
 
-// transitionStates is what a [transitions] needs from the node states.
+// transitionStates is what [transitions] needs from the node states.
 type transitionStates interface {
 	remoteDown(name string, then func(error))
 }
 
-// transitionWarnings is what a [transitions] needs from the configuration checks.
+// transitionWarnings is what [transitions] needs from the configuration checks.
 type transitionWarnings interface {
 	checkDevices()
 }
 
-// transitionWriter is what a [transitions] needs from the CIB writer.
+// transitionWriter is what [transitions] needs from the CIB writer.
 type transitionWriter interface {
 	behind() bool
 	deleteStatus(uuid, xpath string, then func(error))

@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node can lose its disks without being fenced: the next device of the level fails, or
-// the DC that gave the order is gone when the device acts. It would stay a member and be
-// given resources that cannot write.
+// A node can lose access to its disks although its fencing does not complete: the next device of the
+// level may fail, or the DC may be gone by the time the device acts. Unless it is unfenced, the node
+// would stay a member and receive resources that cannot write.
 
-// noteCutOff takes in that a device has cut a node off.
+// noteCutOff records that a device has cut a node off.
 func (f *fencer) noteCutOff(target string) {
 	if !f.coordinator.Busy(target) {
 		f.unfenceAgain(target)
@@ -27,7 +27,8 @@ func (f *fencer) noteCutOff(target string) {
 	}
 }
 
-// settleCutOff takes in the end of an operation. Nobody knows how far an abandoned one came.
+// settleCutOff handles the end of an operation. An abandoned operation may have cut its target off
+// without a report.
 func (f *fencer) settleCutOff(e fencing.Event) {
 	at := slices.Index(f.halfFenced, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned {
@@ -41,8 +42,8 @@ func (f *fencer) settleCutOff(e fencing.Event) {
 	}
 }
 
-// unfenceAgain withdraws the record that a node was let in. The policy engine then lets it
-// in, unless it is still to be fenced.
+// unfenceAgain resets the record that a node was unfenced. The scheduler then unfences the node,
+// unless the node still needs fencing.
 func (f *fencer) unfenceAgain(target string) {
 	if f.Root == nil {
 		return

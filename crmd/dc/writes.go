@@ -16,17 +16,16 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// Bounds of what the DC waits for in the CIB.
+// Timeouts of CIB writes.
 const (
-	// rewriteAfter is waited after a write that was refused, at least.
+	// rewriteAfter is the minimum delay before a refused write is retried.
 	rewriteAfter = time.Second
-	// versionTimeout is how long the document has to show a write. One that was made to a
-	// document which another one replaced is never shown.
+	// versionTimeout limits the wait for the CIB to show a write. A write to a CIB that has since been
+	// replaced never appears.
 	versionTimeout = 10 * time.Second
 )
 
-// write changes the CIB as the DC. No computation happens before the document
-// shows it.
+// write changes the CIB. No scheduler run begins until the local copy shows the change.
 func (w *writer) write(what string, req cib.Request) { w.writeThen(what, req, nil) }
 
 func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version, err error)) {
@@ -44,15 +43,14 @@ func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version
 	w.Emit(step.Write{Token: token, Req: req})
 }
 
-// A batch is several writes that are one step. Then hears the first error, or nil, once
-// all have an answer.
+// A batch groups several writes. Once all are answered, it calls then with the first error, or nil.
 type batch struct {
 	left int
 	err  error
 	then func(error)
 }
 
-// one adds a write, and returns what takes its answer.
+// one adds a write to the batch and returns the handler for its answer.
 func (b *batch) one() func(cib.Version, error) {
 	b.left++
 	return func(_ cib.Version, err error) {
@@ -65,14 +63,14 @@ func (b *batch) one() func(cib.Version, error) {
 	}
 }
 
-// requireVersion holds computations back until the document has reached a version.
+// requireVersion blocks scheduler runs until the local copy of the CIB has reached a version.
 func (w *writer) requireVersion(v cib.Version) {
 	if w.required.Compare(v) < 0 {
 		w.required, w.requiredSince = v, w.Now.Mono
 	}
 }
 
-// expireVersionWait ends the wait for a version that the document does not reach.
+// expireVersionWait stops waiting for the required version after versionTimeout.
 func (w *writer) expireVersionWait() {
 	if w.behind() && w.Now.Mono >= w.requiredSince+versionTimeout {
 		w.Log(step.Warn, "the cib does not reach the version of a write: it was replaced", "version", w.Version.String(), "awaited", w.required.String())
@@ -81,23 +79,23 @@ func (w *writer) expireVersionWait() {
 	}
 }
 
-// whenSeen runs f once the document has reached a version.
+// whenSeen calls f once the local copy of the CIB has reached a version.
 func (w *writer) whenSeen(v cib.Version, f func()) {
 	if w.Version.Compare(v) >= 0 {
 		f()
 		return
 	}
-	w.callbacks = append(w.callbacks, awaited{v, f})
+	w.callbacks = append(w.callbacks, versionCallback{v, f})
 }
 
-// awaited is something to do when the document has reached a version.
-type awaited struct {
+// A versionCallback is a function to call when the CIB has reached a version.
+type versionCallback struct {
 	v cib.Version
 	f func()
 }
 
-// runCallbacks runs what the document's present version was awaited for; a replaced
-// document ends all waiting.
+// runCallbacks calls the callbacks whose version has been reached, or all of them if the CIB was
+// replaced.
 func (w *writer) runCallbacks(replaced bool) {
 	list := w.callbacks
 	w.callbacks = nil
@@ -110,10 +108,8 @@ func (w *writer) runCallbacks(replaced bool) {
 	}
 }
 
-// writeDone answers a Write or Attr.
-//
-// It is told of those of this node's own half too: the DC computes from a document
-// that shows them.
+// writeDone handles the answer to a write. It also receives the answers to the local node's writes, so
+// that the scheduler's input includes them.
 func (w *writer) writeDone(token step.Token, v cib.Version, err error) {
 	if err == nil {
 		w.requireVersion(v)
@@ -121,14 +117,13 @@ func (w *writer) writeDone(token step.Token, v cib.Version, err error) {
 	if f := w.inFlight[token]; f != nil {
 		delete(w.inFlight, token)
 		if view.NoSuch(err) {
-			err = nil // what was to be deleted is not there
+			err = nil // the element to delete did not exist
 		}
 		f(v, err)
 	}
 }
 
-// deleteStatus deletes a part of the status of a node. The change that the
-// document then shows is expected.
+// deleteStatus deletes a part of a node's status, and marks the resulting change as expected.
 func (w *writer) deleteStatus(uuid, xpath string, then func(error)) {
 	w.deleting[uuid]++
 	w.writeThen("delete "+xpath, cib.Request{Op: cib.OpDelete, XPath: xpath}, func(v cib.Version, err error) {
@@ -183,8 +178,8 @@ func parseVersion(s string) (cib.Version, bool) {
 	return cib.Version{AdminEpoch: n[0], Epoch: n[1], NumUpdates: n[2]}, true
 }
 
-// xpathSafe drops what would end a quoted string of an XPath; node names have no
-// such characters.
+// xpathSafe removes the characters that would end a quoted XPath string. Node names do not contain
+// them.
 func xpathSafe(s string) string { return strings.NewReplacer("'", "", `"`, "").Replace(s) }
 
 func (w *writer) writeStatus(what string, nodeState *etree.Element) {
@@ -193,5 +188,5 @@ func (w *writer) writeStatus(what string, nodeState *etree.Element) {
 	w.writeThen(what, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}, nil)
 }
 
-// behind reports whether the document still lacks a write that has been made.
+// behind reports whether the local copy of the CIB lacks a write that has been answered.
 func (w *writer) behind() bool { return w.Version.Compare(w.required) < 0 }
