@@ -105,3 +105,7 @@ func Tag(ctx context.Context) string {
 	tag, _ := ctx.Value(tagKey{}).(string)
 	return tag
 }
+
+// AttrUnusableDaemons is the transient attribute of a node on which daemons are down, hung or
+// crashing. Its value lists their names, separated by spaces.
+const AttrUnusableDaemons = "unusable-daemons"

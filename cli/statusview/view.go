@@ -91,6 +91,7 @@ func (v *View) render(s sink) {
 	if v.has(SecNodes) {
 		show.Nodes(s, v.Cluster, v.shown())
 		v.leaving(s)
+		v.unusableDaemons(s)
 		v.storing(s)
 		v.discarded(s)
 		v.readiness(s)

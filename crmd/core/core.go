@@ -27,9 +27,10 @@ type Core struct {
 
 	asked    bool // JoinGroup was asked for
 	unfenced bool // two_node without fencing: it was warned of
-	unfit    bool // this DC cannot store the CIB: others were asked to take over
+	unfit    bool // this DC is unfit, and has asked the others to take over
 	dcSays   wire.DCState
 	trial    trialWatch
+	daemons  daemons
 }
 
 // New begins the life of a controller.
@@ -38,7 +39,7 @@ func New(cfg view.Config, now step.Time) *Core {
 	v.Now, v.Started, v.Boot = now, now.Mono, cfg.NewID()
 	v.Seen.IgnoreResults()
 	v.Nodes.Get(v.UUID()).Identify(nodes.Introduction{Boot: cfg.BootID}, now.Mono)
-	return &Core{view: v, node: local.New(v), calls: calls.New(v)}
+	return &Core{view: v, node: local.New(v), calls: calls.New(v), daemons: newDaemons()}
 }
 
 // Step takes one event in, does whatever has become possible by it, and returns
@@ -50,6 +51,7 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 		refuse(v, ev)
 		return v.Take()
 	}
+	c.observeDaemons(ev)
 	c.handle(ev)
 	if !c.over() {
 		c.enter()

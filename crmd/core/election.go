@@ -38,7 +38,7 @@ func (c *Core) beginRound(round string) {
 		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
 		BootID: v.Cfg.BootID,
 	}
-	if c.cannotStore(v.Peers.Get(v.Cfg.Self)) || c.node.Fenced() {
+	if c.unfitReason() != "" {
 		vote.Uptime, vote.DC = 0, false // any other is better
 	}
 	v.Send(&wire.Message{Vote: vote})
@@ -113,16 +113,34 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
-// handOver has another node be the DC where this one was fenced, or cannot store the CIB
-// and another one can.
+// unfitReason returns why this node should not be the DC, or "" if nothing speaks against it.
+func (c *Core) unfitReason() string {
+	v := c.view
+	switch {
+	case c.node.Fenced():
+		return "it was fenced"
+	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
+		return "it cannot store the cib"
+	case v.Now.Mono < c.daemons.unfitUntil:
+		return "one of its daemons is unusable"
+	}
+	return ""
+}
+
+// handOver starts an election if this node is the DC, is unfit for that role, and another node may be fit.
 func (c *Core) handOver() {
 	v := c.view
-	unfit := c.dc != nil && (c.cannotStore(v.Peers.Get(v.Cfg.Self)) || c.node.Fenced())
-	if unfit && !c.unfit && slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool { return n.Online() && !c.cannotStore(n) }) {
-		v.Log(step.Warn, "this node is the dc, and was fenced or cannot store the cib: another one is to be the dc")
+	why := c.unfitReason()
+	if c.dc == nil || why == "" {
+		c.unfit = false
+		return
+	}
+	candidate := func(n *peer.Node) bool { return n.Online() && n.ID != v.Cfg.Self && !c.cannotStore(n) }
+	if !c.unfit && slices.ContainsFunc(v.Peers.All(), candidate) {
+		c.unfit = true
+		v.Log(step.Warn, "handing over the dc role", "why", why)
 		v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
 	}
-	c.unfit = unfit
 }
 
 // takeOver begins the DC's half.

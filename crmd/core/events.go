@@ -159,6 +159,8 @@ func (c *Core) timer(name string) {
 	switch name {
 	case timerElection:
 		c.electionTimedOut()
+	case timerDaemons:
+		c.checkDaemons()
 	case timerGrace:
 		c.graceOver()
 	case timerCrashLoop:

@@ -143,10 +143,19 @@ func (c *Core) graceOver() {
 // quorum takes in the ring's view of membership and votes.
 func (c *Core) quorum(q messaging.QuorumView) {
 	v := c.view
-	had := v.Quorum.Quorate
+	if !slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Member }) {
+		// A messaging daemon that has just started has no ring yet, and does not even count
+		// itself as a member. Its view is unknown, which is not the same as a lost quorum.
+		v.HaveQuorum = false
+		return
+	}
+	had, known := v.Quorum.Quorate, v.HaveQuorum
 	left, entered := v.Peers.SetView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
+	if !known && v.Member != (messaging.MemberID{}) {
+		c.node.GroupJoined()
+	}
 	if had && !q.Quorate {
 		c.node.QuorumLost()
 	}

@@ -48,6 +48,10 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 		}
 	case m.RemoveNode != nil:
 		c.onRemoveNode(m.RemoveNode.Name)
+	case m.Ask != nil && m.Ask.To == 0:
+		if from == c.view.Member {
+			c.node.OnEcho(m.Ask)
+		}
 	case m.Ask != nil:
 		c.onAsk(m.Ask)
 	case m.Answer != nil:
@@ -122,6 +126,8 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 		c.dc.OnJoinConfirm(from, n, m.JoinConfirm)
 	case m.Announce != nil:
 		c.dc.OnAnnounce(from, m.Announce)
+	case m.Outage != nil:
+		c.dc.OnOutage(n, m.Outage)
 	case m.Ack != nil:
 		c.dc.OnAck(m.Ack)
 	case m.FenceRequest != nil:

@@ -108,3 +108,41 @@ func TestADeviceThatDiesIsFoundBeforeItIsNeeded(t *testing.T) {
 		c.fatalf("checks caused %d computations, and fenced %v", c.graphs-graphs, c.fenced)
 	}
 }
+
+// setRingTimeouts tells all controllers the ring's token timeout.
+func (c *cluster) setRingTimeouts(token time.Duration) {
+	for _, n := range c.nodes {
+		n.do(step.RingTimeouts{Token: token, Consensus: token * 6 / 5})
+	}
+}
+
+// deafen delays everything that a node hears from the ring.
+func (n *simNode) deafen(d time.Duration) {
+	n.last["quorum"] = n.c.now + d
+	n.last["group"] = n.c.now + d
+}
+
+func TestWatchdogResetsANodeThatNeverLearnsOfThePartition(t *testing.T) {
+	for _, token := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 30 * time.Second} {
+		c := formed(t, 14, byWatchdogs())
+		c.setRingTimeouts(token)
+		c.runFor(5 * time.Second)
+		n := c.nodes[c.runningOn("r0")[4]-'1']
+		n.deafen(time.Hour)
+		c.split(map[int]int{n.i: 1})
+		c.waitFor("recovery", 4*token+15*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
+	}
+}
+
+func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
+	const token = 10 * time.Second
+	c := formed(t, 15, byWatchdogs())
+	c.setRingTimeouts(token)
+	c.runFor(5 * time.Second)
+	for _, n := range c.nodes {
+		n.deafen(3 * token)
+	}
+	if c.runFor(2 * time.Minute); c.resets > 0 {
+		c.fatalf("%d resets", c.resets)
+	}
+}

@@ -112,6 +112,9 @@ func (e *Engine) sender(ctx context.Context) {
 func (e *Engine) watchQuorum(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		w, err := e.cfg.Bus.WatchQuorum(ctx)
+		if err == nil {
+			e.readTimeouts(ctx)
+		}
 		for err == nil {
 			var v messaging.QuorumView
 			if v, err = w.Next(ctx); err == nil {
@@ -205,6 +208,10 @@ func (e *Engine) writer(ctx context.Context) {
 	for {
 		eff, ok := e.writes.pop(ctx)
 		if !ok {
+			return
+		}
+		if _, leaving := eff.(step.LeaveGroup); leaving {
+			close(e.flushed)
 			return
 		}
 		if wait := last.linger(eff, e.cfg.Clock.Now()); wait > 0 && !e.sleep(ctx, wait) {

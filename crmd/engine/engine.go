@@ -68,6 +68,8 @@ type Config struct {
 	Vouch func(context.Context, lrmd.Standing) (string, error)
 	// Feed feeds the watchdog and returns its name; a timeout of 0 disarms it.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)
+	// Ping returns nil if a local daemon answers. If Ping is nil, hung daemons go unnoticed.
+	Ping func(context.Context, step.Daemon) error
 	// Remotes reaches remote nodes.
 	Remotes Remotes
 	// Alert starts an alert agent; nil starts none.
@@ -91,11 +93,14 @@ type Engine struct {
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	done   chan struct{}
+	// flushed is closed when the writes that precede LeaveGroup are done.
+	flushed chan struct{}
 
 	// The workers, each with its queue.
 	sends    *queue[*wire.Message]
 	writes   *queue[step.Action]
 	vouching vouching
+	timeouts ringTimeouts
 	feeding  sync.Mutex // held while the watchdog is fed
 	execs    *keyed
 	machines map[step.Machine]*machine // owned by the loop
@@ -123,7 +128,7 @@ func New(cfg Config) *Engine {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	return &Engine{
 		cfg: cfg, core: core.New(cfg.Core, step.Time{Mono: cfg.Clock.Now(), Wall: cfg.Clock.Wall()}), ctx: ctx, cancel: cancel,
-		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}),
+		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}), flushed: make(chan struct{}),
 		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyed(),
 		machines: map[step.Machine]*machine{0: {Executor: cfg.Exec, ctx: ctx}},
 		timers:   map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
@@ -139,10 +144,16 @@ func (e *Engine) Run(parent context.Context) error {
 	defer e.wg.Wait()
 	defer e.cancel(nil)
 	e.wg.Go(func() { e.watchQuorum(ctx) })
+	e.wg.Go(func() { e.watchTimeouts(ctx) })
 	e.wg.Go(func() { e.watchCIB(ctx) })
 	e.wg.Go(func() { e.watchExecutor(ctx) })
 	e.wg.Go(func() { e.sender(ctx) })
 	e.wg.Go(func() { e.writer(ctx) })
+	if e.cfg.Ping != nil {
+		for _, daemon := range step.Daemons() {
+			e.wg.Go(func() { e.watchDaemon(ctx, daemon) })
+		}
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -211,11 +222,13 @@ func (e *Engine) act(a step.Action) {
 	case step.LeaveGroup:
 		e.cfg.Log.Info("leaving the cluster", "cause", x.Why)
 		e.leaving.Store(true)
+		e.full(e.writes.push(x))
 		e.wg.Go(func() {
 			if x.Disarm {
 				e.disarm()
 			}
 			e.releaseMailbox()
+			e.awaitWrites()
 			e.leave(cmp.Or(x.Err, errLeft))
 		})
 	case step.Send:
@@ -378,6 +391,19 @@ func (e *Engine) sleep(ctx context.Context, d time.Duration) bool {
 		return false
 	case <-t.C():
 		return true
+	}
+}
+
+// awaitWrites waits until the queued CIB writes are done. If the result of this node's last stop
+// were lost, the others would believe that the resource is still active and fence the node.
+func (e *Engine) awaitWrites() {
+	limit := e.cfg.Clock.NewTimer(stopTimeout)
+	defer limit.Stop()
+	select {
+	case <-e.flushed:
+	case <-e.ctx.Done():
+	case <-limit.C():
+		e.cfg.Log.Error("leaving although the cib has not accepted all results of this node", "waited", stopTimeout)
 	}
 }
 

@@ -116,6 +116,9 @@ func (e *Engine) compute(x step.Compute) {
 	e.wg.Go(func() {
 		defer cancel()
 		reply, err := e.cfg.Policy.Compute(ctx, x.Req)
+		if err != nil && ctx.Err() != nil {
+			err = ctx.Err() // The core tells a canceled run from a failure of the daemon.
+		}
 		var g *graph.Graph
 		if err == nil {
 			g, err = graph.Parse(reply.Graph)

@@ -46,17 +46,26 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 	if wait == 0 {
 		return list
 	}
-	params := map[string]string{}
 	d := Device{ID: "watchdog", Agent: WatchdogAgent}
 	if i := slices.IndexFunc(list, func(d Device) bool { return d.Agent == WatchdogAgent }); i >= 0 {
 		d = list[i]
 		list = slices.Delete(list, i, i+1)
-		maps.Copy(params, d.Params)
 	}
-	limit := strconv.Itoa(int((2*wait + 20*time.Second).Seconds())) // the target may have to leave the ring first
-	params["pcmk_action_limit"], params["pcmk_off_timeout"], params["pcmk_reboot_timeout"] = "-1", limit, limit
+	return append(list, WatchdogFor(d, wait, 0))
+}
+
+// WatchdogFor returns the watchdog device d with timeouts that suit a ring which may need reform
+// to install a new membership. The target may first have to stop feeding, be reset and leave
+// the ring, and only then does the wait for its lease and its watchdog begin.
+func WatchdogFor(d Device, wait, reform time.Duration) Device {
+	params := map[string]string{}
+	maps.Copy(params, d.Params)
+	limit := strconv.Itoa(int((2*wait + max(20*time.Second, 3*reform)).Seconds()))
+	params["pcmk_action_limit"] = "-1"
+	params["pcmk_off_timeout"] = limit
+	params["pcmk_reboot_timeout"] = limit
 	d.Options, _ = fence.ParseOptions(params)
-	return append(list, d)
+	return d
 }
 
 // Armed returns the timeout of a node's watchdog by its state.

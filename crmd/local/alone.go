@@ -25,6 +25,7 @@ const (
 // GroupLost handles the end of the connection to the other nodes: the messaging
 // daemon went away. Usually it is back at once.
 func (l *Node) GroupLost() {
+	l.forgetEchoes()
 	if l.draining() {
 		l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + alonePatience})
 	}
@@ -35,7 +36,7 @@ func (l *Node) GroupLost() {
 // others take this node for lost, and start what ran here unless they have it
 // fenced first or were told not to care.
 func (l *Node) cutOff() {
-	if l.Member != (messaging.MemberID{}) || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
+	if l.connected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
 		return
 	}
 	if policy := l.Options.Text("no-quorum-policy"); l.Options.Bool("stonith-enabled") || policy == "ignore" || l.Options.Bool("maintenance-mode") {
@@ -46,10 +47,13 @@ func (l *Node) cutOff() {
 	l.stopAll()
 }
 
-// GroupJoined ends that.
+// GroupJoined lets the node obey a DC again once it is in the group and knows the ring.
 func (l *Node) GroupJoined() {
-	if len(l.shutdown) == 0 && !l.fenced {
+	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.connected() {
 		l.alone = false
+	}
+	if l.watchdog.ticks {
+		l.requestEcho()
 	}
 }
 

@@ -65,6 +65,9 @@ func (l *Node) Proceed() {
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
 	l.compareRemotes()
+	if l.watchdog.ticks {
+		l.showWatchdog() // before any resource can start here
+	}
 	if l.writesFor == id {
 		return // the DC has repeated itself, and hears when that is done
 	}
@@ -117,13 +120,19 @@ func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 }
 
 func (l *Node) leave(why string) {
+	var err error
+	if l.fenced {
+		err = ErrFenced
+	}
+	l.leaveWith(why, err)
+}
+
+// leaveWith leaves the group in good order and ends the controller with err.
+func (l *Node) leaveWith(why string, err error) {
+	disarm := l.releaseWatchdog()
 	l.leaving = true
 	l.Input(fsa.InStop, why)
-	left := step.LeaveGroup{Why: why, Disarm: l.watchdog.ticks && !l.watchdog.doomed}
-	if l.fenced {
-		left.Err = ErrFenced
-	}
-	l.Emit(left)
+	l.Emit(step.LeaveGroup{Why: why, Err: err, Disarm: disarm})
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t})
 	}

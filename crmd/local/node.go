@@ -25,6 +25,7 @@ type Node struct {
 	cutting  map[string]string // targets that devices are cutting off, by run
 	prover   prover
 	watchdog watchdog
+	lease    lease
 	mailbox  mailbox
 
 	// Joining.
@@ -34,14 +35,15 @@ type Node struct {
 	writesFor int  // the join for which that is under way
 
 	// Shutting down.
-	shutdown   []step.Token  // calls that wait for this node to have left
-	drainSince time.Duration // of the first of them
-	drainTold  time.Duration // when the log was told last what is waited for
-	alone      bool          // this node stops its resources without a DC
-	shedding   bool          // it does so because quorum is lost, beside the DC
-	selfStop   selfStop
-	stays      map[string]stay // what is left running then, by resource
-	fenced     bool            // this node has heard of its own fencing, and stops everything
+	shutdown    []step.Token  // calls that wait for this node to have left
+	drainSince  time.Duration // of the first of them
+	drainTold   time.Duration // when the log was told last what is waited for
+	alone       bool          // this node stops its resources without a DC
+	shedding    bool          // it does so because quorum is lost, beside the DC
+	withdrawing bool          // it does so because its CIB daemon is unusable
+	selfStop    selfStop
+	stays       map[string]stay // what is left running then, by resource
+	fenced      bool            // this node has heard of its own fencing, and stops everything
 }
 
 // New makes the half of a node on which nothing is known to run.
@@ -96,7 +98,10 @@ func (l *Node) Configured() {
 	l.mailboxConfigured()
 	l.watchdog.exempt = !l.fencedByWatchdog(l.name)
 	if w := &l.watchdog; !w.ticks {
-		w.armed, w.fedAt = fencing.Armed(l.NodeState(l.uuid)), l.Now.Mono // by a controller that was killed
+		// A controller that was killed may have left the watchdog armed. The record may also be
+		// of an earlier boot, so it is not trusted if the first attempt to feed fails.
+		w.armed = fencing.Armed(l.NodeState(l.uuid))
+		w.fedAt = l.Now.Mono - w.armed
 		l.watchdogTick()
 	}
 }

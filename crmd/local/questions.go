@@ -18,6 +18,9 @@ import (
 // draining reports whether this node is to shut down.
 func (l *Node) draining() bool { return len(l.shutdown) > 0 && !l.leaving }
 
+// connected reports whether this controller is in the group and has a current view of the ring.
+func (l *Node) connected() bool { return l.Member != (messaging.MemberID{}) && l.HaveQuorum }
+
 func (l *Node) anyActive() bool {
 	return len(l.mayRun()) > 0
 }

@@ -10,28 +10,31 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node feeds its watchdog while it has quorum, or runs nothing. So a node that has had
-// quorum without another one for twice the watchdog's time knows that nothing runs there.
+// A node that holds resources feeds its watchdog only while it has quorum and a valid lease
+// (see lease.go). A node that has had quorum without the target for the length of the lease
+// plus the watchdog's timeout therefore knows that nothing runs on the target.
 
 const (
 	timerWatchdog = "watchdog"
 	feedEvery     = 500 * time.Millisecond
+	// feedDelay bounds the time from the decision to feed until the device is fed.
+	feedDelay = time.Second
 )
 
 type watchdog struct {
-	ticks  bool
-	exempt bool          // the host list of a fence_watchdog leaves this node out
-	doomed bool          // this node is being fenced by it
-	armed  time.Duration // its timeout
-	fedAt  time.Duration
-	note   string
-	waits  []watchdogWait
+	ticks    bool          // timerWatchdog is set
+	exempt   bool          // the host list of a fence_watchdog leaves this node out
+	doomed   bool          // this node is being fenced by its watchdog
+	armed    time.Duration // the timeout that the watchdog is armed with, or 0
+	fedAt    time.Duration // when the watchdog was last fed
+	starving bool          // the watchdog is not fed because the lease has expired
+	note     string        // names the watchdog, or says why there is none
+	waits    []watchdogWait
 }
 
 // A watchdogWait is the fencing of another node.
@@ -69,9 +72,17 @@ func (l *Node) watchdogTick() {
 	} else if why != "" {
 		w.note, timeout = why, 0
 	}
-	runs := !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 || slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
+	if timeout > 0 {
+		l.requestEcho()
+	}
+	runs := l.mayHoldResources()
+	starving := timeout > 0 && runs && !l.heard()
+	if starving && !w.starving && l.lease.until > 0 {
+		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "resets_within", timeout)
+	}
+	w.starving = starving
 	switch {
-	case w.doomed:
+	case w.doomed, starving:
 	case timeout > 0:
 		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
 	case w.armed > 0:
@@ -89,7 +100,7 @@ func (l *Node) Fed(ev step.Fed) {
 	switch w := &l.watchdog; {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
-	case w.armed == 0 || l.Now.Mono > w.fedAt+w.armed: // else it still counts down
+	case w.armed == 0 || l.Now.Mono >= w.fedAt+w.armed: // else it still counts down
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
@@ -109,6 +120,24 @@ func (l *Node) showWatchdog() bool {
 			fencing.WatchdogTimeout, strconv.Itoa(int(w.armed.Seconds())), fencing.WatchdogNote, w.note)), nil)
 	}
 	return false
+}
+
+// releaseWatchdog reports whether a node that leaves may disarm its watchdog, and if so records
+// that it is disarmed. Resources that stay active, as in maintenance mode, forbid this unless a
+// quorum hears the node: the others would go on believing that the watchdog fences it.
+func (l *Node) releaseWatchdog() bool {
+	w := &l.watchdog
+	if !w.ticks || w.doomed {
+		return false
+	}
+	if w.armed > 0 && l.anyActive() && (!l.Quorum.Quorate || !l.heard()) {
+		l.Log(step.Error, "leaving with active resources and without quorum; the watchdog stays armed", "resets_within", w.armed)
+		return false
+	}
+	w.armed = 0
+	w.note = "the cluster stack is stopped"
+	l.showWatchdog()
+	return true
 }
 
 // byWatchdog takes in that the watchdog is to fence a node, on the target and on who waits.
@@ -132,7 +161,8 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	case why != "":
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
-		lasts = max(lasts, 2*fencing.Armed(l.NodeState(n.UUID())))
+		timeout := max(lasts/2, fencing.Armed(l.NodeState(n.UUID())))
+		lasts = max(2*timeout, leaseLength(l.Timeouts)+feedDelay+timeout)
 		l.Log(step.Warn, "waiting for the watchdog of a node", "target", f.Target, "wait", lasts)
 		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{run: *f, told: n.Member, lasts: lasts, until: l.Now.Mono + f.Timeout})
 		l.AwaitWatchdogs()
@@ -146,7 +176,7 @@ func (l *Node) AwaitWatchdogs() {
 	var left []watchdogWait
 	for _, w := range l.watchdog.waits {
 		n := l.Peers.ByName(w.run.Target)
-		away := l.Quorum.Quorate && l.Member != (messaging.MemberID{}) && (n == nil || !n.Ring)
+		away := l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
 		if away && w.away == 0 {
 			w.away = l.Now.Mono
 		}
@@ -169,7 +199,7 @@ func (l *Node) AwaitWatchdogs() {
 // unheard. It has to see each view of the ring.
 func (l *Node) noteApart() {
 	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
-	if rival || !l.Quorum.Quorate || l.Member == (messaging.MemberID{}) || !l.mailbox.answered {
+	if rival || !l.Quorum.Quorate || !l.connected() || !l.mailbox.answered {
 		l.mailbox.apart = l.Now.Mono
 	}
 }

@@ -22,9 +22,11 @@ import (
 	"github.com/quorate/quorate/crmd/haexporter"
 	"github.com/quorate/quorate/crmd/local"
 	"github.com/quorate/quorate/crmd/remote"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/ipc/ping"
 	"github.com/quorate/quorate/lrmd/classes"
 	lrmdclient "github.com/quorate/quorate/lrmd/client"
 	"github.com/quorate/quorate/lrmd/link"
@@ -130,8 +132,18 @@ func connect(env *daemon.Env) (cfg engine.Config, below clients, closeAll func()
 		return cfg, below, closeAll, err
 	}
 	closers = append(closers, bus.Close, store.Close, executor.Close, policy.Close, transitions.Close)
+	pingers := map[step.Daemon]*ping.Pinger{}
+	for _, name := range step.Daemons() {
+		p, err := ping.New(env.Paths.Socket(string(name)))
+		if err != nil {
+			return cfg, below, closeAll, err
+		}
+		pingers[name] = p
+		closers = append(closers, p.Close)
+	}
 	return engine.Config{
-		Bus: bus, Store: store, Exec: executor, Policy: policy, Engine: transitions,
+		Ping: func(ctx context.Context, name step.Daemon) error { return pingers[name].Ping(ctx) },
+		Bus:  bus, Store: store, Exec: executor, Policy: policy, Engine: transitions,
 		Clock: env.Clock, Log: env.Log, Observer: engine.NewMetrics(env.Metrics),
 		Draining: func(waitsFor string) { env.Stopping("stopping, waits for " + waitsFor) },
 	}, clients{executor, store}, closeAll, nil

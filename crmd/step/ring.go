@@ -5,7 +5,32 @@ package step
 
 import "time"
 
-// RingTimeouts reports the configured timeouts of the ring, at startup and after each change.
-type RingTimeouts struct{ Token, Consensus time.Duration }
+// RingTimeouts reports the timeouts that the ring is configured with, at startup and after
+// each change. Safety timeouts are derived from these values, because a constant that suits
+// the default ring is too short for a ring that tolerates long pauses.
+type RingTimeouts struct {
+	// Token is how long a node waits for the token before it starts to form a new ring.
+	Token time.Duration
+	// Consensus is how long a node waits for the others to agree on a new ring before it
+	// excludes those that have not answered.
+	Consensus time.Duration
+}
 
 func (RingTimeouts) event() {}
+
+// The timeouts of a ring of three nodes that configures none.
+const (
+	defaultToken     = 900 * time.Millisecond
+	defaultConsensus = defaultToken * 6 / 5
+)
+
+// Reform returns how long the surviving nodes may need to install a new ring after a
+// fault. It covers the loss of the token and two attempts to reach consensus, since a
+// one-way link or a second fault can spoil the first attempt. The zero value stands for
+// the default timeouts.
+func (t RingTimeouts) Reform() time.Duration {
+	if t.Token == 0 {
+		return defaultToken + 2*defaultConsensus
+	}
+	return t.Token + 2*t.Consensus
+}

@@ -183,7 +183,13 @@ func (c *Cluster) ReadOptions() { c.Options = options.Read(c.Root, c.Now.Wall) }
 
 // Devices lists the fence devices as they are configured for a node, or for none in particular.
 func (c *Cluster) Devices(on string) []fencing.Device {
-	return c.FenceAgents.Devices(c.Root, c.Now.Wall, on)
+	devices := c.FenceAgents.Devices(c.Root, c.Now.Wall, on)
+	for i, d := range devices {
+		if wait := fencing.WatchdogWait(c.Options); wait > 0 && d.Agent == fencing.WatchdogAgent {
+			devices[i] = fencing.WatchdogFor(d, wait, c.Timeouts.Reform())
+		}
+	}
+	return devices
 }
 
 // UUID is the id that the CIB knows this node by.

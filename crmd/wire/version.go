@@ -16,7 +16,7 @@ import (
 // The versions of the messages that this release speaks.
 const (
 	Oldest = 1
-	Newest = 2
+	Newest = 3
 )
 
 // meeting is the version of the messages by which controllers find out what they

@@ -40,7 +40,7 @@ func TestMessagesOfOtherVersionsAreRefusedUnlessTheyMeet(t *testing.T) {
 	if err != nil || m.V != meeting {
 		t.Fatalf("the request of a later release is not read: %v, %v", m, err)
 	}
-	want := "speaks controller protocol 3..4, this node 1..2: upgrade this node"
+	want := "speaks controller protocol 4..5, this node 1..3: upgrade this node"
 	if got := m.JoinRequest.Speaks.Refusal("node3"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

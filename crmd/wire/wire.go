@@ -54,6 +54,16 @@ type Message struct {
 	Ask          *Ask          `codec:"ask,omitempty"`
 	Answer       *Answer       `codec:"answer,omitempty"`
 	Expired      *Expired      `codec:"expired,omitempty" since:"2"`
+	Outage       *Outage       `codec:"outage,omitempty" since:"3"`
+}
+
+// OutageSince is the first version that has [Outage].
+const OutageSince = 3
+
+// An Outage asks the DC to show which of the sender's daemons are unusable.
+type Outage struct {
+	// Daemons lists their names, separated by spaces. It is empty if all daemons work.
+	Daemons string
 }
 
 // A Vote is one controller's part in a round of the election.
@@ -183,7 +193,8 @@ type DCState struct {
 	Transition int
 }
 
-// An Ask wants a node's controller to describe itself.
+// An Ask wants a node's controller to describe itself. If To is 0, nobody answers: the sender
+// only wants to see the message come back through the ring.
 type Ask struct {
 	ID string
 	To messaging.NodeID

@@ -1,0 +1,26 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package statusview
+
+import "github.com/quorate/quorate/crmd"
+
+// unusableDaemons lists the nodes on which a daemon is down, hung or crashing. Such a node
+// still appears as online until it withdraws from the cluster.
+func (v *View) unusableDaemons(s sink) {
+	chosen := v.shown().Nodes
+	var items []string
+	for _, n := range v.Cluster.Nodes {
+		if names := n.Attrs[crmd.AttrUnusableDaemons]; names != "" && chosen.Has(n.Name) {
+			items = append(items, v.nodeName(n)+": "+names+": down, hung or crashing; check the logs on that node")
+		}
+	}
+	if len(items) == 0 {
+		return
+	}
+	s.Begin("Unusable Daemons")
+	for _, item := range items {
+		s.Item(item)
+	}
+	s.End()
+}

@@ -1,0 +1,175 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/internal/outage"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// This file escalates the outage of a local daemon. The supervisor restarts a daemon that
+// dies or hangs. If that does not help, the node reports the daemon in the cluster status and
+// hands over the DC role. If the daemon is the executor or the CIB, without which the node
+// cannot manage its resources, the node finally withdraws from the cluster.
+
+const (
+	timerDaemons = "daemons"
+	// checkDaemonsEvery is how often outages are examined while there is one.
+	checkDaemonsEvery = time.Second
+	// reportAfter is the length of an outage at which the status shows it and the DC role
+	// moves. An ordinary restart takes less.
+	reportAfter = 5 * time.Second
+	// withdrawAfter is the length of an outage at which the node withdraws. It leaves the
+	// supervisor time to restart a hung daemon first.
+	withdrawAfter = 18 * time.Second
+	// unfitFor is how long a node avoids the DC role after an outage. Without this memory, two
+	// nodes whose scheduler fails could pass the role back and forth and never reach a third.
+	unfitFor = 2 * time.Minute
+)
+
+// daemons is what the controller knows about the local daemons.
+type daemons struct {
+	outages    map[step.Daemon]*outage.Tracker
+	ticking    bool          // timerDaemons is set
+	reported   string        // the names that were last logged as unusable
+	unfitUntil time.Duration // until when this node avoids the DC role
+}
+
+func newDaemons() daemons {
+	d := daemons{outages: map[step.Daemon]*outage.Tracker{}}
+	for _, name := range step.Daemons() {
+		d.outages[name] = &outage.Tracker{}
+	}
+	return d
+}
+
+// unusable returns the names of the given daemons whose outage has lasted at least for limit.
+func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
+	var names []string
+	for _, name := range among {
+		if d.outages[name].Length(now) >= limit {
+			names = append(names, string(name))
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// observeDaemons records what an event says about the local daemons.
+func (c *Core) observeDaemons(ev step.Event) {
+	now, of := c.view.Now.Mono, c.daemons.outages
+	switch ev := ev.(type) {
+	case step.DaemonLost:
+		of[ev.Daemon].Down(now, outage.Silent)
+	case step.DaemonBack:
+		of[ev.Daemon].Up(now, outage.Silent)
+	case step.CIBLost:
+		of[step.CIBDaemon].Down(now, outage.Disconnected)
+	case step.CIBSnapshot:
+		of[step.CIBDaemon].Up(now, outage.Disconnected)
+	case step.LRMLost:
+		of[step.ExecutorDaemon].Down(now, outage.Disconnected)
+	case step.LRMSnapshot:
+		if ev.On == 0 {
+			of[step.ExecutorDaemon].Up(now, outage.Disconnected)
+		}
+	case step.Computed:
+		if ev.Err != nil && !canceled(ev.Err) {
+			of[step.SchedulerDaemon].Failed(now)
+		}
+	case step.TransitionLost:
+		of[step.TransitionDaemon].Failed(now)
+	case step.Message:
+		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.shownDaemons() == "" {
+			return
+		}
+		// The status still shows an outage that an earlier controller reported.
+	default:
+		return
+	}
+	c.armDaemons()
+}
+
+// armDaemons sets the timer while there is an outage or the status shows one.
+func (c *Core) armDaemons() {
+	v, d := c.view, &c.daemons
+	ongoing := slices.ContainsFunc(step.Daemons(), func(name step.Daemon) bool {
+		return d.outages[name].Ongoing(v.Now.Mono)
+	})
+	if !d.ticking && (ongoing || c.shownDaemons() != "") {
+		d.ticking = true
+		v.Emit(step.SetTimer{Name: timerDaemons, At: v.Now.Mono + checkDaemonsEvery})
+	}
+}
+
+// shownDaemons returns the daemons of this node that the cluster status shows as unusable.
+func (c *Core) shownDaemons() string {
+	return c.view.Seen.Attr(c.view.UUID(), crmd.AttrUnusableDaemons)
+}
+
+// checkDaemons takes the next step of the escalation if it is due.
+func (c *Core) checkDaemons() {
+	v, d := c.view, &c.daemons
+	d.ticking = false
+	names := d.unusable(v.Now.Mono, reportAfter, step.Daemons()...)
+	c.reportDaemons(names)
+	if names != "" {
+		d.unfitUntil = v.Now.Mono + unfitFor
+		c.handOver()
+	}
+	vital := d.unusable(v.Now.Mono, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon)
+	if vital == "" {
+		c.node.EndWithdrawal()
+	}
+	switch {
+	case vital != "" && c.canBeReplaced():
+		c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(v.Now.Mono) < reportAfter)
+	case c.dc != nil && d.unusable(v.Now.Mono, withdrawAfter, step.Daemons()...) != "":
+		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
+		c.node.ShutDownWithoutDC()
+	}
+	c.armDaemons()
+}
+
+// reportDaemons logs a change in the set of unusable daemons, and asks the DC to show the set
+// in the status. The node cannot write that itself, because its own CIB daemon may be among them.
+func (c *Core) reportDaemons(names string) {
+	v, d := c.view, &c.daemons
+	switch {
+	case names == d.reported:
+	case names == "":
+		v.Log(step.Info, "all local daemons work again")
+	default:
+		v.Log(step.Error, "local daemons are down, hung or crashing; check their logs", "daemons", names)
+	}
+	d.reported = names
+	if names != c.shownDaemons() && c.node.Joined() && v.Speakers.Version() >= wire.OutageSince {
+		v.Send(&wire.Message{Outage: &wire.Outage{Daemons: names}})
+	}
+}
+
+// canBeReplaced reports whether other nodes could take over if this one withdrew.
+func (c *Core) canBeReplaced() bool {
+	v := c.view
+	return v.Quorum.Quorate && slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {
+		return n.Online() && n.ID != v.Cfg.Self && !hasVitalOutage(v.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons))
+	})
+}
+
+// hasVitalOutage reports whether a list of unusable daemons names the executor or the CIB.
+func hasVitalOutage(names string) bool {
+	list := strings.Fields(names)
+	return slices.Contains(list, string(step.CIBDaemon)) || slices.Contains(list, string(step.ExecutorDaemon))
+}
+
+// canceled reports whether a scheduler run ended because the controller canceled it.
+func canceled(err error) bool { return errors.Is(err, context.Canceled) }

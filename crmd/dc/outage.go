@@ -1,0 +1,19 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// OnOutage shows in the status which daemons a node reports as unusable.
+func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
+	if d.Stale || d.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == o.Daemons {
+		return
+	}
+	d.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
+}

@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+const (
+	// pingEvery is the pause between two pings of a local daemon.
+	pingEvery = 2 * time.Second
+	// pingTimeout is how long a daemon may take to answer a ping.
+	pingTimeout = 4 * time.Second
+)
+
+// watchDaemon pings a local daemon and tells the core when it stops or resumes answering.
+// A watch cannot do that, because the connection to a hung daemon stays open.
+func (e *Engine) watchDaemon(ctx context.Context, daemon step.Daemon) {
+	lost := false
+	for e.sleep(ctx, pingEvery) {
+		limited, cancel := context.WithTimeout(ctx, pingTimeout)
+		err := e.cfg.Ping(limited, daemon)
+		cancel()
+		switch {
+		case err != nil && !lost:
+			e.post(step.DaemonLost{Daemon: daemon})
+		case err == nil && lost:
+			e.post(step.DaemonBack{Daemon: daemon})
+		}
+		lost = err != nil
+	}
+}

@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package outage
+
+import "time"
+
+// Stable is how long a daemon must stay up for its outage to end.
+const Stable = 5 * time.Second
+
+// A Sign is an independent reason to consider a daemon down.
+type Sign uint8
+
+// The signs. A daemon is down while any of them holds.
+const (
+	// Disconnected means that the controller's watch of the daemon has ended.
+	Disconnected Sign = 1 << iota
+	// Silent means that the daemon does not answer pings.
+	Silent
+	// Failing means that a request has just failed. See [Tracker.Failed].
+	Failing
+)
+
+// A Tracker follows one daemon. The zero value is a daemon that has never failed.
+type Tracker struct {
+	signs   Sign
+	started bool          // there has been an outage
+	first   time.Duration // when the latest outage began
+	last    time.Duration // when the daemon last came back
+}
+
+// Down records that a sign holds from now on.
+func (t *Tracker) Down(now time.Duration, s Sign) {
+	if !t.Ongoing(now) {
+		t.started = true
+		t.first = now
+	}
+	t.signs |= s
+}
+
+// Up records that a sign no longer holds.
+func (t *Tracker) Up(now time.Duration, s Sign) {
+	if t.signs&s != 0 {
+		t.signs &^= s
+		t.last = now
+	}
+}
+
+// Failed records a failed request, after which the daemon may or may not be usable.
+func (t *Tracker) Failed(now time.Duration) {
+	t.Down(now, Failing)
+	t.Up(now, Failing)
+}
+
+// IsDown reports whether the daemon is down right now.
+func (t *Tracker) IsDown() bool { return t.signs != 0 }
+
+// Ongoing reports whether the daemon is down or has not been up for [Stable] yet.
+func (t *Tracker) Ongoing(now time.Duration) bool {
+	return t.IsDown() || t.started && now < t.last+Stable
+}
+
+// Length returns the time from the start of the ongoing outage to the last moment at which
+// the daemon was down. It returns 0 if there is no ongoing outage.
+func (t *Tracker) Length(now time.Duration) time.Duration {
+	switch {
+	case t.IsDown():
+		return now - t.first
+	case t.Ongoing(now):
+		return t.last - t.first
+	}
+	return 0
+}

@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package outage
+
+import (
+	"testing"
+	"time"
+)
+
+func TestSingleRestartIsAShortOutage(t *testing.T) {
+	var d Tracker
+	d.Down(10*time.Second, Disconnected)
+	d.Up(11*time.Second, Disconnected)
+	if got := d.Length(15 * time.Second); got != time.Second {
+		t.Errorf("length is %v soon after the restart, want 1s", got)
+	}
+	if d.Ongoing(11*time.Second + Stable) {
+		t.Error("the outage does not end")
+	}
+}
+
+func TestCrashLoopIsOneOutage(t *testing.T) {
+	var d Tracker
+	for now := time.Duration(0); now <= 20*time.Second; now += 2 * time.Second {
+		d.Failed(now)
+	}
+	if got := d.Length(21 * time.Second); got != 20*time.Second {
+		t.Errorf("length is %v, want 20s", got)
+	}
+}
+
+func TestDaemonIsDownWhileAnySignHolds(t *testing.T) {
+	var d Tracker
+	d.Down(0, Disconnected)
+	d.Down(time.Second, Silent)
+	d.Up(2*time.Second, Silent)
+	if got := d.Length(time.Minute); got != time.Minute {
+		t.Errorf("length is %v, want 1m", got)
+	}
+}

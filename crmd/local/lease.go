@@ -1,0 +1,80 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A node's quorum view is no proof that the other nodes hear it. Behind a one-way link, the
+// view stays quorate for several token timeouts after the others have formed a ring without
+// the node. The node therefore sends echo requests through the ring, and feeds its watchdog
+// only under a lease that those echoes renew.
+//
+// One echo proves only that this node held the token. If a second request, sent after the
+// first one came back, also comes back, then the token has visited every member in between.
+// The lease runs from the time at which the first of the two was sent.
+
+// A lease records the echoes of this node's requests.
+type lease struct {
+	seq      int           // numbers the requests
+	waiting  bool          // request seq has not come back yet
+	sentAt   time.Duration // when request seq was sent
+	echoed   bool          // an earlier request came back during this membership of the group
+	echoedAt time.Duration // when that earlier request was sent
+	until    time.Duration // when the lease expires
+}
+
+// leaseLength returns how long an echo is trusted. The ring stands still while it re-forms
+// after the loss of any other node, and the lease of a healthy node has to outlast that.
+func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
+
+// heard reports whether the lease is valid.
+func (l *Node) heard() bool { return l.Now.Mono < l.lease.until }
+
+// requestEcho sends a request unless one is still on its way. The request is an Ask that is
+// addressed to no node, which controllers of all releases ignore.
+func (l *Node) requestEcho() {
+	e := &l.lease
+	if l.Member == (messaging.MemberID{}) || e.waiting && l.Now.Mono < e.sentAt+l.Timeouts.Reform() {
+		return
+	}
+	e.seq++
+	e.waiting = true
+	e.sentAt = l.Now.Mono
+	l.Send(&wire.Message{Ask: &wire.Ask{ID: strconv.Itoa(e.seq)}})
+}
+
+// OnEcho handles a request of this node that has come back through the ring.
+func (l *Node) OnEcho(a *wire.Ask) {
+	e := &l.lease
+	if !e.waiting || a.ID != strconv.Itoa(e.seq) {
+		return
+	}
+	wasHeard, first := l.heard(), !e.echoed
+	if e.echoed && l.Quorum.Quorate {
+		e.until = e.echoedAt + leaseLength(l.Timeouts)
+	}
+	stale := l.Now.Mono-e.sentAt > feedEvery
+	e.waiting = false
+	e.echoed = true
+	e.echoedAt = e.sentAt
+	switch {
+	case l.heard() && !wasHeard:
+		l.watchdogTick()
+	case first || stale:
+		l.requestEcho() // The lease is missing or old, so do not wait for the next tick.
+	}
+}
+
+// forgetEchoes discards the echoes of a membership that has ended. The lease keeps running out.
+func (l *Node) forgetEchoes() {
+	l.lease.waiting = false
+	l.lease.echoed = false
+}

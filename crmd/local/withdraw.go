@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// errWithdrawn ends a controller whose node cannot manage resources. The supervisor restarts
+// the controller, and the new one joins the cluster when the missing daemons are back.
+var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
+
+// Withdraw takes this node out of the cluster because the named daemons are unusable, so that
+// the other nodes can recover its resources. canStop reports whether the executor works. The
+// caller repeats the call for as long as the outage lasts.
+//
+// A node that runs nothing leaves in good order. A node that runs resources drops out and is
+// fenced. If fencing is disabled, the node first stops its resources, provided that it can.
+// A node whose resources are all unmanaged stays, since nobody would recover them.
+func (l *Node) Withdraw(daemons string, canStop bool) {
+	if l.leaving || l.fenced || l.Root == nil {
+		return
+	}
+	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
+	if !l.mayHoldResources() {
+		l.Log(step.Error, "leaving the cluster until the daemons are back", "daemons", daemons)
+		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
+		return
+	}
+	l.readStays()
+	switch {
+	case l.holdsOnlyUnmanaged():
+	case l.Options.Bool("stonith-enabled"):
+		l.Log(step.Error, "cannot manage resources; dropping out so that this node is fenced", "daemons", daemons)
+		l.dropOut(err)
+	case !canStop:
+		l.Log(step.Error, "cannot stop resources, and fencing is disabled; other nodes will start them although they may still run here",
+			"daemons", daemons)
+		l.dropOut(err)
+	case !l.alone:
+		l.Log(step.Error, "stopping all resources before leaving the cluster", "daemons", daemons)
+		l.alone = true
+		l.withdrawing = true
+		l.stopAll()
+	}
+}
+
+// EndWithdrawal lets a node take part again whose daemons came back while it was stopping its resources.
+func (l *Node) EndWithdrawal() {
+	if l.withdrawing {
+		l.withdrawing = false
+		l.GroupJoined()
+		l.pushHistory()
+	}
+}
+
+// ShutDownWithoutDC makes a node that is shutting down stop its resources itself, because the DC cannot.
+func (l *Node) ShutDownWithoutDC() {
+	if l.draining() && !l.alone && l.ready {
+		l.Log(step.Warn, "the dc cannot run transitions; stopping the resources of this node without it")
+		l.alone = true
+		l.stopAll()
+	}
+}
+
+// mayHoldResources reports whether a resource is active here, may be active, or is about to start.
+func (l *Node) mayHoldResources() bool {
+	return !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 ||
+		slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
+}
+
+// holdsOnlyUnmanaged reports whether resources are active here and all of them are unmanaged.
+func (l *Node) holdsOnlyUnmanaged() bool {
+	found := false
+	for _, r := range l.history.Resources() {
+		if r.Active() && l.stays[r.ID] != unmanaged {
+			return false
+		}
+		found = found || r.Active()
+	}
+	return found
+}
+
+// dropOut ends the controller without leaving the group, so that the others consider the node lost.
+func (l *Node) dropOut(err error) {
+	l.leaving = true
+	for _, t := range l.shutdown {
+		l.Emit(step.Reply{Token: t, Err: err})
+	}
+	l.shutdown = nil
+	l.Emit(step.Exit{Err: err})
+	l.Input(fsa.InHalt, err.Error())
+}
