@@ -15,5 +15,5 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 	if d.Stale || d.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == o.Daemons {
 		return
 	}
-	d.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
+	d.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
 }

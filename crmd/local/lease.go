@@ -51,11 +51,12 @@ func (l *Node) requestEcho() {
 	l.Send(&wire.Message{Ask: &wire.Ask{ID: strconv.Itoa(e.seq)}})
 }
 
-// OnEcho handles a request of this node that has come back through the ring.
-func (l *Node) OnEcho(a *wire.Ask) {
+// renewLease handles a request of this node that has come back through the ring. It reports
+// whether the lease was invalid before and is valid now.
+func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	e := &l.lease
 	if !e.waiting || a.ID != strconv.Itoa(e.seq) {
-		return
+		return false
 	}
 	wasHeard, first := l.heard(), !e.echoed
 	if e.echoed && l.Quorum.Quorate {
@@ -65,12 +66,10 @@ func (l *Node) OnEcho(a *wire.Ask) {
 	e.waiting = false
 	e.echoed = true
 	e.echoedAt = e.sentAt
-	switch {
-	case l.heard() && !wasHeard:
-		l.watchdogTick()
-	case first || stale:
+	if first || stale {
 		l.requestEcho() // The lease is missing or old, so do not wait for the next tick.
 	}
+	return l.heard() && !wasHeard
 }
 
 // forgetEchoes discards the echoes of a membership that has ended. The lease keeps running out.

@@ -95,7 +95,14 @@ func (l *Node) watchdogTick() {
 	}
 }
 
-// Fed takes in what became of feeding the watchdog.
+// OnEcho handles an echo of this node's request, and feeds at once if it makes the lease valid.
+func (l *Node) OnEcho(a *wire.Ask) {
+	if l.renewLease(a) {
+		l.watchdogTick()
+	}
+}
+
+// Fed records the result of feeding the watchdog.
 func (l *Node) Fed(ev step.Fed) {
 	switch w := &l.watchdog; {
 	case ev.Err == nil:
