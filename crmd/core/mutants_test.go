@@ -30,6 +30,8 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"a joining node's history is not compared", "crmd/dc/join.go", "if !msg.Written && !j.hasHistory(n, msg.LRM) {", "if false {"},
 	{"plans are made before own writes show", "crmd/dc/compute.go", "case t.writer.writing() || t.writer.behind():", "case false:"},
 	{"a certificate calls a running resource stopped", "crmd/dc/certify.go", "\n\treturn certificate.MayRun,", "\n\treturn certificate.Stopped,"},
+	{"a disarmed watchdog stays on record", "crmd/dc/states.go", "s.clearWatchdogs()", ""},
+	{"the target of a lost migration is not probed", "crmd/dc/down.go", "s.migrationSourceFenced(n.UUID())", ""},
 	{"a stop leaves the monitor running", "crmd/local/invoke.go", "if changesState(op.Action) {", "if false {"},
 	{"a promotion leaves the monitor of the other role", "crmd/local/invoke.go", "l.cancelOp(rsc, op, every, func(err error, _ int) {", "l.cancelOp(rsc, op, 0, func(err error, _ int) {"},
 	{"a lost write is not compared", "crmd/local/node.go", "if ours && err != nil && !view.NoSuch(err) {", "if ours && false {"},

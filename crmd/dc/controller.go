@@ -92,6 +92,7 @@ func (d *Controller) Release(cause string) {
 func (d *Controller) Proceed() {
 	d.writer.expireVersionWait()
 	d.transitions.fenceGuests()
+	d.states.reprobeTargets()
 	d.states.verify()
 	d.transitions.maybeCompute()
 	d.publishState()

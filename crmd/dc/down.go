@@ -20,6 +20,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)
 	s.eraseAttributes(n, nil)
+	s.migrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
@@ -27,6 +28,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 func (s *nodeStates) remoteDown(name string, then func(error)) {
 	s.writer.writeStatus("fencing of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10)))
 	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
+	s.migrationSourceFenced(name)
 	s.writer.eraseHistory(name, then)
 }
 

@@ -101,6 +101,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	if !j.round.Request(from, r.JoinID) {
 		return
 	}
+	j.speaks[from] = r.Speaks
 	j.states.cancelExpiry(n, r.Boot)
 	ack := &wire.JoinAck{JoinID: r.JoinID, To: from, OK: true}
 	why := incompatible(r.FeatureSet)

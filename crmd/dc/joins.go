@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -22,10 +23,11 @@ type joins struct {
 	writer      joinWriter
 
 	round       *join.Round
-	waived      map[messaging.MemberID]bool   // members that the DC no longer waits for
-	features    map[messaging.MemberID]string // the feature set of each member
-	registering map[messaging.MemberID]int    // the join IDs of members that are being written to the CIB
-	onOffer     func()                        // called after new members were invited
+	waived      map[messaging.MemberID]bool        // members that the DC no longer waits for
+	features    map[messaging.MemberID]string      // the feature set of each member
+	speaks      map[messaging.MemberID]wire.Speaks // the wire versions of each member
+	registering map[messaging.MemberID]int         // the join IDs of members that are being written to the CIB
+	onOffer     func()                             // called after new members were invited
 }
 
 // joinStates is what [joins] needs from the node states.
@@ -58,6 +60,7 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 		round:       join.New(0),
 		waived:      map[messaging.MemberID]bool{},
 		features:    map[messaging.MemberID]string{},
+		speaks:      map[messaging.MemberID]wire.Speaks{},
 		registering: map[messaging.MemberID]int{},
 		onOffer:     onOffer,
 	}
@@ -108,10 +111,17 @@ func (j *joins) phase(m messaging.MemberID) join.Phase { return j.round.Phase(m)
 // isWaived reports whether the DC has stopped waiting for a member to join.
 func (j *joins) isWaived(m messaging.MemberID) bool { return j.waived[m] }
 
+// isFirstRelease reports whether a member has said in its join that it speaks only wire version 1.
+func (j *joins) isFirstRelease(m messaging.MemberID) bool {
+	speaks, known := j.speaks[m]
+	return known && speaks.Max < 2
+}
+
 // forgetMember drops all state of a member that has left the group.
 func (j *joins) forgetMember(m messaging.MemberID) {
 	j.round.Remove(m)
 	delete(j.waived, m)
 	delete(j.features, m)
+	delete(j.speaks, m)
 	delete(j.registering, m)
 }

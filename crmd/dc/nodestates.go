@@ -23,10 +23,13 @@ type nodeStates struct {
 	lastQuorum string                      // have-quorum as last written
 	dirty      bool                        // the CIB has changed since it was last verified
 	removing   map[string]bool             // names of removed nodes that may still be in the CIB
+	disarmed   map[messaging.NodeID]bool   // nodes whose watchdog record has been cleared
+	migrations []migration                 // migrations whose target may need a probe
 }
 
 // stateJoins is what [nodeStates] needs from the join protocol.
 type stateJoins interface {
+	isFirstRelease(m messaging.MemberID) bool
 	isWaived(m messaging.MemberID) bool
 	phase(m messaging.MemberID) join.Phase
 	restoreMembers()
@@ -50,7 +53,12 @@ type stateWriter interface {
 }
 
 func newNodeStates(c *view.Cluster) *nodeStates {
-	return &nodeStates{Cluster: c, written: map[messaging.NodeID]string{}, removing: map[string]bool{}}
+	return &nodeStates{
+		Cluster:  c,
+		written:  map[messaging.NodeID]string{},
+		removing: map[string]bool{},
+		disarmed: map[messaging.NodeID]bool{},
+	}
 }
 
 // markDirty requests that the CIB be verified against what this DC knows.
@@ -59,6 +67,7 @@ func (s *nodeStates) markDirty() { s.dirty = true }
 // forgetWritten forgets what was written to a CIB that has been replaced.
 func (s *nodeStates) forgetWritten() {
 	clear(s.written)
+	clear(s.disarmed)
 	s.lastQuorum = ""
 }
 

@@ -184,6 +184,9 @@ func (t *transitions) failNode(n *peer.Node) {
 			t.confirm(id, false, false, false)
 		case inFlight:
 			t.Log(step.Warn, "action was in flight on a node that is gone", "key", a.OperationKey, "node", n.Name)
+			if a.Operation == "migrate_to" && a.Primitive != nil {
+				t.states.migrationInterrupted(a.Primitive.ID, a.OnNodeUUID, a.Attr("CRM_meta_migrate_target"))
+			}
 			t.confirm(id, true, false, true)
 		default:
 			t.confirm(id, true, false, true)

@@ -80,6 +80,7 @@ func (s *nodeStates) syncNodeStates() {
 		return
 	}
 	s.watchMissing()
+	s.clearWatchdogs()
 	for _, n := range s.Peers.All() {
 		state := s.NodeState(n.UUID())
 		if n.Name == "" || (state == nil && !s.needsState(n) && s.written[n.ID] == "") {
@@ -122,6 +123,7 @@ func (s *nodeStates) verify() {
 		return
 	}
 	s.dirty = false
+	clear(s.disarmed)
 	for _, n := range s.Peers.All() {
 		if state := s.NodeState(n.UUID()); (state != nil || s.needsState(n)) && !hasAttrs(state, s.desiredState(n)) {
 			delete(s.written, n.ID)

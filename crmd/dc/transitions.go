@@ -78,6 +78,7 @@ type transitionJoins interface {
 
 // transitionStates is what [transitions] needs from the node states.
 type transitionStates interface {
+	migrationInterrupted(resource, source, target string)
 	remoteDown(name string, then func(error))
 }
 

@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// imitateFirstRelease makes a node announce wire version 1, arm no watchdog and write nothing about one.
+func (c *cluster) imitateFirstRelease(n *simNode) {
+	n.noWatchdog = true
+	c.uncertain = func(by *simNode, req cib.Request) bool {
+		return by == n && strings.Contains(string(req.Data), fencing.WatchdogNote)
+	}
+	c.lose = func(from, _ *simNode, m *wire.Message) bool {
+		if from == n && m.JoinRequest != nil {
+			m.JoinRequest.Speaks = wire.Speaks{}
+		}
+		return false
+	}
+}
+
+func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) {
+	c.t.Helper()
+	state := document.ByID(c.dc().root, "node_state", uuid)
+	gotTimeout, gotNote := fencing.Armed(state), document.Get(state, fencing.WatchdogNote)
+	if gotTimeout != timeout || !strings.Contains(gotNote, note) {
+		c.fatalf("watchdog of node %s is %v (%q), want %v (%q)", uuid, gotTimeout, gotNote, timeout, note)
+	}
+}
+
+func TestCleanShutdownClearsWatchdog(t *testing.T) {
+	// One of the three nodes is the DC, whose watchdog the next DC must clear.
+	for i, uuid := range []string{"1", "2", "3"} {
+		c := formed(t, 1, byWatchdogs())
+		c.runFor(5 * time.Second)
+		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
+		// The node's own update on its way out is lost.
+		c.uncertain = func(by *simNode, req cib.Request) bool {
+			return by.i == i && strings.Contains(string(req.Data), fencing.WatchdogNote)
+		}
+		c.leaves(i)
+		c.runFor(5 * time.Second)
+		c.wantWatchdog(uuid, 0, "shut down")
+		c.uncertain = nil
+		c.stackRestarts(i)
+		c.runFor(10 * time.Second)
+		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
+	}
+}
+
+func TestNodeDowngradedToFirstReleaseIsNotFencedByWatchdog(t *testing.T) {
+	downgrades := map[string]func(c *cluster){
+		"after a clean shutdown": func(c *cluster) {
+			c.leaves(2)
+			c.runFor(5 * time.Second)
+			c.imitateFirstRelease(c.nodes[2])
+			c.stackRestarts(2)
+		},
+		"after a crash": func(c *cluster) {
+			c.crash(2)
+			c.runFor(time.Minute)
+			c.imitateFirstRelease(c.nodes[2])
+			c.boot(2)
+		},
+		"without leaving the ring": func(c *cluster) {
+			c.imitateFirstRelease(c.nodes[2])
+			c.nodes[2].feeds++ // cancels the countdown of the simulated watchdog
+			c.killCRM(2, 100*time.Millisecond)
+		},
+	}
+	for name, downgrade := range downgrades {
+		t.Run(name, func(t *testing.T) {
+			c := formed(t, 1, byWatchdogs())
+			c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
+			c.runFor(5 * time.Second)
+			downgrade(c)
+			c.runFor(time.Minute)
+			c.killCRM(2, time.Hour)
+			c.split(map[int]int{2: 1})
+			c.runFor(time.Minute)
+			if on := c.runningOn("r0"); on != "node3" {
+				c.fatalf("r0 runs on %q, want node3, which cannot be fenced", on)
+			}
+		})
+	}
+}

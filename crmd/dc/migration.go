@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/join"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// If the source of a live migration is lost, the resource can arrive on the target at any time until
+// the source is fenced, even after a stop on the target. The fencing then erases the only record of
+// the migration. The DC therefore deletes the target's history of the resource, which makes the
+// scheduler probe it there before starting it anywhere.
+
+// A migration is a live migration whose source was lost.
+type migration struct {
+	resource string
+	source   string // node UUID
+	target   string // node name
+	fenced   bool   // the source has been fenced
+}
+
+// migrationInterrupted records that a node was lost while it ran a migrate_to. The CIB may hold no
+// pending record of that operation.
+func (s *nodeStates) migrationInterrupted(resource, source, target string) {
+	m := migration{resource: resource, source: source, target: target}
+	if !slices.Contains(s.migrations, m) {
+		s.migrations = append(s.migrations, m)
+	}
+}
+
+// migrationSourceFenced handles the migrations away from a fenced node. Call it before erasing the
+// node's history, so that a new DC finds either the migration or a target that needs a probe.
+func (s *nodeStates) migrationSourceFenced(uuid string) {
+	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
+		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
+			s.migrationInterrupted(document.ID(rsc), uuid, document.Get(last, "migrate_target"))
+		}
+	}
+	for i := range s.migrations {
+		if s.migrations[i].source == uuid {
+			s.migrations[i].fenced = true
+		}
+	}
+	s.reprobeTargets()
+}
+
+// reprobeTargets has the target of each migration probed again once the source has been fenced.
+func (s *nodeStates) reprobeTargets() {
+	var waiting []migration
+	for _, m := range s.migrations {
+		if !m.fenced || s.Root == nil {
+			waiting = append(waiting, m)
+			continue
+		}
+		if done := s.reprobe(m); !done {
+			waiting = append(waiting, m)
+		}
+	}
+	s.migrations = waiting
+}
+
+// reprobe deletes the target's history of a resource if it says that the resource is stopped. It
+// returns false if it must be called again later.
+func (s *nodeStates) reprobe(m migration) (done bool) {
+	uuid := attrs.NodeID(s.Root, m.target)
+	node, remote := s.controllerOf(m.target)
+	if remote != "" {
+		uuid = remote
+	}
+	records := s.HistoryOf(uuid, m.resource)
+	last := history.Last(records)
+	switch {
+	case last == nil, history.AgentOf(records).IsConnection():
+		return true
+	case history.IsPending(last):
+		return false // the operation may have looked before the resource arrived
+	case history.Runs(last):
+		return true
+	case node == nil || !node.Online() || s.joins.phase(node.Member) != join.Confirmed:
+		return false
+	}
+	s.Log(step.Warn, "the source of a migration was fenced; probing the target", "resource", m.resource, "target", m.target)
+	s.writer.deleteStatus(uuid, view.HistoryPath(uuid, m.resource), nil)
+	// The target must forget the history too, or it would restore it when it next joins.
+	s.Send(&wire.Message{Forget: &wire.Forget{ID: s.Cfg.NewID(), To: node.ID, Resource: m.resource, Remote: remote}})
+	s.transitions.invalidate(m.resource + " may have migrated to " + m.target)
+	return true
+}
+
+// controllerOf returns the cluster node that keeps a node's history, or nil if there is none. If
+// name is a remote or guest node, it returns that node's name too.
+func (s *nodeStates) controllerOf(name string) (node *peer.Node, remote string) {
+	remote = s.Remote(name)
+	if remote == "" {
+		return s.Peers.ByName(name), ""
+	}
+	if holders := s.Holders(remote); len(holders) > 0 {
+		return holders[0], remote
+	}
+	return nil, remote
+}
