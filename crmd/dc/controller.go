@@ -81,7 +81,7 @@ func New(c *view.Cluster) *Controller {
 	return d
 }
 
-// Release gives up the DC role. No new action starts, and the next DC plans from the CIB.
+// Release resigns the DC role. No new action starts, and the next DC plans from the CIB.
 func (d *Controller) Release(cause string) {
 	d.Input(fsa.InReleaseDC, cause)
 	d.transitions.halt(cause)
@@ -146,7 +146,7 @@ func (d *Controller) Idle() bool {
 // Transition returns the number of the last transition.
 func (d *Controller) Transition() int { return d.transitions.lastID() }
 
-// publishState tells the members when the DC becomes busy or idle.
+// publishState notifies the members when the DC becomes busy or idle.
 func (d *Controller) publishState() {
 	if now := (wire.DCState{Idle: d.Idle(), Transition: d.transitions.lastID()}); d.published == nil || *d.published != now {
 		d.published = &now

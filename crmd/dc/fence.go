@@ -46,7 +46,7 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 	return n != nil && f.Record(n).IsFenced()
 }
 
-// observe tells the coordinator what is known about a target.
+// observe returns what is known about a target, for the coordinator.
 func (f *fencer) observe(target string) fencing.Target {
 	n := f.Peers.ByName(target)
 	if n == nil {

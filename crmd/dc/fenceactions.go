@@ -26,7 +26,7 @@ func (t *transitions) firedFencing(target string) bool {
 	return false
 }
 
-// confirmFencing tells the graph how its fencing of the target ended.
+// confirmFencing confirms the fencing actions that a result answers.
 func (t *transitions) confirmFencing(e fencing.Event, failed bool) {
 	for _, id := range t.fencingActions(e) {
 		t.confirm(id, failed, false, failed)
