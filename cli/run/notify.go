@@ -19,6 +19,7 @@ type notifySocket struct {
 	conn  *net.UnixConn
 	ready chan struct{} // closed at the first READY=1
 	once  sync.Once
+	alive chan struct{} // has a token after a WATCHDOG=1
 }
 
 // maxNotify bounds one message; longer ones are cut by the kernel.
@@ -33,7 +34,7 @@ func listenNotify(dir, name string) (*notifySocket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("quorate run: %w (is the path of the node's root too long?)", err)
 	}
-	n := &notifySocket{path: path, conn: conn, ready: make(chan struct{})}
+	n := &notifySocket{path: path, conn: conn, ready: make(chan struct{}), alive: make(chan struct{}, 1)}
 	go n.read()
 	return n, nil
 }
@@ -46,8 +47,14 @@ func (n *notifySocket) read() {
 			return
 		}
 		for line := range bytes.SplitSeq(buf[:k], []byte("\n")) {
-			if string(line) == "READY=1" {
+			switch string(line) {
+			case "READY=1":
 				n.once.Do(func() { close(n.ready) })
+			case "WATCHDOG=1":
+				select {
+				case n.alive <- struct{}{}:
+				default:
+				}
 			}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	sd "github.com/coreos/go-systemd/v22/daemon"
 	"github.com/google/go-cmp/cmp"
@@ -183,5 +184,22 @@ func TestLinesStayWhole(t *testing.T) {
 	want := "cibd        | one line\ncibd        | two\ncibd        | rest\n"
 	if d := cmp.Diff(want, buf.String()); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestHungDaemonIsKilled(t *testing.T) {
+	t.Setenv("RUN_TEST_NOTES", filepath.Join(t.TempDir(), "notes"))
+	t.Setenv("RUN_TEST_DAEMON", "1") // The stand-in never sends a sign of life.
+	s := &supervisor{log: newPrefixer(io.Discard)}
+	s.add("lrmd", os.Args[0], nil)
+	c := s.children[0]
+	c.hangLimit = time.Millisecond
+	var err error
+	if c.notify, err = listenNotify(t.TempDir(), c.name); err != nil {
+		t.Fatal(err)
+	}
+	defer c.notify.close()
+	if err := c.once(); err == nil || !strings.Contains(err.Error(), "killed") {
+		t.Errorf("the daemon ended with %v, want it killed", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -23,6 +24,7 @@ const (
 	firstBackoff = 100 * time.Millisecond // after the first death
 	lastBackoff  = 5 * time.Second
 	steadyAfter  = 10 * time.Second // a life this long resets the back-off
+	hangLimit    = 15 * time.Second // without a sign of life, after which a daemon is killed
 	killGrace    = 10 * time.Second // for the daemons below the controller
 )
 
@@ -41,6 +43,7 @@ type child struct {
 	log        *prefixer
 	notify     *notifySocket
 	patience   time.Duration // between SIGTERM and SIGKILL
+	hangLimit  time.Duration // without a sign of life
 
 	stop  chan struct{} // closed to end the child for good
 	final chan struct{} // closed when it ended and must not start again
@@ -52,8 +55,15 @@ func (s *supervisor) add(name, path string, args []string) {
 	if name == "crmd" {
 		patience = s.stopTimeout
 	}
+	limit := hangLimit
+	switch name { // The limits are those of the systemd units.
+	case "crmd":
+		limit = 20 * time.Second
+	case "messagingd":
+		limit = 30 * time.Second
+	}
 	s.children = append(s.children, &child{
-		name: name, path: path, args: args, log: s.log, patience: patience,
+		name: name, path: path, args: args, log: s.log, patience: patience, hangLimit: limit,
 		stop: make(chan struct{}), final: make(chan struct{}), done: make(chan struct{}),
 	})
 }
@@ -141,7 +151,8 @@ func (c *child) once() error {
 	cmd := exec.Command(c.path, c.args...)
 	out := c.log.writer(c.name)
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+c.notify.path)
+	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+c.notify.path, "WATCHDOG_PID=",
+		"WATCHDOG_USEC="+strconv.FormatInt(c.hangLimit.Microseconds(), 10))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	// Agents inherit the pipe and may outlive the daemon.
 	cmd.WaitDelay = 100 * time.Millisecond
@@ -151,6 +162,7 @@ func (c *child) once() error {
 	ended := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() { c.stopOnDemand(cmd.Process, ended) })
+	wg.Go(func() { c.killIfHung(cmd.Process, ended) })
 	err := cmd.Wait()
 	close(ended)
 	wg.Wait()
@@ -175,6 +187,26 @@ func (c *child) stopOnDemand(p *os.Process, ended <-chan struct{}) {
 	case <-late.C:
 		c.log.say(c.name, "did not stop within %v: killed", c.patience)
 		_ = p.Kill()
+	}
+}
+
+// killIfHung kills a daemon that stops sending signs of life, as systemd's WatchdogSec does.
+func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
+	silence := time.NewTimer(c.hangLimit)
+	defer silence.Stop()
+	for {
+		select {
+		case <-ended:
+			return
+		case <-c.stop:
+			return
+		case <-c.notify.alive:
+			silence.Reset(c.hangLimit)
+		case <-silence.C:
+			c.log.say(c.name, "gave no sign of life for %v: killed", c.hangLimit)
+			_ = p.Kill()
+			return
+		}
 	}
 }
 
