@@ -6,6 +6,7 @@ package e2e
 import (
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/test/e2e/lab"
@@ -93,4 +94,22 @@ func TestShutdownOfTheMachineDrainsTheNode(t *testing.T) {
 	active.Kill() // what is left of the container
 	c.boot(active)
 	c.awaitOnline(c.members()...)
+}
+
+// systemd does not restart a daemon while the controller is stopping. A DC that loses its
+// scheduler at that moment has to hand over its role, or the cluster would decide nothing.
+func TestShutdownCompletesIfTheSchedulerOfTheDCDies(t *testing.T) {
+	c := startedCluster(t, 3)
+	c.configure(c.other(), noFencing)
+	n := c.dc()
+	c.run(n, "crm", "configure", "primitive", "slow", "ocf:pacemaker:Dummy", "params", "op_sleep=2")
+	c.run(n, "crm_resource", "--wait")
+	n.Signal("pengined", syscall.SIGSTOP) // It must not plan the shutdown before it dies.
+	c.run(n, "systemctl", "stop", "--no-block", "pacemaker")
+	c.awaitLine(n, "systemctl show -P ActiveState quorate-crmd", "deactivating")
+	n.Signal("pengined", syscall.SIGKILL)
+	c.awaitLine(n, "systemctl show -P ActiveState pacemaker", "inactive")
+	one := c.other(n)
+	c.awaitOnline(one, c.other(n, one))
+	c.awaitLine(one, "crm_mon -1", "slow.*Started")
 }

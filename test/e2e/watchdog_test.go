@@ -6,6 +6,7 @@ package e2e
 import (
 	"errors"
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -38,6 +39,36 @@ func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
 	c.figure("messaging hangs: to the reset by the watchdog", c.awaitReset(active))
 	c.moved(active, formTimeout)
 	c.figure("messaging hangs: to the group whole elsewhere", time.Since(hung))
+}
+
+// A node that nobody hears keeps its quorum view for several token timeouts. The witness
+// fails the test if the others start the web group while that node still holds it.
+func TestWatchdogFencesANodeBehindAOneWayLink(t *testing.T) {
+	needWatchdogRows(t)
+	c := newCluster(t, 3)
+	for _, n := range c.members() {
+		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {", "totem {\n\ttoken: 5000", 1))
+		c.run(n, "sh", "-c", "echo WATCHDOG_DEVICE=software >>/etc/default/quorate")
+	}
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
+	active := c.startWeb(options{"stonith-enabled": "true", "stonith-watchdog-timeout": "10s"})
+	c.awaitLine(active, "crm_mon -1R", "fence "+active.Name+": .* software watchdog")
+	one := c.other(active)
+	others := []*lab.Node{one, c.other(active, one)}
+	for _, n := range others {
+		if err := n.Block(t.Context(), active); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cut := time.Now()
+	c.moved(active, 2*time.Minute)
+	c.figure("one-way link, token 5 s: to the group whole elsewhere", time.Since(cut))
+	for _, n := range others {
+		if len(n.Processes("cibd")) == 0 {
+			t.Errorf("%s was reset while the ring re-formed", n.Name)
+		}
+	}
 }
 
 func needWatchdogRows(t *testing.T) {

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -120,22 +119,4 @@ func TestRebootWithinTokenTimeoutIsNotShownAsFailed(t *testing.T) {
 	if n := c.fencings(); n != 1 {
 		t.Errorf("the device ran %d times, want once:\n%s", n, c.run(1, "stonith_admin --history node3"))
 	}
-}
-
-// A node feeds its watchdog while it has quorum, and the others consider it fenced a
-// fixed time after it has left their ring.
-func TestNodeThatNobodyHearsLosesQuorumBeforeItsWatchdogWouldFire(t *testing.T) {
-	const watchdogTimeout = 5 * time.Second
-	c := newCluster(t, 3, "token: 3000")
-	c.start(1, 2, 3)
-	c.awaitOnline(1, 2, 3)
-	c.drop("ip saddr 127.0.0.13")
-	c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      2")
-	lab.Until(t, watchdogTimeout, "node3 loses quorum", func() error {
-		// The tool's exit status is not zero without quorum.
-		if out, _ := c.try(3, "corosync-quorumtool -s"); !strings.Contains(out, "Quorate:          No") {
-			return fmt.Errorf("node3 reports:\n%s", out)
-		}
-		return nil
-	})
 }
