@@ -13,5 +13,5 @@
 // A write that fails empties the file until it can be rewritten whole, so that a successor
 // never believes a journal with a gap.
 //
-// A last line cut short by a kill, and lines that cannot be read, are skipped.
+// A last line that a kill cut short is ignored. Any other unreadable line is a gap too.
 package journal

@@ -5,6 +5,7 @@ package journal
 
 import (
 	"bytes"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -56,5 +57,27 @@ func TestJournalWithGapHasNoResults(t *testing.T) {
 	must(t, err)
 	if len(got.Results) > 0 || !j.Grown() {
 		t.Errorf("results %v; a rewrite is due: %t", got.Results, j.Grown())
+	}
+}
+
+func TestUnreadableLineIsGapUnlessUnfinished(t *testing.T) {
+	f := &memoryFile{}
+	j := New(f)
+	must(t, j.Rewrite(State{Boot: "one", Kernel: "k"}), j.Save(result(1, op("a", "monitor", 0), 7)))
+	for tail, gap := range map[string]bool{
+		`{"accepted":{"Reso`:                              false,
+		`{"accepted":{"Reso` + "\n":                       true,
+		`{"accepted":{"Reso{"run":1,"ended":true}` + "\n": true,
+		"\x00\x00\n" + `{"run":1,"ended":true}` + "\n":    true,
+	} {
+		s, err := Read(bytes.NewReader(slices.Concat(f.data, []byte(tail))))
+		must(t, err)
+		got := s.Trusted("k")
+		if gap && (len(got.Results) > 0 || !slices.Equal(got.Strays, []string{"a"}) || got.LastCall < 2) {
+			t.Errorf("%q: a journal with a gap is trusted: %+v", tail, got)
+		}
+		if !gap && len(got.Results) != 1 {
+			t.Errorf("%q: the results are lost: %+v", tail, got)
+		}
 	}
 }

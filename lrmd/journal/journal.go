@@ -55,16 +55,22 @@ type State struct {
 	// Running are the processes that may still run. Those that a rewritten file
 	// names belong to no run and are in it until it is written again.
 	Running []agents.Process
+	// Gap is set if a line other than an unfinished last one could not be read. Strays then
+	// names every resource in the journal, because the line may have started any of them.
+	Gap bool
 }
 
 // Trusted returns what an executor may believe of the journal of its predecessor. That is
-// everything only if the predecessor died during the same boot of the machine. Version 1 does
-// not show whether its writer died or was stopped.
+// everything only if the predecessor died during the same boot of the machine and the journal
+// has no gap. Version 1 does not show whether its writer died or was stopped.
 func (s State) Trusted(kernel string) queue.Saved {
-	if s.Kernel == kernel && s.Version > firstVersion {
-		return s.Saved
+	switch {
+	case s.Kernel != kernel || s.Version <= firstVersion:
+		return queue.Saved{LastCall: s.LastCall}
+	case s.Gap:
+		return queue.Saved{LastCall: s.LastCall, Strays: s.Strays}
 	}
-	return queue.Saved{LastCall: s.LastCall}
+	return s.Saved
 }
 
 // New returns a journal that writes to f. Call [Journal.Rewrite] first.
@@ -96,11 +102,12 @@ func Read(r io.Reader) (State, error) {
 	br := bufio.NewReaderSize(r, 64<<10)
 	for {
 		line, err := readLine(br)
-		if len(line) > 0 {
-			var rec record
-			if json.Unmarshal(line, &rec) == nil {
-				st.apply(rec)
-			}
+		var rec record
+		if json.Unmarshal(line, &rec) == nil {
+			st.apply(rec)
+		} else if err == nil {
+			// Only a last line without its newline is harmless: its writer died before acting on it.
+			st.skip()
 		}
 		if errors.Is(err, io.EOF) {
 			return st.state(), nil

@@ -5,6 +5,7 @@ package journal
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/quorate/quorate/agents"
@@ -31,6 +32,7 @@ type record struct {
 }
 
 type replay struct {
+	gap      bool
 	strays   []string
 	version  int
 	boot     string
@@ -74,6 +76,27 @@ func (r *replay) apply(rec record) {
 	}
 }
 
+// skip notes a line that cannot be read. It may have used the next call ID.
+func (r *replay) skip() {
+	r.gap = true
+	if r.lastCall < math.MaxInt {
+		r.lastCall++
+	}
+}
+
+// resources lists every resource that the journal names.
+func (r *replay) resources() []string {
+	names := slices.Clone(r.strays)
+	for key := range r.results {
+		names = append(names, key.Resource)
+	}
+	for _, op := range r.pending {
+		names = append(names, op.Resource)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 func (r *replay) drop(call int) {
 	op, ok := r.pending[call]
 	if !ok {
@@ -88,6 +111,9 @@ func (r *replay) drop(call int) {
 func (r *replay) state() State {
 	s := State{Version: r.version, Boot: r.boot, Kernel: r.kernel}
 	s.LastCall, s.Strays = r.lastCall, r.strays
+	if r.gap {
+		s.Gap, s.Strays = true, r.resources()
+	}
 	for _, res := range r.results {
 		s.Results = append(s.Results, res)
 	}
