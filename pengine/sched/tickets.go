@@ -115,6 +115,9 @@ func (r *rsc) applyTicket(t *ticketRef) {
 		r.ban(nil, -infinity, why)
 	case t.loss == lossFence && roleMatches:
 		r.ban(nil, -infinity, why)
+		if len(t.ticket.State) == 0 && r.s.ownHistory() {
+			return // nobody revoked the ticket: its state was lost, which is no reason to fence
+		}
 		for _, n := range r.ActiveOn {
 			r.s.fenceNode(n, "deadman ticket was lost", false)
 		}
