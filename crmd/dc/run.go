@@ -36,6 +36,7 @@ func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, previous *run) 
 	opts := transition.Options{
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
+	replan.ShutDownAfterProbes(g)
 	previous = t.inherit(previous)
 	if previous == nil {
 		r.ledger = replan.NewLedger(g)

@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
+	restart := func(c *cluster, nodes ...*simNode) {
+		for _, n := range nodes {
+			c.killCRM(n.i, time.Hour)
+		}
+		c.runFor(100 * time.Millisecond)
+		for _, n := range nodes {
+			n.lrm.forgetAll()
+			n.startCRM()
+		}
+	}
+	for name, forget := range map[string]func(*cluster){
+		"refresh":    func(c *cluster) { c.startRefresh("") },
+		"one stack":  func(c *cluster) { restart(c, c.nodes[2]) },
+		"all stacks": func(c *cluster) { restart(c, c.nodes...) },
+		"started by hand": func(c *cluster) {
+			c.modify("constraints", `<rsc_location id="away" rsc="r0" node="node3" score="-INFINITY"/>`)
+			c.runFor(5 * time.Second)
+			c.dies("r0")
+			c.nodes[2].lrm.active["r0"] = true
+			c.check.start("r0", "node3")
+			c.startRefresh("r0")
+		},
+	} {
+		for _, after := range []time.Duration{0, 20 * time.Millisecond, time.Second} {
+			t.Run(fmt.Sprint(name, " ", after), func(t *testing.T) {
+				c := formed(t, 3, preferNode(fencing3(), "node3", "r0"))
+				c.slow["r0 monitor"] = 3 * time.Second
+				n := c.nodes[2]
+				forget(c)
+				c.runFor(after)
+				n.shutDown()
+				c.waitFor("the shutdown", time.Minute, n.left)
+				if n.lrm.active["r0"] {
+					c.fatalf("node3 has left r0 running")
+				}
+				c.waitFor("recovery", 2*time.Minute, c.allRunning)
+			})
+		}
+	}
+}
+
+func TestLostTicketStateStopsWithoutFencing(t *testing.T) {
+	for name, lost := range map[string]bool{"revoked": false, "lost": true} {
+		t.Run(name, func(t *testing.T) {
+			c := formed(t, 1, preferNode(fencing3(), "node3", "r0"))
+			c.modify("status", `<tickets><ticket_state id="site" granted="true"/></tickets>`)
+			c.modify("constraints", `<rsc_ticket id="needs" rsc="r0" ticket="site" loss-policy="fence"/>`)
+			c.runFor(5 * time.Second)
+			if lost {
+				root := document.Clone(c.dc().root)
+				root.RemoveChild(document.Child(root, "status"))
+				document.Add(root, "status")
+				for _, n := range c.nodes {
+					n.root = root
+					n.later("cib", 0, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
+				}
+			} else {
+				c.modify("status", `<tickets><ticket_state id="site" granted="false"/></tickets>`)
+			}
+			c.runFor(time.Minute)
+			if c.runningOn("r0") != "" || (len(c.fenced) == 0) != lost {
+				c.fatalf("r0 runs on %q; fenced: %v", c.runningOn("r0"), c.fenced)
+			}
+		})
+	}
+}
