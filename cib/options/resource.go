@@ -50,7 +50,7 @@ var operationAttributes = []Option{
 	{Name: "on-fail", Type: Select, Values: []string{"ignore", "block", "stop", "restart", "fence", "standby", "demote", "restart-container"}, words: []string{"nothing", "migrate"}, UsedBy: scheduler, Text: "What to do when the operation fails: for a stop fence where fencing is enabled, else block; for others restart"},
 	{Name: "enabled", Type: Boolean, Default: "true", UsedBy: scheduler, Text: "Whether the operation counts"},
 	{Name: "role", Type: Select, Default: "Started", Values: []string{"Stopped", "Started", "Unpromoted", "Promoted"}, words: []string{"Slave", "Master"}, UsedBy: scheduler, Text: "The role in which a monitor runs"},
-	{Name: "record-pending", Type: Boolean, Default: "true", UsedBy: controller, Text: "Whether the operation shows in the status while it runs"},
+	{Name: "record-pending", Type: Boolean, Default: "true", UsedBy: controller, Text: "Whether a monitor shows in the status while it runs; starts, stops and other changes of state always do"},
 }
 
 // sections are parts of the configuration that the stack has to do something for.

@@ -35,6 +35,22 @@ func isolationLeft(v *view.Cluster) time.Duration {
 // stopTime returns the time that an isolated node is given to stop its resources in sequence. The
 // stops have not been timed, so the estimate uses the duration of each resource's last operation.
 func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
+	ran := lastRunTime(state)
+	for r := range document.All(state, "lrm_resource") {
+		// The node empties its guests before it stops them.
+		if history.AgentOf(r).IsConnection() && document.Get(r, "container") != "" && history.Runs(history.Last(r)) {
+			ran += lastRunTime(v.NodeState(document.ID(r)))
+		}
+	}
+	wait := max(2*ran, oldIsolation)
+	if n != nil && n.Sheds {
+		wait = max(ran*5/4+isolationSlack, v.Cfg.Isolation)
+	}
+	return min(wait, v.Cfg.IsolationLimit)
+}
+
+// lastRunTime adds up the durations of the last operations of the resources that are active on a node.
+func lastRunTime(state *etree.Element) time.Duration {
 	var ran time.Duration
 	for r := range document.All(state, "lrm_resource") {
 		o := history.Last(r)
@@ -45,11 +61,7 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 			ran += time.Duration(ms) * time.Millisecond
 		}
 	}
-	wait := max(2*ran, oldIsolation)
-	if n != nil && n.Sheds {
-		wait = max(ran*5/4+isolationSlack, v.Cfg.Isolation)
-	}
-	return min(wait, v.Cfg.IsolationLimit)
+	return ran
 }
 
 const (

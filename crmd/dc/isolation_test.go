@@ -5,6 +5,7 @@ package dc
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ func TestAnIsolatedNodeGetsTheTimeThatItsAgentsTake(t *testing.T) {
 		return fmt.Sprintf(`<lrm_resource id="%[1]s"><lrm_rsc_op id="%[1]s_monitor_5000" operation="monitor" rc-code="0" exec-time="900"/>`+
 			`<lrm_rsc_op id="%[1]s_last_0" operation="%[2]s" rc-code="%[3]d" exec-time="%[4]d"/></lrm_resource>`, rsc, operation, rc, ms)
 	}
+	guest := strings.Replace(op("guest", "start", 0, 300), ">", ` class="ocf" provider="pacemaker" type="remote" container="vm">`, 1)
 	for _, tc := range []struct {
 		ops        string
 		old, sheds time.Duration // of a node of the first release, of one that stops at once
@@ -26,11 +28,13 @@ func TestAnIsolatedNodeGetsTheTimeThatItsAgentsTake(t *testing.T) {
 		{op("ip", "start", 0, 100), 500 * time.Millisecond, 165 * time.Millisecond},
 		{op("ip", "start", 0, 300) + op("fs", "start", 0, 500), 1600 * time.Millisecond, 1040 * time.Millisecond},
 		{op("ip", "start", 0, 300) + op("fs", "stop", 0, 500) + op("db", "monitor", 7, 500), 600 * time.Millisecond, 415 * time.Millisecond},
+		{guest, 1600 * time.Millisecond, 1040 * time.Millisecond},
 		{op("db", "start", 0, 20000), 3 * time.Second, 3 * time.Second},
 	} {
 		v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }))
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="Off"/></cluster_property_set></crm_config></configuration>` +
-			`<status><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>` + tc.ops + `</lrm_resources></lrm></node_state></status></cib>`))
+			`<status><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>` + tc.ops + `</lrm_resources></lrm></node_state>` +
+			`<node_state id="guest" uname="guest">` + op("web", "start", 0, 500) + `</node_state></status></cib>`))
 		if err != nil {
 			t.Fatal(err)
 		}

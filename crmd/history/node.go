@@ -36,6 +36,8 @@ type Resource struct {
 	// unproven: the last probe could not find out whether it is active, and since
 	// then nothing was tried here but to stop it.
 	unproven bool
+	// replaced holds, by ID and oldest first, the records that pending records have replaced.
+	replaced map[string][]*etree.Element
 }
 
 // Active tells whether the last operation that does not recur left the resource
@@ -181,7 +183,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r.annotate(res, records)
 	r.Given = op.Params
 	for _, e := range records {
-		r.Records[document.ID(e)] = e
+		r.store(e)
 	}
 	if res.Status == lrmd.StatusPending {
 		return records
@@ -309,7 +311,9 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 		r := n.Know(op.Resource, op.Agent)
 		r.Recurring[OpKey(op.Resource, op.Action, op.Interval)] = op
 	}
-	n.dropStaleMonitors()
+	for _, r := range n.resources {
+		r.dropStaleMonitors()
+	}
 	n.KeepLocks(state)
 }
 
@@ -335,18 +339,16 @@ func AgentOf(rsc *etree.Element) lrmd.Agent {
 // Container returns the resource that this one is inside of, or "".
 func (r *Resource) Container() string { return r.Given["CRM_meta_container"] }
 
-// dropStaleMonitors forgets records of recurring operations that the executor
-// no longer repeats, so that the policy engine schedules them anew.
-func (n *Node) dropStaleMonitors() {
-	for _, r := range n.resources {
-		for id, e := range r.Records {
-			iv := document.Get(e, "interval")
-			if iv == "" || iv == "0" || strings.HasSuffix(id, "_last_failure_0") {
-				continue
-			}
-			if _, repeats := r.Recurring[document.Get(e, "operation_key")]; !repeats {
-				delete(r.Records, id)
-			}
+// dropStaleMonitors forgets the records of recurring operations that the executor
+// no longer repeats, so that the scheduler schedules them again.
+func (r *Resource) dropStaleMonitors() {
+	for id, e := range r.Records {
+		iv := document.Get(e, "interval")
+		if iv == "" || iv == "0" || strings.HasSuffix(id, "_last_failure_0") {
+			continue
+		}
+		if _, repeats := r.Recurring[document.Get(e, "operation_key")]; !repeats {
+			delete(r.Records, id)
 		}
 	}
 }
@@ -376,14 +378,20 @@ func (n *Node) LRM() *etree.Element {
 		if len(r.Records) == 0 && r.lock == "" {
 			continue
 		}
-		e := document.Add(list, "lrm_resource", agentAttrs(r)...)
-		for _, id := range slices.Sorted(maps.Keys(r.Records)) {
-			rec := document.Clone(r.Records[id])
-			document.Set(rec, "crm-debug-origin", string(OriginRefresh))
-			e.AddChild(rec)
-		}
+		list.AddChild(r.Element())
 	}
 	return lrm
+}
+
+// Element builds the whole <lrm_resource> element of the resource.
+func (r *Resource) Element() *etree.Element {
+	e := document.New("lrm_resource", agentAttrs(r)...)
+	for _, id := range slices.Sorted(maps.Keys(r.Records)) {
+		rec := document.Clone(r.Records[id])
+		document.Set(rec, "crm-debug-origin", string(OriginRefresh))
+		e.AddChild(rec)
+	}
+	return e
 }
 
 // Update builds the node_state fragment that brings records of one resource

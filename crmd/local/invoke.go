@@ -5,6 +5,7 @@ package local
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -146,17 +147,19 @@ func (l *machine) writeAhead(op lrmd.Op) {
 			delete(l.handed, op.UserData)
 			l.ack(op.UserData, "another operation has overtaken it", cib.Version{})
 		case err != nil:
-			l.answered(run.Token, 0, err)
+			l.answered(run.Token, 0, fmt.Errorf("%w: %w", errNotSent, err))
 		default:
 			l.Emit(run)
 		}
 	})
 }
 
-// begin notes that an operation is about to run.
+// begin notes that an operation is about to run. A new DC learns of running operations from their
+// pending records, so record-pending=false applies to monitors only.
 func (l *machine) begin(op lrmd.Op) {
 	l.prepare(op)
-	if record, said := value.Bool(op.Params["CRM_meta_record_pending"]); (record || !said) && op.Action != "notify" {
+	record, said := value.Bool(op.Params["CRM_meta_record_pending"])
+	if op.Action != "notify" && (op.Action != "monitor" || record || !said) {
 		l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
 	}
 }
@@ -194,7 +197,7 @@ func (l *machine) hand(op lrmd.Op) step.Execute {
 		l.calls = max(l.calls, call)
 		switch {
 		case err != nil:
-			l.LRMResult(refused(op, err, l.Now.Wall))
+			l.notAccepted(op, err, finished)
 		case !finished:
 			l.accepted[op.UserData] = op
 		}
@@ -218,20 +221,8 @@ func (l *machine) recorded() map[string]bool {
 	return list
 }
 
-func refused(op lrmd.Op, err error, now time.Time) lrmd.Result {
-	res := lostResult(op, now, err.Error())
-	res.Lost = false // it did not run
-	if errors.Is(err, errNotConnected) {
-		res.Status = lrmd.StatusNotConnected
-	}
-	if errors.Is(err, lrmd.ErrNoAgent) {
-		res.ExitCode, res.Status = 5, lrmd.StatusNotInstalled
-	}
-	return res
-}
-
-// stopParams stops a resource with what it was started with, not with what is
-// configured by now.
+// stopParams returns the parameters of a stop. As in Pacemaker, they are all the instance
+// parameters that the start had, and only the meta-attributes come from the stop itself.
 func stopParams(given, started map[string]string) map[string]string {
 	out := maps.Clone(started)
 	for k, v := range given {

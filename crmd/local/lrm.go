@@ -26,6 +26,7 @@ const compareAfter = time.Second
 // takeSnapshot takes in what the executor knows: at the start, and whenever the
 // watch of it began again.
 func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
+	l.settleUnanswered(snap)
 	switch {
 	case !l.ready && l.boot == "":
 		kept, lost := l.takeLost(snap)

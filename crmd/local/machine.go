@@ -31,6 +31,10 @@ type machine struct {
 	repeated map[string]repeat             // by the key under which an operation runs again
 	ahead    map[string]lrmd.Op            // by transition key: one-shot operations without a result, also those not sent yet
 	heard    map[string]map[string]verdict // the last results, by resource and operation
+	// unanswered are the keys of the accepted operations that may never have reached the executor.
+	unanswered map[string]bool
+	// refusals say, by key, why operations did not run. They count as accepted until they are withdrawn.
+	refusals map[string]error
 	// answers are for what the executor was asked, writes for changes of the CIB.
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
@@ -60,7 +64,8 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 	return &machine{
 		Cluster: c, uuid: uuid, name: name, history: history.NewNode(uuid, name),
 		accepted: map[string]lrmd.Op{}, handed: map[string]bool{}, asked: map[string]string{}, repeated: map[string]repeat{},
-		ahead: map[string]lrmd.Op{}, heard: map[string]map[string]verdict{},
+		ahead: map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
+		heard:   map[string]map[string]verdict{},
 		answers: map[step.Token]func(error, int){}, writes: map[step.Token]func(cib.Version, error){}, agents: map[lrmd.Agent]*agent{},
 	}
 }

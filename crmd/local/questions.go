@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -22,7 +23,7 @@ func (l *Node) draining() bool { return len(l.shutdown) > 0 && !l.leaving }
 func (l *Node) connected() bool { return l.Member != (messaging.MemberID{}) && l.HaveQuorum }
 
 func (l *Node) anyActive() bool {
-	return len(l.mayRun()) > 0
+	return len(l.mayRun()) > 0 || l.hasStrays()
 }
 
 // coldStart reports whether this node has joined a cluster in which nothing was
@@ -37,13 +38,13 @@ func (l *machine) lacksQuorum() bool {
 	return !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
 }
 
-// hasStrays reports whether resources may run here that this node cannot stop, because it
-// does not know how they were started.
-func (l *Node) hasStrays() bool {
-	return slices.ContainsFunc(l.strays, func(id string) bool {
-		r := l.history.Resource(id)
-		return l.primitive(id) != nil && (r == nil || r.Last() == nil || document.Get(r.Last(), "op-status") == "-1" && !r.Active())
-	})
+// hasStrays reports whether resources that a former executor left running are not probed yet.
+func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray) }
+
+// isStray reports whether a resource that a former executor left running is configured and has no result yet.
+func (l *Node) isStray(id string) bool {
+	r := l.history.Resource(id)
+	return l.primitive(id) != nil && (r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active())
 }
 
 // primitive finds the configuration of a resource, nil where it has none.
@@ -54,4 +55,37 @@ func (l *Node) primitive(rsc string) *etree.Element {
 		return nil
 	}
 	return document.ByID(resources, "primitive", base)
+}
+
+// unprobed lists the configured resources that a former executor left running, and that this
+// controller knows nothing else about.
+func (l *Node) unprobed() []string {
+	known := l.mayRun()
+	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool {
+		return !l.isStray(id) || slices.ContainsFunc(known, func(r *history.Resource) bool { return r.ID == id })
+	})
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// mayRun lists the resources that are active here, and those that were active when a refresh
+// or a restart of the executor erased their history and that no probe has settled since.
+func (l *machine) mayRun() []*history.Resource {
+	var list []*history.Resource
+	for _, r := range l.history.Resources() {
+		if r.Active() {
+			list = append(list, r)
+		}
+	}
+	for _, r := range l.history.Unconfirmed() {
+		if !l.isActive(r.ID) {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+func (l *machine) isActive(rsc string) bool {
+	r := l.history.Resource(rsc)
+	return r != nil && r.Active()
 }

@@ -68,6 +68,7 @@ func (l *Node) attach(name string, params map[string]string) *remote {
 	r := &remote{machine: newMachine(l.Cluster, name, name), guest: params["CRM_meta_container"] != ""}
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
 	r.speaks = func() bool { return r.live }
+	r.afterRecord = l.stoppedAlone
 	l.remotes[name] = r
 	l.Emit(step.Attach{On: r.on, Node: name, Params: history.InstanceParams(params)})
 	l.awaitWord(r, 0)
@@ -314,7 +315,16 @@ func (l *Node) detach(r *remote, why string) {
 	}
 }
 
+// remoteTimer handles the timers that are named after a machine.
 func (l *Node) remoteTimer(timer string) {
+	if name, ok := strings.CutPrefix(timer, timerRefused); ok {
+		if name == l.name {
+			l.withdrawRefused()
+		} else if r := l.remotes[name]; r != nil {
+			r.withdrawRefused()
+		}
+		return
+	}
 	name, ok := strings.CutPrefix(timer, timerRemote)
 	if r := l.remotes[name]; ok && r != nil && !r.live && !r.leaving {
 		l.lose(r, "no answer from "+name+" in time", false)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/selfstop"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
@@ -21,18 +20,24 @@ import (
 )
 
 // A selfStop is the progress of a node that stops its resources on its own. It runs the
-// scheduler's graph, and then stops whatever that has left, the last started first. A failure
-// holds nothing back, because the other nodes are about to start these resources.
+// scheduler's graph, and then stops whatever that has left, the last started first. After a
+// failed stop it asks the scheduler again, which leaves out what a mandatory order forbids.
 type selfStop struct {
-	waiting []*graph.Synapse       // not fired yet
-	open    map[int]bool           // IDs of the actions that have not ended
-	running map[string]runningStep // by transition key
-	tried   map[string]bool        // resources whose stop was ordered
+	waiting      []*graph.Synapse       // not fired yet
+	open         map[int]bool           // IDs of the actions that have not ended, or are failed stops
+	running      map[string]runningStep // by transition key
+	tried        map[string]bool        // resources whose stop was ordered
+	failed       map[string]bool        // resources whose stop failed
+	failedGuests map[string]bool        // guest nodes in which a stop failed
+	held         map[string]bool        // resources whose stop waited for a failed one; only a graph may stop them
+	outdated     bool                   // a stop has failed since the graph was computed
 }
 
 type runningStep struct {
 	id       int // 0 outside the graph
+	node     string
 	resource string
+	action   string
 	until    time.Duration
 }
 
@@ -40,55 +45,41 @@ type runningStep struct {
 func (l *Node) stopAll() {
 	l.readStays()
 	s := &l.selfStop
-	if s.running == nil {
-		s.running = map[string]runningStep{}
-	}
 	s.tried = map[string]bool{}
 	if len(s.running) == 0 {
+		s.running = map[string]runningStep{}
+		s.failed, s.failedGuests, s.held = map[string]bool{}, map[string]bool{}, map[string]bool{}
 		l.planStops()
 	}
 	l.stopNext()
 }
 
-// planStops asks the scheduler how to stop the resources that may be active.
-func (l *Node) planStops() {
+// endStep notes that a running step has ended.
+func (l *Node) endStep(key string, ok bool) {
 	s := &l.selfStop
-	s.waiting, s.open = nil, map[int]bool{}
-	var active []selfstop.Resource
-	for _, r := range l.mayRun() {
-		active = append(active, selfstop.Resource{ID: r.ID, Agent: r.Agent, Promoted: history.MayBePromoted(r.Last())})
-	}
-	if l.Root == nil || len(active) == 0 {
-		return
-	}
-	g, err := selfstop.Plan(l.Root, l.uuid, l.name, active, l.Now.Wall)
-	if err != nil {
-		l.Log(step.Error, "stopping resources in the reverse order of their starts", "error", err.Error())
-		return
-	}
-	s.waiting = g.Synapses
-	for _, synapse := range g.Synapses {
-		for _, a := range synapse.Actions {
-			s.open[a.ID] = true
-		}
+	r := s.running[key]
+	delete(s.running, key)
+	switch {
+	case ok || r.action != "stop": // as in a recovery, the stop follows a failed demotion
+		delete(s.open, r.id)
+	case r.node == l.name:
+		s.failed[r.resource], s.outdated = true, true
+	default:
+		s.failedGuests[r.node], s.outdated = true, true
 	}
 }
 
-// mayRun lists the resources that are active here, and those that were active when a refresh
-// or a restart of the executor erased their history and that no probe has settled since.
-func (l *machine) mayRun() []*history.Resource {
-	var list []*history.Resource
-	for _, r := range l.history.Resources() {
-		if r.Active() {
-			list = append(list, r)
+// replanStops replaces a graph that a failed stop has blocked.
+func (l *Node) replanStops() {
+	s := &l.selfStop
+	for _, synapse := range s.waiting {
+		for _, a := range synapse.Actions {
+			if a.Operation == "stop" && a.Primitive != nil && a.OnNode == l.name {
+				s.held[a.Primitive.ID] = true
+			}
 		}
 	}
-	for _, r := range l.history.Unconfirmed() {
-		if now := l.history.Resource(r.ID); now == nil || !now.Active() {
-			list = append(list, r)
-		}
-	}
-	return list
+	l.planStops()
 }
 
 // stopNext fires what has become possible. When nothing is left, a node that is to shut down
@@ -98,11 +89,15 @@ func (l *Node) stopNext() {
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
 		if r := s.running[key]; l.Now.Mono >= r.until {
 			l.Log(step.Error, "no result of an action in time", "resource", r.resource, "key", key)
-			delete(s.open, r.id)
-			delete(s.running, key)
+			l.endStep(key, false)
 		}
 	}
 	for l.fireReady() {
+	}
+	if len(s.running) == 0 && s.outdated {
+		l.replanStops()
+		for l.fireReady() {
+		}
 	}
 	failed := false
 	if len(s.running) == 0 {
@@ -138,31 +133,46 @@ func (l *Node) fireReady() bool {
 	s.waiting = waiting
 	for _, synapse := range ready {
 		for _, a := range synapse.Actions {
-			if l.isNeeded(a) {
-				l.runOwn(a.ID, history.Operation(a, ""))
-			} else {
+			switch m := l.runsOn(a); {
+			case m == nil:
 				delete(s.open, a.ID)
+			case m != l.machine || a.Operation != "stop" || !s.failed[a.Primitive.ID]:
+				l.runOwn(m, a.ID, history.Operation(a, ""))
 			}
 		}
 	}
 	return len(ready) > 0
 }
 
-// isNeeded reports whether an action of the graph is to run. A DC may have been faster.
-func (l *Node) isNeeded(a *graph.Action) bool {
-	if a.Kind != graph.RscOp || a.OnNode != l.name || a.Primitive == nil ||
-		!slices.Contains([]string{"stop", "demote", "notify"}, a.Operation) {
-		return false
+// runsOn returns the machine that has to run an action of the graph, or nil if the action is not
+// needed. A DC may have been faster.
+func (l *Node) runsOn(a *graph.Action) *machine {
+	if a.Kind != graph.RscOp || a.Primitive == nil || !slices.Contains([]string{"stop", "demote", "notify"}, a.Operation) {
+		return nil
 	}
-	return slices.ContainsFunc(l.mayRun(), func(r *history.Resource) bool {
+	m, id := l.machine, a.Primitive.ID
+	switch {
+	case a.OnNode != l.name:
+		m = l.guest(a.OnNode)
+	case !l.isLeft(id):
+		return nil
+	case slices.Contains(l.unprobed(), id):
+		return m
+	}
+	needed := m != nil && slices.ContainsFunc(m.mayRun(), func(r *history.Resource) bool {
 		stopping := document.Get(r.Last(), "operation") == "stop"
-		return r.ID == a.Primitive.ID && l.isLeft(r) && (a.Operation == "stop" || !stopping)
+		return r.ID == id && (a.Operation == "stop" || !stopping)
 	})
+	if !needed {
+		return nil
+	}
+	return m
 }
 
 // stopRemaining stops the newest resource that the graph did not stop. It reports whether a
-// resource is still active after its stop.
+// resource is left that cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
+	failed = slices.ContainsFunc(l.unprobed(), l.isLeft) // only the scheduler knows their parameters
 	var last *history.Resource
 	newest := -1
 	for _, r := range l.mayRun() {
@@ -171,8 +181,8 @@ func (l *Node) stopRemaining() (failed bool) {
 			call = math.MaxInt
 		}
 		switch {
-		case !l.isLeft(r):
-		case l.selfStop.tried[r.ID]:
+		case !l.isLeft(r.ID):
+		case l.selfStop.tried[r.ID], l.selfStop.held[r.ID]:
 			failed = true
 		case call > newest:
 			newest, last = call, r
@@ -186,17 +196,17 @@ func (l *Node) stopRemaining() (failed bool) {
 	op.Params["crm_feature_set"] = history.FeatureSet
 	if history.MayBePromoted(last.Last()) {
 		op.Action = "demote"
-		l.runOwn(0, op)
+		l.runOwn(l.machine, 0, op)
 	}
 	op.Action = "stop"
-	l.runOwn(0, op)
+	l.runOwn(l.machine, 0, op)
 	return failed
 }
 
 // runOwn runs an operation that no DC has ordered.
-func (l *Node) runOwn(id int, op lrmd.Op) {
+func (l *Node) runOwn(m *machine, id int, op lrmd.Op) {
 	s := &l.selfStop
-	if op.Action == "stop" {
+	if op.Action == "stop" && m == l.machine {
 		s.tried[op.Resource] = true
 		l.letGo(op.Resource, "this node stops its resources")
 		if r := l.history.Resource(op.Resource); r != nil && l.primitive(r.ID) == nil {
@@ -206,11 +216,11 @@ func (l *Node) runOwn(id int, op lrmd.Op) {
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
 	// At worst the operation is queued behind everything else that the executor has.
 	wait := op.Timeout + time.Second
-	for _, other := range l.ahead {
+	for _, other := range m.ahead {
 		wait += other.Timeout
 	}
-	s.running[op.UserData] = runningStep{id: id, resource: op.Resource, until: l.Now.Mono + wait}
-	l.invokeOp(op)
+	s.running[op.UserData] = runningStep{id: id, node: m.name, resource: op.Resource, action: op.Action, until: l.Now.Mono + wait}
+	m.invokeOp(op)
 }
 
 // watchStops sets the timer for the first result that may be late. Beside a DC, that one does.
@@ -237,10 +247,9 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 // stoppedAlone goes on after a result.
 func (l *Node) stoppedAlone(res lrmd.Result) {
 	s := &l.selfStop
-	r, own := s.running[res.Op.UserData]
-	delete(s.running, res.Op.UserData)
+	_, own := s.running[res.Op.UserData]
 	if own {
-		delete(s.open, r.id)
+		l.endStep(res.Op.UserData, !history.Failed(res, 0))
 	}
 	if l.shedding && l.Quorum.Quorate {
 		l.shedding = false
@@ -252,13 +261,13 @@ func (l *Node) stoppedAlone(res lrmd.Result) {
 
 // conflicts reports whether an action of the DC would undo or repeat this node's own stops.
 func (l *Node) conflicts(a *graph.Action) bool {
+	for _, r := range l.selfStop.running {
+		if a.OfConnection() && r.node == a.Primitive.ID && l.Now.Mono < r.until {
+			return true // ending the connection would fail the operation inside the guest
+		}
+	}
 	if a.Primitive == nil || a.RouterNode != "" && a.RouterNode != a.OnNode || a.Operation != "demote" {
 		return false
 	}
 	return l.shedding && l.stays[a.Primitive.ID] == goes || l.selfStop.tried[a.Primitive.ID] && !l.isActive(a.Primitive.ID)
-}
-
-func (l *machine) isActive(rsc string) bool {
-	r := l.history.Resource(rsc)
-	return r != nil && r.Active()
 }

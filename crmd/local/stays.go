@@ -6,7 +6,6 @@ package local
 import (
 	"strings"
 
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -34,23 +33,27 @@ func (l *Node) readStays() {
 	}
 	node := c.FindNode(l.Cfg.Name)
 	maintenance := value.True(l.Seen.Attr(l.UUID(), "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
+	names := l.unprobed()
 	for _, r := range l.mayRun() {
-		base, _, _ := strings.Cut(r.ID, ":")
+		names = append(names, r.ID)
+	}
+	for _, id := range names {
+		base, _, _ := strings.Cut(id, ":")
 		conf := c.FindResource(base, status.MatchBasename)
 		switch {
 		case conf == nil:
 		case maintenance || !conf.Is(status.Managed):
-			l.stays[r.ID] = unmanaged
+			l.stays[id] = unmanaged
 		case conf.Is(status.FenceDevice) || !conf.Any(status.NeedsQuorum|status.NeedsFencing|status.NeedsUnfencing):
-			l.stays[r.ID] = untilShutdown
+			l.stays[id] = untilShutdown
 		}
 	}
 }
 
 // isLeft reports whether this node has to stop an active resource on its own.
-func (l *Node) isLeft(r *history.Resource) bool {
+func (l *Node) isLeft(rsc string) bool {
 	if l.fenced || l.draining() && l.alone {
-		return l.stays[r.ID] != unmanaged
+		return l.stays[rsc] != unmanaged
 	}
-	return l.stays[r.ID] == goes
+	return l.stays[rsc] == goes
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/transition/graph"
@@ -23,34 +24,44 @@ type Resource struct {
 	ID       string
 	Agent    lrmd.Agent
 	Promoted bool
+	// StopFailed is set if its stop has just failed. What must stop after it is then left alone.
+	StopFailed bool
+}
+
+// A Node is the cluster node that stops its resources, or one of its guests.
+type Node struct {
+	UUID, Name string
+	Active     []Resource
 }
 
 // overrides are the cluster options under which the scheduler stops everything and waits for nobody.
 var overrides = [][2]string{
 	{"stonith-enabled", "false"},
+	{"fencing-enabled", "false"},
 	{"no-quorum-policy", "ignore"},
 	{"enable-startup-probes", "false"},
 	{"shutdown-lock", "false"},
 }
 
-// Plan returns the transition that stops the resources on a node. The CIB is not changed.
-func Plan(cib *etree.Element, uuid, name string, active []Resource, now time.Time) (g *graph.Graph, err error) {
+// Plan returns the transition that stops the resources on a node and in its guests. The CIB is not changed.
+func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (g *graph.Graph, err error) {
 	defer func() {
 		// The node has to stop its resources even if the scheduler has a bug.
 		if cause := recover(); cause != nil {
-			g, err = nil, fmt.Errorf("plan the stops of %s: %v", name, cause)
+			g, err = nil, fmt.Errorf("plan the stops of %s: %v", host.Name, cause)
 		}
 	}()
-	res, err := sched.Schedule(sched.Input{CIB: input(cib, uuid, name, active), Now: now})
+	res, err := sched.Schedule(sched.Input{CIB: input(cib, host, guests), Now: now})
 	if err != nil {
-		return nil, fmt.Errorf("plan the stops of %s: %w", name, err)
+		return nil, fmt.Errorf("plan the stops of %s: %w", host.Name, err)
 	}
 	return res.Graph, nil
 }
 
 // input builds a CIB in which the node is the only member, is in standby, and runs the resources
-// without any failure.
-func input(cib *etree.Element, uuid, name string, active []Resource) *etree.Element {
+// without any earlier failure.
+func input(cib *etree.Element, host Node, guests []Node) *etree.Element {
+	uuid, name := host.UUID, host.Name
 	root := document.Clone(cib)
 	conf, status := child(root, "configuration"), child(root, "status")
 	for _, o := range overrides {
@@ -71,17 +82,30 @@ func input(cib *etree.Element, uuid, name string, active []Resource) *etree.Elem
 		status.RemoveChild(old)
 	}
 	override(child(state, "transient_attributes"), "instance_attributes", "standby", "on")
-	records := history.NewNode(uuid, name)
-	for i, r := range active {
-		op := lrmd.Op{Resource: r.ID, Agent: r.Agent, Action: "start", UserData: graph.Key{UUID: "self-stop"}.String()}
-		if r.Promoted {
-			op.Action = "promote"
-		}
-		records.Add(lrmd.Result{Op: op, CallID: i + 1}, history.OriginRefresh, nil)
-	}
-	state.AddChild(records.LRM())
+	state.AddChild(host.lrm())
 	status.AddChild(state)
+	for _, guest := range guests {
+		state := document.Add(status, "node_state", "id", guest.UUID, "uname", guest.Name, "remote_node", "true", "in_ccm", "true")
+		state.AddChild(guest.lrm())
+	}
 	return root
+}
+
+// lrm builds a history that leaves the resources of the node active.
+func (n Node) lrm() *etree.Element {
+	records := history.NewNode(n.UUID, n.Name)
+	for i, r := range n.Active {
+		op := lrmd.Op{Resource: r.ID, Agent: r.Agent, Action: "start", UserData: graph.Key{UUID: "self-stop"}.String()}
+		res := lrmd.Result{Op: op, CallID: i + 1}
+		switch {
+		case r.StopFailed:
+			res.Op.Action, res.ExitCode = "stop", outcome.GenericError
+		case r.Promoted:
+			res.Op.Action = "promote"
+		}
+		records.Add(res, history.OriginRefresh, nil)
+	}
+	return records.LRM()
 }
 
 // override makes value the only value of a name in the sets below parent.

@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// store keeps a record. If it is pending, the record that it replaces is kept for [Resource.Withdraw].
+func (r *Resource) store(record *etree.Element) {
+	id := document.ID(record)
+	if old := r.Records[id]; old != nil && IsPending(record) {
+		if r.replaced == nil {
+			r.replaced = map[string][]*etree.Element{}
+		}
+		r.replaced[id] = append(r.replaced[id], old)
+	} else {
+		delete(r.replaced, id)
+	}
+	r.Records[id] = record
+}
+
+// Withdraw removes the pending record of an operation that did not run, and restores the record
+// that it replaced. Monitors that were canceled for the operation lose their records.
+func (r *Resource) Withdraw(op lrmd.Op) {
+	for _, id := range slices.Collect(maps.Keys(r.Records)) {
+		versions := append(r.replaced[id], r.Records[id])
+		delete(r.Records, id)
+		for _, e := range versions {
+			if !IsPending(e) || document.Get(e, "transition-key") != op.UserData {
+				r.store(e)
+			}
+		}
+	}
+	if key := OpKey(op.Resource, op.Action, op.Interval); r.Recurring[key].UserData == op.UserData {
+		delete(r.Recurring, key)
+	}
+	r.dropStaleMonitors()
+}

@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// This file handles operations that an executor did not accept. That is a failure of the resource
+// only if trying again cannot help.
+
+// A refused operation is withdrawn only after refusalDelay. Its withdrawal changes the CIB, which
+// makes the DC order it again at once.
+const (
+	refusalDelay = time.Second
+	timerRefused = "refused " // and the name of the machine
+)
+
+var errNotSent = errors.New("the operation was not sent")
+
+// notAccepted handles an error of handing an operation to the executor. finished is set if the
+// result of the operation has arrived nevertheless.
+func (l *machine) notAccepted(op lrmd.Op, err error, finished bool) {
+	switch {
+	case finished:
+	case errors.Is(err, lrmd.ErrNoAgent), errors.Is(err, lrmd.ErrInvalid), errors.Is(err, errNotConnected):
+		l.LRMResult(refused(op, err, l.Now.Wall))
+	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, errNotSent):
+		if len(l.refusals) == 0 {
+			l.Emit(step.SetTimer{Name: timerRefused + l.name, At: l.Now.Mono + refusalDelay})
+		}
+		l.accepted[op.UserData] = op
+		l.refusals[op.UserData] = err
+	default:
+		// The request may have arrived, so the operation stays pending until the executor is back.
+		l.Log(step.Warn, "the executor did not answer", "resource", op.Resource, "action", op.Action, "error", err.Error())
+		l.accepted[op.UserData] = op
+		l.unanswered[op.UserData] = true
+	}
+}
+
+// withdrawRefused withdraws the refused operations that nothing else has ended meanwhile.
+func (l *machine) withdrawRefused() {
+	refusals := l.refusals
+	l.refusals = map[string]error{}
+	for _, key := range slices.Sorted(maps.Keys(refusals)) {
+		if op, open := l.accepted[key]; open {
+			l.withdraw(op, refusals[key])
+		}
+	}
+}
+
+// settleUnanswered withdraws the operations that did not reach the executor while it was away.
+// A new executor cannot tell that of a one-shot operation, which therefore counts as lost.
+func (l *machine) settleUnanswered(snap lrmd.Snapshot) {
+	known := slices.Concat(snap.InFlight, snap.Recurring)
+	for _, res := range snap.Results {
+		known = append(known, res.Op)
+	}
+	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {
+		op, open := l.accepted[key]
+		arrived := slices.ContainsFunc(known, func(o lrmd.Op) bool { return o.UserData == key })
+		if open && !arrived && (snap.Boot == l.boot || op.Interval > 0) {
+			l.withdraw(op, errNotSent)
+		}
+	}
+	clear(l.unanswered)
+}
+
+// withdraw restores the history from before an operation that did not run, and then tells the DC,
+// which plans it again.
+func (l *machine) withdraw(op lrmd.Op, cause error) {
+	if _, again := l.repeated[op.UserData]; again {
+		l.LRMResult(lostResult(op, l.Now.Wall, cause.Error())) // the first attempt may have run
+		return
+	}
+	l.Log(step.Warn, "an operation did not run", "resource", op.Resource, "action", op.Action, "why", cause.Error())
+	delete(l.accepted, op.UserData)
+	delete(l.ahead, op.UserData)
+	tell := func(v cib.Version, _ error) { l.ack(op.UserData, cause.Error(), v) }
+	if r := l.history.Resource(op.Resource); r != nil {
+		r.Withdraw(op)
+		path := view.HistoryPath(l.uuid, op.Resource)
+		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, tell)
+	} else {
+		tell(cib.Version{}, nil)
+	}
+	if l.afterRecord != nil {
+		l.afterRecord(refused(op, cause, l.Now.Wall))
+	}
+}
+
+// refused returns the failure of an operation that cannot run.
+func refused(op lrmd.Op, err error, now time.Time) lrmd.Result {
+	res := lostResult(op, now, err.Error())
+	res.Lost = false
+	if errors.Is(err, errNotConnected) {
+		res.Status = lrmd.StatusNotConnected
+	}
+	if errors.Is(err, lrmd.ErrNoAgent) {
+		res.ExitCode, res.Status = outcome.NotInstalled, lrmd.StatusNotInstalled
+	}
+	return res
+}

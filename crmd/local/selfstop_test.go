@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// In this configuration app needs fs, and merely prefers to start after log.
+const ordered = `<cib><configuration><crm_config><cluster_property_set id="o">
+<nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/><resources>
+<template id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>
+<primitive id="fs" template="dummy">
+  <instance_attributes id="p"><nvpair id="p1" name="device" value="/dev/vdb"/></instance_attributes></primitive>
+<primitive id="log" template="dummy"/>
+<primitive id="app" template="dummy"><operations><op id="s" name="stop" interval="0" timeout="9s"/></operations></primitive>
+</resources><constraints>
+<rsc_order id="mandatory" first="fs" then="app"/><rsc_order id="optional" first="log" then="app" kind="Optional"/>
+</constraints></configuration></cib>`
+
+// runOperations plays the executor of a node, and returns what it ran. The operations of the
+// resource failing fail.
+func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
+	for actions := l.Take(); len(actions) > 0; actions = l.Take() {
+		for _, a := range actions {
+			switch x := a.(type) {
+			case step.Execute:
+				ops, names = append(ops, x.Op), append(names, x.Op.Action+" "+x.Op.Resource)
+				res := lrmd.Result{Op: x.Op, CallID: 10 + len(ops)}
+				if x.Op.Resource == failing {
+					res.ExitCode = 1
+				}
+				l.Answered(x.Token, res.CallID, nil)
+				l.LRMResult(res)
+			case step.Metadata:
+				l.GotMetadata(x.Agent, "", errors.New("none"))
+			}
+		}
+	}
+	return ops, names
+}
+
+func TestFailedSelfStopHoldsBackMandatoryOrdersOnly(t *testing.T) {
+	ignored := strings.Replace(ordered, `timeout="9s"`, `on-fail="ignore"`, 1)
+	for name, tc := range map[string]struct {
+		config string
+		want   []string
+	}{
+		"default":        {ordered, []string{"stop app", "stop log"}},
+		"on-fail=ignore": {ignored, []string{"stop app", "stop fs", "stop log"}},
+	} {
+		l := running(t, tc.config, "fs", "log", "app")
+		l.Now.Wall = time.Unix(1600000000, 0)
+		l.QuorumLost()
+		_, got := runOperations(l, "app")
+		slices.Sort(got)
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: ran %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+func TestSelfStopIncludesUnprobedResources(t *testing.T) {
+	l := running(t, ordered)
+	l.Now.Wall = time.Unix(1600000000, 0)
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Strays: []string{"fs", "app", "deleted"}})
+	l.QuorumLost()
+	ops, got := runOperations(l, "")
+	if want := []string{"stop app", "stop fs"}; !slices.Equal(got, want) {
+		t.Fatalf("ran %q, want %q", got, want)
+	}
+	if fs := ops[1]; fs.Params["device"] != "/dev/vdb" || fs.Agent.Type != "Dummy" {
+		t.Errorf("fs is stopped by %+v", fs)
+	}
+}

@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/selfstop"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file finds what a node has to stop on its own, and has the scheduler plan it.
+
+// planStops asks the scheduler how to stop the resources that may be active.
+func (l *Node) planStops() {
+	s := &l.selfStop
+	s.waiting, s.open, s.outdated = nil, map[int]bool{}, false
+	host := l.toStop(l.machine)
+	host.Active = append(host.Active, l.unprobedToStop()...)
+	if l.Root == nil || len(host.Active) == 0 {
+		return
+	}
+	var guests []selfstop.Node
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		if m := l.guest(name); m != nil {
+			guests = append(guests, l.toStop(m))
+		}
+	}
+	g, err := selfstop.Plan(l.Root, host, guests, l.Now.Wall)
+	if err != nil {
+		l.Log(step.Error, "stopping resources in the reverse order of their starts", "error", err.Error())
+		return
+	}
+	s.waiting = g.Synapses
+	for _, synapse := range g.Synapses {
+		for _, a := range synapse.Actions {
+			s.open[a.ID] = true
+		}
+	}
+}
+
+// toStop describes the resources of a machine for the scheduler.
+func (l *Node) toStop(m *machine) selfstop.Node {
+	n := selfstop.Node{UUID: m.uuid, Name: m.name}
+	for _, r := range m.mayRun() {
+		n.Active = append(n.Active, selfstop.Resource{
+			ID:         r.ID,
+			Agent:      r.Agent,
+			Promoted:   history.MayBePromoted(r.Last()),
+			StopFailed: m == l.machine && l.selfStop.failed[r.ID],
+		})
+	}
+	return n
+}
+
+// unprobedToStop describes the resources of which only the names are known. Their agents come
+// from the configuration, and those that can be promoted may be.
+func (l *Node) unprobedToStop() []selfstop.Resource {
+	names := l.unprobed()
+	if len(names) == 0 {
+		return nil
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return nil
+	}
+	var list []selfstop.Resource
+	for _, id := range names {
+		if conf := c.FindResource(status.StripInstance(id), status.MatchBasename); conf != nil {
+			promotable := conf.Top(false).Is(status.Promotable)
+			list = append(list, selfstop.Resource{ID: id, Agent: history.AgentOf(conf.XML), Promoted: promotable})
+		}
+	}
+	return list
+}
+
+// guest returns the machine of a guest node that has to be emptied before this node stops its
+// container, or nil. A guest that is unreachable or failed a stop ends with its container.
+func (l *Node) guest(name string) *machine {
+	r, connection := l.remotes[name], l.history.Resource(name)
+	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {
+		return nil
+	}
+	if container := connection.Container(); !l.isActive(container) || !l.isLeft(container) {
+		return nil
+	}
+	return r.machine
+}
