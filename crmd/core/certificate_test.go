@@ -12,11 +12,20 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/transition/graph"
 )
+
+// watchRefusals reports a certificate that a controller refused, unless the test plans wrongly on
+// purpose. The refusal keeps the cluster safe, but it would hide a fault of the DC or the scheduler.
+func (c *cluster) watchRefusals(l step.Log) {
+	if l.Msg == "certificate refused" && !c.misplans {
+		c.check.violation = fmt.Sprint("a certificate was refused: ", l.Attrs)
+	}
+}
 
 // certifies does what an executor does with a certificate, and holds it against the truth.
 func (c *cluster) certifies(op lrmd.Op, node string) bool {
@@ -78,7 +87,7 @@ func TestAPlanThatWaitsForNothingStartsNothingTwice(t *testing.T) {
 			return g, reply
 		}
 		fault(c, int(c.runningOn("r0")[4]-'1'))
-		if c.runFor(10 * time.Second); !strings.Contains(strings.Join(c.log, ""), "start refused") {
+		if c.runFor(10 * time.Second); c.logged("start refused") == 0 || c.logged("certificate refused") == 0 {
 			c.fatalf("no start was refused")
 		}
 		if strings.Contains(strings.Join(c.log, ""), "after failed start") {

@@ -59,3 +59,28 @@ func TestSelfStopAfterRefreshPassesParameters(t *testing.T) {
 		c.fatalf("r0 is stopped with the parameters %v", op.Params)
 	}
 }
+
+func TestSelfStopEmptiesGuestBeforeItsContainer(t *testing.T) {
+	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
+		t.Run(name, func(t *testing.T) {
+			c, _ := formedWithRemotes(t, 1, "")
+			c.spares = true // the host outlives its fencing
+			guest := c.remote("inner")
+			host := guest.far.host
+			c.slow["r1 stop"], c.slow["vm stop"] = 2*time.Second, time.Second
+			if fails {
+				c.failures["r1 stop inner"] = 1
+			}
+			c.operatorFences(host.i)
+			c.awaitAgent(guest, "r1", "stop", 5*time.Second)
+			c.awaitAgent(host, "vm", "stop", 5*time.Second)
+			if guest.lrm.active["r1"] != fails || len(guest.lrm.runs) > 0 {
+				c.fatalf("the container stops while r1 is active or stopping")
+			}
+			c.waitFor("recovery", time.Minute, c.atHome)
+			if c.resets > 0 {
+				c.fatalf("the host reset itself")
+			}
+		})
+	}
+}

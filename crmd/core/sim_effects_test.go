@@ -102,6 +102,9 @@ func (n *simNode) effectMore(e step.Action) {
 	c := n.c
 	switch e := e.(type) {
 	case step.Execute:
+		if n.lrm.intercept != nil && n.lrm.intercept(e) {
+			return
+		}
 		id := n.lrm.execute(e.Op)
 		n.later("lrm", 0, step.Accepted{Token: e.Token, CallID: id, Err: nil})
 	case step.CancelOp:

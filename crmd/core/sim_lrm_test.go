@@ -37,6 +37,8 @@ type simLRM struct {
 	// last is the latest action that ended for each resource since the machine booted;
 	// a probe counts only as the first.
 	last map[string]string
+	// intercept, if set, sees each request first and reports whether it has dealt with it.
+	intercept func(step.Execute) bool
 }
 
 func newSimLRM(n *simNode) *simLRM {

@@ -51,6 +51,7 @@ func (n *simNode) saysRuns(rsc string) bool {
 
 // reads notes which nodes a line of a log says to be fenced, and why.
 func (c *cluster) reads(l step.Log) {
+	c.watchRefusals(l)
 	if l.Msg != "policy engine warning" {
 		return
 	}

@@ -1,0 +1,204 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// withPromotable adds a promotable clone that nothing depends on. meta holds more of its nvpairs.
+func withPromotable(config, meta string) string {
+	return strings.Replace(config, "</resources>", `<clone id="dbs"><meta_attributes id="dbs-meta">
+		<nvpair id="dbs-promotable" name="promotable" value="true"/>`+meta+`</meta_attributes>
+		<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"><operations>
+		<op id="db-promoted" name="monitor" interval="10s" role="Promoted"/>
+		<op id="db-unpromoted" name="monitor" interval="11s" role="Unpromoted"/>
+		</operations></primitive></clone></resources>`, 1)
+}
+
+func withoutPendingRecords(config string) string {
+	return strings.Replace(config, "</configuration>", `<op_defaults><meta_attributes id="ops">
+		<nvpair id="ops-pending" name="record-pending" value="false"/></meta_attributes></op_defaults></configuration>`, 1)
+}
+
+// banPromoted bans the promoted role from the node that has it, and returns that node.
+func (c *cluster) banPromoted() *simNode {
+	n := c.nodeRunning(promotedOf(cloned))
+	c.modify("constraints", `<rsc_location id="ban" rsc="dbs" role="Promoted" node="`+n.name+`" score="-INFINITY"/>`)
+	return n
+}
+
+// lastRecord returns an attribute of the last record of a resource on a node, as the DC sees it.
+func (c *cluster) lastRecord(n *simNode, rsc, attribute string) string {
+	state := document.ChildWith(document.Section(c.dc().root, "status"), "node_state", "uname", n.name)
+	return document.Get(history.Last(document.ByID(state, "lrm_resource", rsc)), attribute)
+}
+
+func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
+	config := withPromotable(fencing3(), "")
+	for name, config := range map[string]string{"default": config, "record-pending=false": withoutPendingRecords(config)} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 8, 3, config).bootAndRest()
+			c.runFor(30 * time.Second)
+			c.startRefresh("") // leaves probes that found the instances unpromoted
+			c.runFor(time.Minute)
+			c.banPromoted()
+			c.runFor(time.Minute)
+			c.slow["db demote"] = 10 * time.Second
+			old := c.banPromoted()
+			c.awaitAgent(old, cloned, "demote", 5*time.Second)
+			c.runFor(time.Second)
+			if got := c.lastRecord(old, cloned, "op-status"); got != "-1" {
+				c.fatalf("the demotion is not recorded as pending: op-status=%s", got)
+			}
+			c.killCRM(c.dc().i, 100*time.Millisecond)
+			c.runUnfenced(time.Minute)
+			if c.nodeRunning(promotedOf(cloned)) == old {
+				c.fatalf("the promoted role has not moved")
+			}
+		})
+	}
+}
+
+func TestInfinitePriorityDoesNotPromoteBesideUnfencedNode(t *testing.T) {
+	c := newCluster(t, 8, 3, withPromotable(fencing3(), `<nvpair id="dbs-priority" name="priority" value="INFINITY"/>`))
+	c.bootAndRest().runFor(30 * time.Second)
+	old := c.nodeRunning(promotedOf(cloned))
+	c.fenceOK = func(string) bool { return false }
+	c.killCRM(old.i, time.Hour)
+	c.runFor(time.Minute)
+	c.fenceOK = func(string) bool { return true }
+	c.waitFor("a promotion after the fencing", 20*time.Minute, func() bool {
+		return !old.up && c.runsOnce(promotedOf(cloned))()
+	})
+}
+
+func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
+	c := newCluster(t, 8, 3, withPromotable(fencing3(), "")).bootAndRest()
+	c.runFor(30 * time.Second)
+	n := c.nodeRunning(promotedOf(cloned))
+	c.slow["db demote"], c.slow["db start"] = 2*time.Second, time.Second
+	c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">
+		<nvpair id="db-state" name="state" value="new"/></instance_attributes></primitive></clone>`)
+	c.awaitAgent(n, cloned, "demote", 5*time.Second)
+	c.modify("constraints", `<rsc_location id="unrelated" rsc="r0" node="node1" score="1"/>`)
+	if op := c.awaitAgent(n, cloned, "start", time.Minute); op.Params["state"] != "new" {
+		c.fatalf("db is restarted with %v", op.Params)
+	}
+}
+
+// The start waits in the controller while the executor restarts, and then the DC changes.
+func TestStartOnItsWayStaysRecordedWhenExecutorRestarts(t *testing.T) {
+	c := formed(t, 5, eachSecond(fencing3()))
+	n := c.nodes[(c.dc().i+1)%3]
+	if n == c.nodeRunning("r1") {
+		n = c.nodes[(c.dc().i+2)%3]
+	}
+	c.slow["r1 start"] = time.Minute
+	var held *step.Execute
+	n.lrm.intercept = func(e step.Execute) bool {
+		if e.Op.Action == "start" && e.Op.Resource == "r1" {
+			held = &e
+		}
+		return held == &e
+	}
+	c.modify("constraints", `<rsc_location id="to" rsc="r1" node="`+n.name+`" score="1000"/>`)
+	c.waitFor("the order to start", 5*time.Second, func() bool { return held != nil })
+	c.executorDies(n.i)
+	c.runFor(time.Second)
+	n.lrm.intercept = nil
+	n.effectMore(*held)
+	c.runFor(time.Second)
+	if got := c.lastRecord(n, "r1", "operation"); got != "start" {
+		c.fatalf("the last record is a %q", got)
+	}
+	c.setAttr(n.name, "standby", "on")
+	c.killCRM(c.dc().i, 100*time.Millisecond)
+	c.runUnfenced(2 * time.Minute)
+	if c.nodeRunning("r1") == n {
+		c.fatalf("r1 has not left the node in standby")
+	}
+}
+
+func TestBusyOrAbsentExecutorIsNotResourceFailure(t *testing.T) {
+	for name, tc := range map[string]struct {
+		err  error
+		back func(c *cluster, n *simNode)
+	}{
+		"busy":      {lrmd.ErrBusy, func(*cluster, *simNode) {}},
+		"restarted": {lrmd.ErrClosed, func(c *cluster, n *simNode) { c.executorDies(n.i) }},
+		"reconnected": {lrmd.ErrClosed, func(_ *cluster, n *simNode) {
+			n.later("lrm", 0, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+		}},
+	} {
+		for _, action := range []string{"stop", "start", "monitor"} {
+			t.Run(name+" "+action, func(t *testing.T) {
+				c := formed(t, 7, preferNode(eachSecond(fencing3()), "node3", "r0"))
+				n, refusals := c.nodes[2], 0
+				n.lrm.intercept = func(e step.Execute) bool {
+					if e.Op.Action != action || e.Op.Resource != "r0" {
+						return false
+					}
+					refusals++
+					n.later("lrm", 0, step.Accepted{Token: e.Token, Err: tc.err})
+					return true
+				}
+				c.modify("resources", `<primitive id="r0"><instance_attributes id="p">
+					<nvpair id="p1" name="state" value="new"/></instance_attributes></primitive>`)
+				c.runFor(5 * time.Second)
+				n.lrm.intercept = nil
+				tc.back(c, n)
+				c.runUnfenced(30 * time.Second)
+				if refusals == 0 || refusals > 20 || c.logged("Updating failcount") > 0 || c.runningOn("r0") != n.name {
+					c.fatalf("%d refusals, %d failures; r0 runs on %q", refusals, c.logged("Updating failcount"), c.runningOn("r0"))
+				}
+				c.cibIsTrue()
+				c.allIsWatched()
+				c.nothingIsLeftToDo()
+			})
+		}
+	}
+}
+
+func TestTimedOutProbeRunsOnceMore(t *testing.T) {
+	for name, hangsAgain := range map[string]bool{"second probe answers": false, "second probe hangs": true} {
+		t.Run(name, func(t *testing.T) {
+			c := formed(t, 7, preferNode(fencing3(), "node3", "r0"))
+			n, probes := c.nodes[0], 0
+			n.lrm.intercept = func(e step.Execute) bool {
+				if e.Op.Resource == "r0" && e.Op.Action == "monitor" && e.Op.Interval == 0 {
+					probes++
+					c.hangs["r0 monitor node1"] = probes == 1 || hangsAgain
+				}
+				return false
+			}
+			c.startRefresh("r0")
+			c.runUnfenced(2 * time.Minute)
+			// A probe that never answers may have hung on the resource, which is therefore stopped.
+			if stopped := n.lrm.last["r0"] == "stop"; probes != 2 || stopped != hangsAgain {
+				c.fatalf("%d probes; r0 was stopped on node1: %t", probes, stopped)
+			}
+		})
+	}
+}
+
+func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
+	c := formed(t, 1, withOption(preferNode(fencing3(), "node3", "r0"), "shutdown-lock", "true"))
+	c.leaves(2)
+	c.runFor(5 * time.Second)
+	c.crash(2)
+	c.runFor(30 * time.Second)
+	c.slow["r0 monitor"] = 5 * time.Second
+	c.boot(2)
+	c.awaitAgent(c.nodes[2], "r0", "monitor", 5*time.Second)
+	c.crash(2)
+	c.waitFor("recovery of r0", time.Minute, c.runsOnce("r0"))
+}
