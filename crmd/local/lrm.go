@@ -127,9 +127,3 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state.AddChild(l.history.LRM())
 	l.ownWrite(update(state), then)
 }
-
-func lostResult(op lrmd.Op, now time.Time, why string) lrmd.Result {
-	return lrmd.Result{
-		Op: op, CallID: -1, ExitCode: 1, Status: lrmd.StatusError, ExitReason: why, Started: now, Ended: now, Lost: true,
-	}
-}

@@ -113,3 +113,10 @@ func refused(op lrmd.Op, err error, now time.Time) lrmd.Result {
 	}
 	return res
 }
+
+// lostResult returns the result of an operation whose outcome is unknown.
+func lostResult(op lrmd.Op, now time.Time, why string) lrmd.Result {
+	return lrmd.Result{
+		Op: op, CallID: -1, ExitCode: 1, Status: lrmd.StatusError, ExitReason: why, Started: now, Ended: now, Lost: true,
+	}
+}

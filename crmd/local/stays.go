@@ -52,7 +52,7 @@ func (l *Node) readStays() {
 
 // isLeft reports whether this node has to stop an active resource on its own.
 func (l *Node) isLeft(rsc string) bool {
-	if l.fenced || l.draining() && l.alone {
+	if l.fenced || l.withdrawing || l.draining() && l.alone {
 		return l.stays[rsc] != unmanaged
 	}
 	return l.stays[rsc] == goes
