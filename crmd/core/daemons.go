@@ -4,6 +4,7 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,10 +12,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/outage"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
 )
 
 // This file escalates the outage of a local daemon. The supervisor restarts a daemon that
@@ -35,6 +38,10 @@ const (
 	// unfitFor is how long a node avoids the DC role after an outage. Without this memory, two
 	// nodes whose scheduler fails could pass the role back and forth and never reach a third.
 	unfitFor = 2 * time.Minute
+	// handOverEvery is the least time between two attempts to hand over the DC role.
+	handOverEvery = 10 * time.Second
+	// dropOutAfter is the time that a node leaves its request for fencing to reach the DC.
+	dropOutAfter = 2 * time.Second
 )
 
 // daemons is what the controller knows about the local daemons.
@@ -43,10 +50,22 @@ type daemons struct {
 	ticking    bool          // timerDaemons is set
 	reported   string        // the names that were last logged as unusable
 	unfitUntil time.Duration // until when this node avoids the DC role
+	handOverAt time.Duration // when this node may next try to hand over the DC role
+	dropOutAt  time.Duration // when this node drops out, or 0 if it has not asked to be fenced
+	runFailed  time.Duration // when the latest scheduler run failed, or 0 if it succeeded
+	// peers holds what the other nodes have reported. The status cannot serve for this, because
+	// it is not updated while CIB daemons are down.
+	peers map[messaging.NodeID]peerOutage
+}
+
+// A peerOutage is the latest report of another node, which repeats it while the outage lasts.
+type peerOutage struct {
+	daemons string
+	at      time.Duration
 }
 
 func newDaemons() daemons {
-	d := daemons{outages: map[step.Daemon]*outage.Tracker{}}
+	d := daemons{outages: map[step.Daemon]*outage.Tracker{}, peers: map[messaging.NodeID]peerOutage{}}
 	for _, name := range step.Daemons() {
 		d.outages[name] = &outage.Tracker{}
 	}
@@ -83,12 +102,13 @@ func (c *Core) observeDaemons(ev step.Event) {
 			of[step.ExecutorDaemon].Up(now, outage.Disconnected)
 		}
 	case step.Computed:
-		if ev.Err != nil && !canceled(ev.Err) {
-			of[step.SchedulerDaemon].Failed(now)
-		}
+		c.daemons.observeRun(now, ev.Err)
 	case step.TransitionLost:
 		of[step.TransitionDaemon].Failed(now)
 	case step.Message:
+		if ev.Msg.Outage != nil {
+			c.daemons.peers[ev.From.Node] = peerOutage{ev.Msg.Outage.Daemons, now}
+		}
 		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.shownDaemons() == "" {
 			return
 		}
@@ -97,6 +117,19 @@ func (c *Core) observeDaemons(ev step.Event) {
 		return
 	}
 	c.armDaemons()
+}
+
+// observeRun records the result of a scheduler run. Consecutive failures are one outage,
+// however long each run takes.
+func (d *daemons) observeRun(now time.Duration, err error) {
+	switch scheduler := d.outages[step.SchedulerDaemon]; {
+	case err == nil:
+		d.runFailed = 0
+	case !canceled(err):
+		scheduler.Down(cmp.Or(d.runFailed, now), outage.Failing)
+		scheduler.Up(now, outage.Failing)
+		d.runFailed = now
+	}
 }
 
 // armDaemons sets the timer while there is an outage or the status shows one.
@@ -124,20 +157,47 @@ func (c *Core) checkDaemons() {
 	c.reportDaemons(names)
 	if names != "" {
 		d.unfitUntil = v.Now.Mono + unfitFor
+		if v.Now.Mono >= d.handOverAt && c.anyPeer(func(unusable string) bool { return unusable == "" }) {
+			c.unfit = false // An earlier election may have found no better node.
+		}
 		c.handOver()
 	}
 	vital := d.unusable(v.Now.Mono, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon)
 	if vital == "" {
+		d.dropOutAt = 0
 		c.node.EndWithdrawal()
 	}
 	switch {
 	case vital != "" && c.canBeReplaced():
-		c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(v.Now.Mono) < reportAfter)
+		if c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(v.Now.Mono) < reportAfter) {
+			c.seekFencing(vital)
+		}
 	case c.dc != nil && d.unusable(v.Now.Mono, withdrawAfter, step.Daemons()...) != "":
 		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
 		c.node.ShutDownWithoutDC()
 	}
 	c.armDaemons()
+}
+
+// seekFencing asks the DC to fence this node, and drops out in case the DC cannot. Dropping out
+// is not enough: if a daemon works between its crashes, the next controller joins again before
+// the node counts as lost.
+func (c *Core) seekFencing(names string) {
+	v, d := c.view, &c.daemons
+	switch {
+	case d.dropOutAt == 0:
+		d.dropOutAt = v.Now.Mono + dropOutAfter
+		action := "off"
+		if v.Options.Text("stonith-action") == "reboot" {
+			action = "reboot"
+		}
+		v.Log(step.Error, "cannot manage resources; asking for this node to be fenced", "node", v.Cfg.Name, "daemons", names)
+		v.Send(&wire.Message{FenceRequest: &wire.FenceRequest{
+			ID: v.Cfg.NewID(), Target: v.Cfg.Name, Action: action, Client: fencing.Controller, Origin: v.Cfg.Name,
+		}})
+	case v.Now.Mono >= d.dropOutAt:
+		c.node.DropOut(names)
+	}
 }
 
 // reportDaemons logs a change in the set of unusable daemons, and asks the DC to show the set
@@ -151,17 +211,27 @@ func (c *Core) reportDaemons(names string) {
 	default:
 		v.Log(step.Error, "local daemons are down, hung or crashing; check their logs", "daemons", names)
 	}
+	due := names != "" || d.reported != "" || c.shownDaemons() != "" && c.node.Joined()
 	d.reported = names
-	if names != c.shownDaemons() && c.node.Joined() && v.Speakers.Version() >= wire.OutageSince {
+	if due && v.Member != (messaging.MemberID{}) && v.Speakers.Version() >= wire.OutageSince {
 		v.Send(&wire.Message{Outage: &wire.Outage{Daemons: names}})
 	}
 }
 
 // canBeReplaced reports whether other nodes could take over if this one withdrew.
 func (c *Core) canBeReplaced() bool {
+	return c.view.Quorum.Quorate && c.anyPeer(func(unusable string) bool { return !hasVitalOutage(unusable) })
+}
+
+// anyPeer reports whether another node is online whose list of unusable daemons satisfies ok.
+func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
-	return v.Quorum.Quorate && slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {
-		return n.Online() && n.ID != v.Cfg.Self && !hasVitalOutage(v.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons))
+	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {
+		report := c.daemons.peers[n.ID]
+		if v.Now.Mono > report.at+v.Timeouts.Reform()+2*checkDaemonsEvery {
+			report.daemons = ""
+		}
+		return n.Online() && n.ID != v.Cfg.Self && ok(report.daemons)
 	})
 }
 

@@ -38,8 +38,13 @@ func (c *Core) beginRound(round string) {
 		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
 		BootID: v.Cfg.BootID,
 	}
-	if c.unfitReason() != "" {
-		vote.Uptime, vote.DC = 0, false // any other is better
+	// Controllers of all releases prefer the greatest uptime, so it also ranks unfit nodes.
+	switch why := c.unfitReason(); why {
+	case "":
+	case unfitRecently:
+		vote.Uptime, vote.DC = 0, false
+	default:
+		vote.Uptime, vote.DC = -1, false
 	}
 	v.Send(&wire.Message{Vote: vote})
 	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
@@ -113,6 +118,9 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
+// unfitRecently is the weakest reason against the DC role: the node works again.
+const unfitRecently = "one of its daemons was unusable recently"
+
 // unfitReason returns why this node should not be the DC, or "" if nothing speaks against it.
 func (c *Core) unfitReason() string {
 	v := c.view
@@ -121,8 +129,10 @@ func (c *Core) unfitReason() string {
 		return "it was fenced"
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the cib"
-	case v.Now.Mono < c.daemons.unfitUntil:
+	case c.daemons.reported != "":
 		return "one of its daemons is unusable"
+	case v.Now.Mono < c.daemons.unfitUntil:
+		return unfitRecently
 	}
 	return ""
 }
@@ -138,6 +148,7 @@ func (c *Core) handOver() {
 	candidate := func(n *peer.Node) bool { return n.Online() && n.ID != v.Cfg.Self && !c.cannotStore(n) }
 	if !c.unfit && slices.ContainsFunc(v.Peers.All(), candidate) {
 		c.unfit = true
+		c.daemons.handOverAt = v.Now.Mono + handOverEvery
 		v.Log(step.Warn, "handing over the dc role", "why", why)
 		v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
 	}
@@ -151,6 +162,7 @@ func (c *Core) takeOver() {
 		v.Record(n).SetAnnounced(false)
 	}
 	v.Seen.FollowResults(v.Root)
+	c.daemons.runFailed = 0
 	c.dc = dc.New(v)
 	c.reviewReports()
 }

@@ -26,6 +26,9 @@ const (
 	WatchdogTimeout = "watchdog"
 	// WatchdogNote names the watchdog, or says why there is none.
 	WatchdogNote = "watchdog-note"
+	// WatchdogLease is how long, in milliseconds, the node may go on feeding its watchdog
+	// after it was last heard. Earlier releases do not set it.
+	WatchdogLease = "watchdog-lease-ms"
 )
 
 // WatchdogWait returns how long a lost node is waited for, 0 where watchdogs are not in use.
@@ -72,6 +75,12 @@ func WatchdogFor(d Device, wait, reform time.Duration) Device {
 func Armed(state *etree.Element) time.Duration {
 	seconds, _ := strconv.ParseUint(document.Get(state, WatchdogTimeout), 10, 31)
 	return time.Duration(seconds) * time.Second
+}
+
+// Lease returns the [WatchdogLease] of a node's state, or 0 if it has none.
+func Lease(state *etree.Element) time.Duration {
+	millis, _ := strconv.ParseUint(document.Get(state, WatchdogLease), 10, 31)
+	return time.Duration(millis) * time.Millisecond
 }
 
 // What a node's state says of its mailboxes on SBD disks, where a device uses them.

@@ -28,6 +28,7 @@ type lease struct {
 	sentAt   time.Duration // when request seq was sent
 	echoed   bool          // an earlier request came back during this membership of the group
 	echoedAt time.Duration // when that earlier request was sent
+	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
 }
 
@@ -36,7 +37,12 @@ type lease struct {
 func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
 
 // heard reports whether the lease is valid.
-func (l *Node) heard() bool { return l.Now.Mono < l.lease.until }
+func (l *Node) heard() bool { return l.heardWithin(leaseLength(l.Timeouts)) }
+
+// heardWithin reports whether the lease is valid and younger than age.
+func (l *Node) heardWithin(age time.Duration) bool {
+	return l.Now.Mono < min(l.lease.until, l.lease.from+age)
+}
 
 // requestEcho sends a request unless one is still on its way. The request is an Ask that is
 // addressed to no node, which controllers of all releases ignore.
@@ -60,7 +66,8 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	}
 	wasHeard, first := l.heard(), !e.echoed
 	if e.echoed && l.Quorum.Quorate {
-		e.until = e.echoedAt + leaseLength(l.Timeouts)
+		e.from = e.echoedAt
+		e.until = e.from + leaseLength(l.Timeouts)
 	}
 	stale := l.Now.Mono-e.sentAt > feedEvery
 	e.waiting = false

@@ -23,7 +23,13 @@ import (
 // A node that has lost its SBD disks cannot read a pill. It may go on while it would hear of
 // its fencing through the ring, and the controller keeps telling the executor so.
 
-const timerVouch = "vouch"
+const (
+	timerVouch = "vouch"
+	// vouchProofAge is the greatest age of the proof that a quorum hears this node. A pill counts
+	// as delivered after msgwait, however long the ring's timeouts are. This age, feedDelay and
+	// the timeout of the watchdog must fit into msgwait, which they do by default.
+	vouchProofAge = 3 * time.Second
+)
 
 type mailbox struct {
 	ticks    bool
@@ -76,6 +82,9 @@ func (l *Node) vouchTick() {
 	if m.ticks = m.wanted || !m.answered || l.WatchesSBD; !m.ticks {
 		return
 	}
+	if m.wanted {
+		l.requestEcho()
+	}
 	l.Emit(step.Vouch{Sound: l.sound()})
 	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedEvery})
 	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld && document.Get(l.NodeState(l.uuid), fencing.MailboxWatcher) != m.watcher {
@@ -87,6 +96,9 @@ func (l *Node) vouchTick() {
 func (l *Node) sound() bool {
 	m := &l.mailbox
 	l.noteApart()
+	if m.wanted && !l.heardWithin(vouchProofAge) {
+		return false
+	}
 	return !l.fenced && l.Now.Mono > max(m.accused, m.apart+m.longest)
 }
 

@@ -4,6 +4,7 @@
 package local
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -35,6 +36,9 @@ type watchdog struct {
 	starving bool          // the watchdog is not fed because the lease has expired
 	note     string        // names the watchdog, or says why there is none
 	waits    []watchdogWait
+	// absent holds the start of each wait that timed out, for as long as its target stays away.
+	// The next attempt continues it, since a target may need more time than one attempt has.
+	absent map[string]time.Duration
 }
 
 // A watchdogWait is the fencing of another node.
@@ -72,26 +76,32 @@ func (l *Node) watchdogTick() {
 	} else if why != "" {
 		w.note, timeout = why, 0
 	}
-	if timeout > 0 {
-		l.requestEcho()
-	}
-	runs := l.mayHoldResources()
-	starving := timeout > 0 && runs && !l.heard()
-	if starving && !w.starving && l.lease.until > 0 {
-		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "resets_within", timeout)
-	}
-	w.starving = starving
-	switch {
-	case w.doomed, starving:
-	case timeout > 0:
-		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
-	case w.armed > 0:
-		l.Emit(step.Feed{})
+	if timeout > 0 || w.armed > 0 {
+		l.feedWatchdog(timeout)
 	}
 	shown := l.showWatchdog()
 	l.AwaitWatchdogs()
 	if w.ticks = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown; w.ticks {
 		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedEvery})
+	}
+}
+
+// feedWatchdog feeds the watchdog, or disarms it if timeout is 0, unless the other nodes may
+// be relying on a reset. They do not see options that were changed without quorum, so disarming
+// needs the same proof as feeding. An idle node that considers itself quorate needs it too,
+// because an order to start a resource may still be on its way.
+func (l *Node) feedWatchdog(timeout time.Duration) {
+	w := &l.watchdog
+	l.requestEcho()
+	runs := l.mayHoldResources()
+	unproven := !l.heard() && (runs || l.connected() && l.Quorum.Quorate)
+	starving := unproven && l.lease.until > 0 && l.Now.Mono > w.fedAt+2*feedEvery
+	if starving && !w.starving {
+		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "timeout", w.armed)
+	}
+	w.starving = starving
+	if !w.doomed && !unproven {
+		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
 	}
 }
 
@@ -104,10 +114,12 @@ func (l *Node) OnEcho(a *wire.Ask) {
 
 // Fed records the result of feeding the watchdog.
 func (l *Node) Fed(ev step.Fed) {
-	switch w := &l.watchdog; {
+	w := &l.watchdog
+	refused := ev.Timeout != 0 && ev.Timeout != w.armed // The executor disarms a device that refuses a timeout.
+	switch {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
-	case w.armed == 0 || l.Now.Mono >= w.fedAt+w.armed: // else it still counts down
+	case w.armed == 0 || refused || l.Now.Mono >= w.fedAt+w.armed: // else it still counts down
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
@@ -119,12 +131,17 @@ func (l *Node) Fed(ev step.Fed) {
 // no attribute: those of a lost node go before the wait for it ends.
 func (l *Node) showWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
-	if fencing.Armed(state) == w.armed && document.Get(state, fencing.WatchdogNote) == w.note {
+	var lease time.Duration
+	if w.armed > 0 {
+		lease = leaseLength(l.Timeouts).Truncate(time.Millisecond)
+	}
+	if fencing.Armed(state) == w.armed && fencing.Lease(state) == lease && document.Get(state, fencing.WatchdogNote) == w.note {
 		return true
 	}
 	if l.joined > 0 && len(l.writes) < maxHeld {
 		l.ownWrite(update(document.New("node_state", "id", l.uuid, "uname", l.name,
-			fencing.WatchdogTimeout, strconv.Itoa(int(w.armed.Seconds())), fencing.WatchdogNote, w.note)), nil)
+			fencing.WatchdogTimeout, strconv.Itoa(int(w.armed.Seconds())), fencing.WatchdogNote, w.note,
+			fencing.WatchdogLease, strconv.FormatInt(lease.Milliseconds(), 10))), nil)
 	}
 	return false
 }
@@ -168,10 +185,15 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	case why != "":
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
-		timeout := max(lasts/2, fencing.Armed(l.NodeState(n.UUID())))
-		lasts = max(2*timeout, leaseLength(l.Timeouts)+feedDelay+timeout)
+		// The target may have other timeouts than this node, while they are being changed.
+		state := l.NodeState(n.UUID())
+		timeout := max(lasts/2, fencing.Armed(state))
+		lasts = max(2*timeout, max(leaseLength(l.Timeouts), fencing.Lease(state))+feedDelay+timeout)
 		l.Log(step.Warn, "waiting for the watchdog of a node", "target", f.Target, "wait", lasts)
-		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{run: *f, told: n.Member, lasts: lasts, until: l.Now.Mono + f.Timeout})
+		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{
+			run: *f, told: n.Member, lasts: lasts, away: l.watchdog.absent[f.Target], until: l.Now.Mono + f.Timeout,
+		})
+		delete(l.watchdog.absent, f.Target)
 		l.AwaitWatchdogs()
 	}
 }
@@ -180,10 +202,11 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 // that is back for a moment feeds its watchdog.
 func (l *Node) AwaitWatchdogs() {
 	l.noteApart()
+	maps.DeleteFunc(l.watchdog.absent, func(target string, _ time.Duration) bool { return !l.quorateWithout(target) })
 	var left []watchdogWait
 	for _, w := range l.watchdog.waits {
 		n := l.Peers.ByName(w.run.Target)
-		away := l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
+		away := l.quorateWithout(w.run.Target)
 		if away && w.away == 0 {
 			w.away = l.Now.Mono
 		}
@@ -191,6 +214,13 @@ func (l *Node) AwaitWatchdogs() {
 		switch {
 		case away && l.Now.Mono >= w.away+w.lasts:
 			ran.OK = true
+		case away && l.Now.Mono >= w.until:
+			if l.watchdog.absent == nil {
+				l.watchdog.absent = map[string]time.Duration{}
+			}
+			l.watchdog.absent[w.run.Target] = w.away
+			ran.Why = "the watchdog of " + w.run.Target + " may need " + w.lasts.String() + "; the next attempt continues the wait"
+			ran.Cause = string(fencing.TimedOut)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
 			ran.Why, ran.Cause = w.run.Target+" is in the ring, or there is no quorum without it", string(fencing.NotItsTarget)
 		default:
@@ -200,6 +230,12 @@ func (l *Node) AwaitWatchdogs() {
 		l.Send(&wire.Message{FenceRan: ran})
 	}
 	l.watchdog.waits = left
+}
+
+// quorateWithout reports whether this node has quorum in a ring that lacks the target.
+func (l *Node) quorateWithout(target string) bool {
+	n := l.Peers.ByName(target)
+	return l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
 }
 
 // noteApart notes whether another part of the cluster could order this node's fencing

@@ -21,35 +21,38 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // the other nodes can recover its resources. canStop reports whether the executor works. The
 // caller repeats the call for as long as the outage lasts.
 //
-// A node that runs nothing leaves in good order. A node that runs resources drops out and is
-// fenced. If fencing is disabled, the node first stops its resources, provided that it can.
-// A node whose resources are all unmanaged stays, since nobody would recover them.
-func (l *Node) Withdraw(daemons string, canStop bool) {
+// A node that runs nothing leaves in good order. For a node that runs resources, Withdraw
+// reports that it must be fenced. If fencing is disabled, the node first stops its resources,
+// provided that it can (ADR 27). A node whose resources are all unmanaged stays, since
+// nobody would recover them.
+func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
-		return
+		return false
 	}
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	if !l.mayHoldResources() {
 		l.Log(step.Error, "leaving the cluster until the daemons are back", "daemons", daemons)
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
-		return
+		return false
 	}
 	l.readStays()
-	switch {
-	case l.holdsOnlyUnmanaged():
+	switch onlyUnmanaged := l.holdsOnlyUnmanaged(); {
+	case onlyUnmanaged && l.withdrawing:
+		l.DropOut(daemons) // The other nodes have to recover what was stopped here.
+	case onlyUnmanaged:
 	case l.Options.Bool("stonith-enabled"):
-		l.Log(step.Error, "cannot manage resources; dropping out so that this node is fenced", "daemons", daemons)
-		l.dropOut(err)
+		return true
 	case !canStop:
 		l.Log(step.Error, "cannot stop resources, and fencing is disabled; other nodes will start them although they may still run here",
 			"daemons", daemons)
-		l.dropOut(err)
+		l.DropOut(daemons)
 	case !l.alone:
 		l.Log(step.Error, "stopping all resources before leaving the cluster", "daemons", daemons)
 		l.alone = true
 		l.withdrawing = true
 		l.stopAll()
 	}
+	return false
 }
 
 // EndWithdrawal lets a node take part again whose daemons came back while it was stopping its resources.
@@ -72,24 +75,23 @@ func (l *Node) ShutDownWithoutDC() {
 
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool {
-	return !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 ||
-		slices.ContainsFunc(l.history.Resources(), (*history.Resource).Active)
+	return !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 || l.anyActive()
 }
 
-// holdsOnlyUnmanaged reports whether resources are active here and all of them are unmanaged.
+// holdsOnlyUnmanaged reports whether resources may be active here and all of them are unmanaged.
 func (l *Node) holdsOnlyUnmanaged() bool {
-	found := false
-	for _, r := range l.history.Resources() {
-		if r.Active() && l.stays[r.ID] != unmanaged {
-			return false
-		}
-		found = found || r.Active()
-	}
-	return found
+	active := l.mayRun()
+	return len(active) > 0 && !slices.ContainsFunc(active, func(r *history.Resource) bool { return l.stays[r.ID] != unmanaged })
 }
 
-// dropOut ends the controller without leaving the group, so that the others consider the node lost.
-func (l *Node) dropOut(err error) {
+// DropOut ends the controller without leaving the group, so that the others consider the node
+// lost. It does nothing if the watchdog is fencing the node: the next controller would feed it again.
+func (l *Node) DropOut(daemons string) {
+	if l.watchdog.doomed {
+		return
+	}
+	l.Log(step.Error, "cannot manage resources; dropping out of the cluster", "daemons", daemons)
+	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	l.leaving = true
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t, Err: err})

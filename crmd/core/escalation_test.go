@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+func TestNobodyWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
+	for _, config := range []string{plain(), fencing3()} {
+		c := formed(t, 42, config)
+		for _, n := range c.nodes {
+			n.do(step.CIBLost{})
+		}
+		c.uncertain = func(*simNode, cib.Request) bool { return true }
+		c.runFor(time.Minute)
+		for _, n := range c.nodes {
+			if !n.crm || !c.allRunning() {
+				c.fatalf("%s has withdrawn: %v", n.name, n.exited)
+			}
+		}
+	}
+}
+
+func TestWithdrawalCompletesBesideResourcesThatUsuallyStay(t *testing.T) {
+	for _, meta := range []string{`name="is-managed" value="false"`} {
+		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
+			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
+		c := formed(t, 43, strings.Replace(plain(), "<constraints/>", location, 1))
+		c.configure("resources", `<primitive id="r1"><meta_attributes id="m"><nvpair id="m1" `+meta+`/></meta_attributes></primitive>`)
+		n := c.hostOf("r0")
+		c.uncertain = func(o *simNode, _ cib.Request) bool { return o == n }
+		n.do(step.CIBLost{})
+		c.waitFor("recovery", 40*time.Second, func() bool { return c.runningOn("r0") != n.name && c.allRunning() })
+	}
+}
+
+func TestNodeWithACrashLoopIsFencedAlthoughItsControllerRestarts(t *testing.T) {
+	c := formed(t, 44, fencing3())
+	n := c.hostOf("r0")
+	for i := range 150 {
+		if n.up && !n.crm {
+			n.startCRM()
+		}
+		if i%10 == 0 {
+			n.do(step.DaemonLost{Daemon: step.ExecutorDaemon})
+			n.do(step.DaemonBack{Daemon: step.ExecutorDaemon})
+		}
+		c.runFor(200 * time.Millisecond)
+	}
+	if c.fenced[n.name] != 1 || !c.allRunning() {
+		c.fatalf("fenced: %v", c.fenced)
+	}
+}
+
+func TestDCRoleMovesToANodeThatHasRecoveredFromAnOutage(t *testing.T) {
+	c := formed(t, 45, fencing3())
+	for _, n := range c.nodes {
+		n.do(step.DaemonLost{Daemon: step.SchedulerDaemon})
+	}
+	c.runFor(10 * time.Second)
+	broken := c.dc()
+	for _, n := range c.nodes {
+		if n != broken {
+			n.do(step.DaemonBack{Daemon: step.SchedulerDaemon})
+		}
+	}
+	c.waitFor("a working DC", 30*time.Second, func() bool { return c.dc() != nil && c.dc() != broken })
+}
+
+func TestSchedulerThatFailsSlowlyMovesTheDCRole(t *testing.T) {
+	c := formed(t, 46, fencing3())
+	old := c.dc()
+	for range 4 {
+		old.do(step.Computed{Token: -1, Err: errors.New("the scheduler ran out of memory")})
+		c.runFor(10 * time.Second)
+	}
+	if c.dc() == old {
+		c.fatalf("%s is still the DC", old.name)
+	}
+}

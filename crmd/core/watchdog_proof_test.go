@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// hostOf returns the node on which a resource runs.
+func (c *cluster) hostOf(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
+
+// changeOption sets a cluster option in the partition of a node.
+func (n *simNode) changeOption(name, value string) {
+	xml := fmt.Sprintf(`<cluster_property_set id="o"><nvpair id=%q name=%q value=%q/></cluster_property_set>`, name, name, value)
+	n.write(0, func(o *simNode) (cib.Version, error) {
+		return o.apply(cib.Request{Op: cib.OpModify, Section: "crm_config", CanCreate: true, Data: []byte(xml)})
+	})
+}
+
+// armedCluster returns three nodes whose watchdogs are armed.
+func armedCluster(t *testing.T, config string) *cluster {
+	t.Helper()
+	c := formed(t, 31, config)
+	c.runFor(5 * time.Second)
+	return c
+}
+
+// isolateSilently cuts a node off without letting it know.
+func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
+	n.deafen(d)
+	c.split(map[int]int{n.i: 1})
+}
+
+func TestWatchdogResetsANodeThatIsCutOffDuringARefresh(t *testing.T) {
+	c := armedCluster(t, byWatchdogs())
+	n := c.hostOf("r0")
+	c.isolateSilently(n, time.Hour)
+	n.do(step.Message{From: n.core.view.DC, Msg: &wire.Message{Forget: &wire.Forget{ID: "refresh", To: n.id, Resource: "r0"}}})
+	c.waitFor("recovery", 30*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
+}
+
+func TestStartThatIsDeliveredAfterTheWatchdogWaitDoesNotRun(t *testing.T) {
+	c := armedCluster(t, byWatchdogs())
+	idle := c.nodes[(c.dc().i+1)%3]
+	c.setAttr(idle.name, "standby", "on")
+	c.runFor(5 * time.Second)
+	cut := false
+	c.lose = func(_, to *simNode, m *wire.Message) bool {
+		if !cut && to == idle && m.Invoke != nil && m.Invoke.Action.Operation == "start" && m.Invoke.Action.OnNode == idle.name {
+			cut = true
+			idle.deafen(20 * time.Second)
+			idle.last["quorum"] += time.Second
+			c.after(0, func() { c.split(map[int]int{idle.i: 1}) })
+		}
+		return false
+	}
+	c.setAttr(idle.name, "standby", "off")
+	c.runFor(time.Minute)
+	if !cut || !c.allRunning() {
+		c.fatalf("a start was delayed: %t; all resources run: %t", cut, c.allRunning())
+	}
+}
+
+func TestWatchdogWaitCoversTheLongerLeaseOfTheTarget(t *testing.T) {
+	c := armedCluster(t, byWatchdogs())
+	n := c.hostOf("r0")
+	n.do(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
+	c.runFor(5 * time.Second)
+	c.isolateSilently(n, time.Hour)
+	c.waitFor("recovery", 3*time.Minute, func() bool { return c.resets == 1 && c.allRunning() })
+}
+
+func TestOptionChangedWithoutQuorumDoesNotDisarmTheWatchdog(t *testing.T) {
+	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
+		c := armedCluster(t, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
+		n := c.hostOf("r0")
+		c.split(map[int]int{n.i: 1})
+		c.runFor(2 * time.Second)
+		n.changeOption(option[0], option[1])
+		c.waitFor("recovery", 30*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
+	}
+}
+
+func TestOptionChangedWithQuorumDisarmsTheWatchdog(t *testing.T) {
+	c := armedCluster(t, byWatchdogs())
+	c.dc().changeOption("stonith-watchdog-timeout", "0")
+	c.runFor(time.Minute)
+	if armed := fencing.Armed(c.dc().core.view.NodeState("1")); armed != 0 || c.resets > 0 {
+		c.fatalf("the watchdog has a timeout of %v; %d resets", armed, c.resets)
+	}
+}
+
+func TestWatchdogFencesAfterItsTimeoutWasLowered(t *testing.T) {
+	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "120s"))
+	n := c.nodes[(c.dc().i+1)%3]
+	c.crash(n.i)
+	c.dc().changeOption("stonith-watchdog-timeout", "10s")
+	c.waitFor("recovery", 3*time.Minute, c.allRunning)
+}
+
+func TestWatchdogThatRefusesANewTimeoutCountsAsDisarmedAtOnce(t *testing.T) {
+	c := armedCluster(t, byWatchdogs())
+	n := c.nodes[0]
+	n.noWatchdog = true
+	n.do(step.Fed{Timeout: time.Hour, Err: errors.New("it does not take that timeout")})
+	c.runFor(time.Second)
+	if armed := fencing.Armed(c.dc().core.view.NodeState("1")); armed != 0 {
+		c.fatalf("the CIB shows a timeout of %v", armed)
+	}
+}
+
+func TestNobodyVouchesForANodeThatNeverLearnsOfThePartition(t *testing.T) {
+	c := withSBD(t, fencing3(), "lrmd")
+	c.setRingTimeouts(30 * time.Second)
+	c.deadDevice = "fence"
+	c.runFor(5 * time.Second)
+	c.wantSound(true, true, true)
+	c.isolateSilently(c.nodes[2], time.Hour)
+	c.runFor(4 * time.Second)
+	c.wantSound(true, true, false)
+}
