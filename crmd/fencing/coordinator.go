@@ -192,7 +192,7 @@ func (c *Coordinator) next(m moment, o *op) {
 		l := o.levels[0]
 		st := l.present()
 		switch {
-		case st == nil && l.worked:
+		case st == nil && l.worked && !l.partial:
 			c.finish(m, o, "")
 			return
 		case st == nil:

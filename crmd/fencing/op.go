@@ -24,6 +24,8 @@ type level struct {
 	at     int             // the present step
 	tried  map[string]bool // nodes that have tried it
 	worked bool            // a step has succeeded
+	// partial is set if the steps may be only a part of a level, so that their success does not end the operation.
+	partial bool
 }
 
 func newLevel(steps []step) *level { return &level{steps: steps, tried: map[string]bool{}} }
@@ -208,20 +210,25 @@ func (o *op) skip() {
 	o.levels = o.levels[1:]
 }
 
-// seek goes forward to a step that is known to have been tried. One that the
-// configuration does not have any more is done as it was begun.
+// seek moves to a step that a former DC is known to have tried. It never skips a step that has to succeed,
+// because levels can share devices and the earlier steps may belong to a level that failed.
 func (o *op) seek(device, action string) {
+	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
+	restores := action == "on" && o.req.Action != "on"
 	for i, l := range o.levels {
-		for at := l.at; at < len(l.steps); at++ {
+		for at := l.at; at < len(l.steps) && (at == l.at || restores); at++ {
 			if l.steps[at].device.ID != device || l.steps[at].action != action {
 				continue
 			}
 			if at != l.at {
-				l.at, l.tried = at, map[string]bool{}
+				l.at, l.tried, l.worked = at, map[string]bool{}, true
 			}
 			o.levels = o.levels[i:]
 			return
 		}
 	}
-	o.levels = slices.Insert(o.levels, 0, newLevel([]step{{device: Device{ID: device}, action: action}}))
+	// The configuration has changed, or earlier runs were missed. Only a "reboot" is certainly a whole level.
+	l := newLevel([]step{{device: Device{ID: device}, action: action}})
+	l.partial = action != "reboot" && !restores
+	o.levels = slices.Insert(o.levels, 0, l)
 }
