@@ -16,6 +16,9 @@ func (c *Core) identify(n *peer.Node, in nodes.Introduction) {
 	r := c.view.Record(n)
 	wasUnconfirmed := r.Is(nodes.Unconfirmed)
 	r.Identify(in, c.view.Now.Mono)
+	if r.Away() {
+		c.view.Fences.ResetFailures(n.Name)
+	}
 	if wasUnconfirmed && !r.Is(nodes.Unconfirmed) && c.dc != nil {
 		// The new boot ID shows that the device worked, although the ring never lost the node.
 		e := r.Report().Event

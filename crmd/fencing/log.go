@@ -229,6 +229,10 @@ func (l *Log) failed(now time.Duration, key goal) {
 	l.failures[key] = f
 }
 
+// ResetFailures forgets the failed attempts to fence a target. It is for a target that has returned: the next
+// time it is lost, it gets the full number of attempts.
+func (l *Log) ResetFailures(target string) { delete(l.failures, goalOf("off", target)) }
+
 // ended returns the end of an operation that somebody carried out.
 func (l *Log) ended(id string) (Event, bool) {
 	for _, e := range l.results {
