@@ -51,8 +51,8 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 		return lost
 	case !n.Online() && limit > 0 && s.Now.Mono >= since+limit:
 		return lost
-	case expected == "down" && !s.Runs(n.UUID()):
-		return gone
+	case expected == "down" && (!n.Online() || !s.Runs(n.UUID())):
+		return gone // Its history stays, so the scheduler fences it for any managed resource that it left active.
 	case expected == "" && !n.Online() && s.Options.Bool("startup-fencing"):
 		return lost // as if it were not in the ring
 	case expected == "" && !n.Online():

@@ -37,7 +37,7 @@ func (f *fencer) settleCutOff(e fencing.Event) {
 	if at >= 0 {
 		f.halfFenced = slices.Delete(f.halfFenced, at, at+1)
 	}
-	if e.State == fencing.StateFailed {
+	if e.State == fencing.StateFailed || e.Back {
 		f.unfenceAgain(e.Target)
 	}
 }

@@ -35,12 +35,12 @@ func (c *Coordinator) target(m moment, name string) Target {
 }
 
 // spansBoots reports whether the effect of the operation outlasts a reboot of the target, as the loss of
-// access to storage does.
+// access to storage does. A level that also has a power switch ends one boot, and says nothing about the next.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
 	}
-	return len(o.levels) > 0 && slices.ContainsFunc(o.levels[0].steps, func(s step) bool { return s.device.Unfences })
+	return len(o.levels) > 0 && !slices.ContainsFunc(o.levels[0].steps, func(s step) bool { return !s.device.Unfences })
 }
 
 // bootID returns the incarnation that the result of the operation is about.
