@@ -75,6 +75,10 @@ func (c *Core) reconcile(replaced bool) {
 		e.Active = e.Down && v.Runs(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
+		// A DC of an older release does not clear the attribute. A history shows that the node has joined since.
+		if e.Down && document.Get(state, nodes.CutOffAttr) == "true" && !v.HasHistory(id) {
+			r.AwaitsUnfencing = true
+		}
 		if unfenced := v.Seen.Attr(id, "#node-unfenced"); r.Is(nodes.Member) && !r.Away() && unfenced != "" && unfenced != "0" {
 			r.AwaitsUnfencing = false // This observer missed the unfencing.
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -17,11 +18,21 @@ import (
 func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	e := document.New("node_state", "id", n.UUID(), "uname", n.Name, "in_ccm", "false", "crmd", "offline",
 		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
+	if s.Record(n).AwaitsUnfencing {
+		document.Set(e, nodes.CutOffAttr, "true")
+	}
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)
 	s.eraseAttributes(n, nil)
 	s.migrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
+}
+
+// clearCutOff records in the CIB that a node which was cut off has been unfenced.
+func (s *nodeStates) clearCutOff(n *peer.Node) {
+	if n != nil && document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true" {
+		s.writer.writeStatus("unfencing of "+n.Name, document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "false"))
+	}
 }
 
 // remoteDown records in the CIB that a remote or guest node is down and runs no resources.

@@ -269,6 +269,7 @@ func (f *fencer) onFenced(e fencing.Event) {
 	n := f.Peers.ByName(e.Target)
 	if e.Action == "on" {
 		f.transitions.noteUnfenced(e.Target)
+		f.states.clearCutOff(n)
 	} else if name := f.Remote(e.Target); n == nil && name != "" {
 		f.states.remoteDown(name, f.transitions.confirmFencingLater(e))
 		f.transitions.invalidate("remote node " + name + " was fenced")

@@ -36,6 +36,7 @@ type fenceJoins interface {
 // fenceStates is what a [fencer] needs from the node states.
 type fenceStates interface {
 	markDown(n *peer.Node, then func(error))
+	clearCutOff(n *peer.Node)
 	remoteDown(name string, then func(error))
 	syncNodeStates()
 }

@@ -5,6 +5,9 @@ package nodes
 
 import "time"
 
+// CutOffAttr is the attribute of node_state that keeps [Record.AwaitsUnfencing] across restarts of the controllers.
+const CutOffAttr = "cut_off"
+
 // An Entry summarizes what the status section of the CIB says about a node.
 type Entry struct {
 	// Remote is set for a remote or guest node.
