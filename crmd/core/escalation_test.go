@@ -30,7 +30,7 @@ func TestNobodyWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
 }
 
 func TestWithdrawalCompletesBesideResourcesThatUsuallyStay(t *testing.T) {
-	for _, meta := range []string{`name="is-managed" value="false"`} {
+	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
 		c := formed(t, 43, strings.Replace(plain(), "<constraints/>", location, 1))
