@@ -31,6 +31,9 @@ const (
 	anewAfter = 8
 	// compareAfter is the number of ticks without a configuration write after which digests are compared.
 	compareAfter = 2
+	// hangsAfter is the number of ticks after which a disk that does not answer counts as failed.
+	// It is below the default timeout of a write, and above the pause between attempts on a failing disk.
+	hangsAfter = 40
 )
 
 // An Event is one input of the core.

@@ -100,6 +100,8 @@ type storage struct {
 	stored     uint64 // index of the latest Persist that succeeded
 	unstored   []unstored
 	diskFailed bool   // the latest Stored reported an error
+	diskTicks  int    // ticks for which a Persist has waited since the latest Stored
+	overdue    uint64 // index of the latest Persist that was given up because the disk hangs
 	promiseAt  uint64 // index of the Persist with the proposed term; 0 once that is reported
 
 	resume        *savedStatus // left by the previous process; nil after the first meeting
@@ -148,7 +150,7 @@ func (c *Core) Mode() Mode { return c.mode }
 
 // Waiting reports whether the core needs [Tick] events.
 func (c *Core) Waiting() bool {
-	return c.mode == ModeMeeting || len(c.waits) > 0 || c.mode == ModeReady && c.compareIn > 0
+	return c.mode == ModeMeeting || len(c.waits) > 0 || len(c.unstored) > 0 || c.mode == ModeReady && c.compareIn > 0
 }
 
 // AwaitsDisk reports whether an answer, on this node or another, waits for [Stored].
@@ -157,8 +159,9 @@ func (c *Core) AwaitsDisk() bool {
 		slices.ContainsFunc(c.waits, func(o *op) bool { return o.persist > c.stored })
 }
 
-// tick handles members that hang, and the comparison of digests.
+// tick handles members and disks that hang, and the comparison of digests.
 func (c *Core) tick() {
+	c.watchDisk()
 	if c.mode == ModeMeeting {
 		c.hurry()
 	}
@@ -203,6 +206,7 @@ func (c *Core) Step(ev Event) []Action {
 	case *SetAttr:
 		c.update(ev.ID, ev.Up)
 	case *Stored:
+		c.diskTicks, c.overdue = 0, 0
 		c.storedTo(ev)
 	case *TimerFired:
 		c.send(message{Kind: kindFlush, Name: ev.Name})

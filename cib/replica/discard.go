@@ -30,6 +30,8 @@ func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
 		return true
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
+	case own.Last.Count > 0:
+		return true // nothing shows that the chosen document has the changes that were made under own.ID
 	}
 	// An older release wrote one of the documents, so there is no common history to consult.
 	return notBehind || c.lineage != "" && compareEpochs(version, c.splitAt) > 0
@@ -70,7 +72,9 @@ func (c *Core) report(root *etree.Element, ch choice, lost bool) {
 	c.notice(level, name, append(fields, "lost", text)...)
 }
 
-// failWaiting answers the writes that wait for their acknowledgement when their document has lost.
+// failWaiting answers the writes that wait for their acknowledgement when their configuration is
+// replaced. The records cannot prove that the new one has them: just before a group splits, each side
+// may apply different writes at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable && o.err == nil {

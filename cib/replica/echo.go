@@ -4,6 +4,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -34,6 +35,8 @@ type unstored struct {
 // maxUnstored bounds the list of unanswered Persist actions while the disk fails or hangs.
 const maxUnstored = 4096
 
+var errDiskHangs = errors.New("the disk does not answer")
+
 func (c *Core) persist() {
 	c.persisted++
 	if n := len(c.unstored); n >= maxUnstored {
@@ -60,6 +63,25 @@ func (c *Core) storedTo(ev *Stored) {
 	c.sendEcho()
 	c.settle()
 }
+
+// watchDisk treats a disk that has not answered for too long as one that has failed, so that the
+// writes of this and other members stop waiting for it.
+func (c *Core) watchDisk() {
+	if len(c.unstored) == 0 {
+		return
+	}
+	c.diskTicks++
+	if c.diskTicks == hangsAfter {
+		c.notice(1, "disk does not answer", "waited", hangsAfter*TickEvery)
+	}
+	if c.DiskHangs() && (c.overdue < c.persisted || len(c.waits) > 0) {
+		c.overdue = c.persisted
+		c.storedTo(&Stored{Index: c.persisted, Err: errDiskHangs})
+	}
+}
+
+// DiskHangs reports whether a [Persist] has had no answer for so long that the disk counts as failed.
+func (c *Core) DiskHangs() bool { return c.diskTicks >= hangsAfter }
 
 // progress returns what this member would echo now.
 func (c *Core) progress() echo {
@@ -251,6 +273,7 @@ func (c *Core) confirm(from messaging.MemberID, m message) {
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
 	if m.Stamp {
+		c.record.count(c.group) // the other side of a split may have counted a different write
 		c.stampWrite()
 	}
 	c.persist()

@@ -82,7 +82,7 @@ func (c *Core) statement(sameGroup bool) state {
 	}
 	st.Record, st.Configured, st.Own = c.record, configured(c.root), c.ownAttrs()
 	st.InTerm = c.auth.established
-	st.Survivor = st.InTerm && c.auth.standing == standingQuorum && c.record.Written.Term == c.auth.term
+	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
 	if c.mayResume() {
 		st.Resumed, st.ResumedAt = true, c.resume.Version
 	}
@@ -238,6 +238,9 @@ func (c *Core) sendParts(ch choice) {
 		sp := statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Done: c.done.part(), Grants: c.grants}
 		if st := document.Child(c.root, "status"); st != nil {
 			sp.XML = document.Compact(st)
+		}
+		if c.hasTerms() {
+			sp.Config = configDigest(c.root)
 		}
 		if c.hasTerms() && c.meet.states[c.self].Resumed {
 			sp = c.resume.Status

@@ -4,6 +4,8 @@
 package replica
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 
 	"github.com/beevik/etree"
@@ -24,10 +26,14 @@ func (c *Core) install(ch choice) {
 		return
 	}
 	lost := c.losesChanges(c.meet.states[ch.config], root)
-	if lost {
+	sameConfig := document.Equal(document.Child(c.root, "configuration"), document.Child(root, "configuration"))
+	if lost || !sameConfig {
 		c.failWaiting()
 	}
 	c.adoptRecord(ch)
+	if c.hasTerms() && status.Config != configDigest(root) {
+		status.Done.dropConfigWrites()
+	}
 	c.table, c.done = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	c.grants = status.Grants.follow(root, "")
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
@@ -41,11 +47,20 @@ func (c *Core) install(ch choice) {
 	c.report(root, ch, lost)
 	c.root = root
 	c.act(&Publish{Old: old, New: root, Client: "cib_sync", Whole: true, Op: "cib_sync"})
-	sameConfig := document.Equal(document.Child(old, "configuration"), document.Child(root, "configuration"))
 	if !sameConfig || operation.VersionOf(old) != operation.VersionOf(root) {
 		c.persist()
 	}
 	c.ready()
+}
+
+// configDigest returns a digest of the configuration section.
+func configDigest(root *etree.Element) string {
+	config := document.Child(root, "configuration")
+	if config == nil {
+		return ""
+	}
+	sum := sha256.Sum256(document.Compact(config))
+	return hex.EncodeToString(sum[:])
 }
 
 // adoptRecord takes over the record of the chosen document.

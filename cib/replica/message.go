@@ -103,8 +103,8 @@ type state struct {
 	Configured bool   `codec:"cf,omitempty"`
 	// InTerm is set if the member comes straight from an established term.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if that term is a minor one and made the latest write. Both sides of a split
-	// two-node cluster number their terms alike, and the side that was not fenced has to win.
+	// Survivor is set if the member's group made the latest write in a minor term and still has quorum.
+	// Both sides of a split two-node cluster number their terms alike, and the side that was not fenced has to win.
 	Survivor bool `codec:"sv,omitempty"`
 	// Resumed is set if the member offers the status section of a snapshot, whose version is ResumedAt.
 	Resumed   bool        `codec:"rs,omitempty"`
@@ -127,6 +127,8 @@ type statusPart struct {
 	Dampen  map[string]time.Duration `codec:"d,omitempty"`
 	Done    *answersPart             `codec:"a,omitempty"`
 	Grants  grants                   `codec:"g,omitempty"`
+	// Config is the digest of the configuration to which the answers in Done refer.
+	Config string `codec:"c,omitempty"`
 }
 
 // errMessage: a body is no message.

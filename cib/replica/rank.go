@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -39,12 +40,41 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	for _, id := range slices.Sorted(maps.Keys(byIdentity)) {
 		best = append(best, s.bestOfIdentity(byIdentity[id]))
 	}
+	if slices.ContainsFunc(best, s.succeedsOlderRelease) {
+		best = slices.DeleteFunc(best, func(m messaging.MemberID) bool {
+			rec := s[m].Record
+			return rec.precedesTerms()
+		})
+	}
 	// Terms of different identities cannot be compared.
 	config := slices.MaxFunc(best, func(a, b messaging.MemberID) int {
 		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.byVersion(a, b))
 	})
 	status := s.bestStatus(members, config)
 	return choice{config: config, status: status, merged: config != status}
+}
+
+// succeedsOlderRelease reports whether a member's document was taken over from an older release, has
+// been written with quorum since, and is still that of the cluster: its group has quorum, or a majority
+// of its voters are here. A node that missed the upgrade must not replace it, whatever its version.
+func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
+	rec := s[m].Record
+	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
+		return false
+	}
+	var witnesses []messaging.NodeID
+	for member, st := range s {
+		if st.Record.ID != rec.ID {
+			continue
+		}
+		if st.InTerm || st.Survivor {
+			return true
+		}
+		if st.Record.Voter {
+			witnesses = append(witnesses, member.Node)
+		}
+	}
+	return 2*countIn(rec.Voters, witnesses) > len(rec.Voters)
 }
 
 // bestOfIdentity chooses among documents that have the same identity, or that all have none.

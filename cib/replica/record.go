@@ -126,6 +126,11 @@ func (m Mark) Doubted() Mark {
 	return r.mark()
 }
 
+// precedesTerms reports whether the document came from an older release and has had no term since.
+func (r *record) precedesTerms() bool {
+	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
+}
+
 // count notes one configuration change of a group.
 func (r *record) count(group string) {
 	if r.Last.Group != group {

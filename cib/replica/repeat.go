@@ -6,6 +6,7 @@ package replica
 import (
 	"crypto/sha256"
 	"errors"
+	"slices"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
@@ -113,6 +114,14 @@ func (as *answers) part() *answersPart {
 		p.List = append(p.List, as.byKey[k])
 	}
 	return p
+}
+
+// dropConfigWrites forgets the configuration writes that succeeded, so that a repetition is carried
+// out again. A merge may take the configuration from a member that does not have them.
+func (p *answersPart) dropConfigWrites() {
+	if p != nil {
+		p.List = slices.DeleteFunc(p.List, func(a answer) bool { return a.Err == nil && !a.Light })
+	}
 }
 
 func (p *answersPart) load() answers {

@@ -22,6 +22,8 @@ type scenario struct {
 	arbiter bool
 	// grow adds two empty nodes to the node list, one after the other.
 	grow bool
+	// badDisks lets disks fail and recover.
+	badDisks bool
 	// conflicts lets groups that share no replica accept writes while the ring has quorum: node 2 of a
 	// pair writes without node 1's replica, or nodes are added while others are down. A merge cannot
 	// keep both sides then.
@@ -68,6 +70,8 @@ func (w *world) fault() {
 		w.start(n)
 	case r < 10:
 		w.boot(n) // the ring counts the node before its replica runs
+	case r < 11 && n.core != nil:
+		w.kill(n)
 	case r < 13 && n.inRing:
 		w.crash(n)
 	case r < 15:
@@ -77,6 +81,13 @@ func (w *world) fault() {
 	default:
 		w.split(1)
 	}
+}
+
+// kill ends a node's replica and leaves the node in the ring.
+func (w *world) kill(n *node) {
+	before := w.snapshot()
+	n.core, w.sent[n.id] = nil, nil
+	w.change(w.part[n.id], before)
 }
 
 func (w *world) powerOff() {
@@ -120,6 +131,9 @@ func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *worl
 	w.work(600, func(*node) bool { return false })
 	for round := range 60 {
 		w.fault()
+		if s.badDisks {
+			w.nodes[w.rng.IntN(s.nodes)].diskFails = w.rng.IntN(3) == 0
+		}
 		w.work(w.rng.IntN(100*s.nodes), func(n *node) bool {
 			return !s.arbiter || s.conflicts || n.id == 1 || w.nodes[0].core != nil || !w.nodes[0].inRing
 		})
@@ -146,6 +160,8 @@ var scenarios = map[string]scenario{
 	"three nodes":       {nodes: 3},
 	"four nodes":        {nodes: 4},
 	"five nodes":        {nodes: 5},
+	"three bad disks":   {nodes: 3, badDisks: true},
+	"four bad disks":    {nodes: 4, badDisks: true},
 	"replaced machines": {nodes: 3, replace: true},
 	"quorum device":     {nodes: 2, arbiter: true},
 	"growing node list": {nodes: 5, grow: true},

@@ -5,6 +5,7 @@ package replica
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -43,6 +44,7 @@ type node struct {
 	next      uint64
 	asked     map[uint64]string // own writes: what they create
 	paused    bool
+	diskFails bool
 	log       []string
 }
 
@@ -227,9 +229,35 @@ func (w *world) split(parts int) {
 			w.part[n.id] = w.rng.IntN(parts)
 		}
 	}
+	for _, n := range w.nodes {
+		if n.core != nil && w.rng.IntN(2) == 0 {
+			w.deliverAfterGap(n, before[n.id])
+		}
+	}
 	for p := range parts {
 		w.change(p, before)
 	}
+}
+
+// deliverAfterGap delivers what a node has sent in its old group to those members only that stay with it.
+func (w *world) deliverAfterGap(n *node, group []messaging.MemberID) {
+	for _, body := range w.sent[n.id] {
+		for _, p := range w.peers(w.part[n.id]) {
+			if slices.Contains(group, p.member) {
+				p.inbox = append(p.inbox, &Deliver{From: n.member, Body: w.mutated(body)})
+			}
+		}
+	}
+	w.sent[n.id] = nil
+}
+
+func (w *world) mutated(body []byte) []byte {
+	if w.mutate == nil {
+		return body
+	}
+	m, _ := decodeMessage(body)
+	w.mutate(&m)
+	return encode(&m)
 }
 
 // order takes one message of a random sender and gives it its place. The
@@ -238,13 +266,8 @@ func (w *world) order(n *node) {
 	if len(w.sent[n.id]) == 0 || n.core == nil {
 		return
 	}
-	body := w.sent[n.id][0]
+	body := w.mutated(w.sent[n.id][0])
 	w.sent[n.id] = w.sent[n.id][1:]
-	if w.mutate != nil {
-		m, _ := decodeMessage(body)
-		w.mutate(&m)
-		body = encode(&m)
-	}
 	if w.rng.IntN(200) == 0 && !w.quiet && w.mayCrash(n) {
 		// The sender delivers to itself and dies before anybody else has it.
 		n.paused = false
@@ -323,6 +346,11 @@ func (w *world) save(n *node) {
 		return
 	}
 	last := n.saves[len(n.saves)-1]
+	if n.diskFails {
+		n.saves = []*Persist{last}
+		w.handle(n, &Stored{Index: last.Index, Err: errors.New("no space left")})
+		return
+	}
 	n.saves = nil
 	disk := document.Clone(last.Root)
 	if st := document.Child(disk, "status"); st != nil {
@@ -443,7 +471,7 @@ func (w *world) settle() {
 	w.quiet = true
 	w.split(1)
 	for _, n := range w.nodes {
-		n.paused = false
+		n.paused, n.diskFails = false, false
 		if n.core == nil {
 			w.start(n)
 		}

@@ -40,6 +40,9 @@ type authority struct {
 	// promises has an entry for each member that has answered the proposal: true if it stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
+	// minor is the minor term that the group has established. It is kept while the standing is weak,
+	// because a returning node joins the ring before its replica joins the group.
+	minor term
 }
 
 // decided reports whether writes can be acknowledged: the group has its term, or will not get one.
@@ -91,7 +94,11 @@ func (c *Core) ringReported(report *ringReport) {
 	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
 		return
 	}
-	c.auth, c.promiseAt = authority{standing: next, nodes: report.Nodes}, 0
+	auth := authority{standing: next, nodes: report.Nodes}
+	if next == standingWeak {
+		auth.minor = c.auth.minor
+	}
+	c.auth, c.promiseAt = auth, 0
 	c.hadQuorum = next > standingNone
 	c.unconfirm()
 	switch next {
@@ -182,6 +189,8 @@ func (c *Core) establish() {
 	if c.auth.standing == standingMajority {
 		c.record.Voters, c.record.Voter = c.auth.nodes, true
 		c.witnesses = nodesOf(c.members)
+	} else {
+		c.auth.minor = c.auth.term
 	}
 	c.persist()
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))

@@ -1,0 +1,242 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/messaging/protocol"
+)
+
+// The tests in this file script one sequence of faults each.
+
+var withoutTerms = []protocol.Range{{Oldest: Oldest, Newest: sinceTerms - 1}}
+
+// running returns a world in which all nodes have stored one acknowledged write.
+func running(t *testing.T, nodes int, releases []protocol.Range) *world {
+	w := newWorld(t, 1, nodes)
+	w.releases = releases
+	w.settle()
+	w.releases = nil
+	w.commit(w.nodes[0], 1)
+	return w
+}
+
+// drain runs the nodes until nothing moves. The disks of the given nodes hang.
+func (w *world) drain(hanging ...*node) {
+	for moved := true; moved; {
+		moved = false
+		for _, n := range w.nodes {
+			if n.core == nil {
+				continue
+			}
+			stores := len(n.saves) > 0 && !slices.Contains(hanging, n)
+			moved = moved || len(n.inbox) > 0 || len(w.sent[n.id]) > 0 || stores
+			w.run(n, -1)
+			w.order(n)
+			if stores {
+				w.save(n)
+			}
+		}
+	}
+}
+
+// commit makes writes on a node and expects them to be acknowledged.
+func (w *world) commit(n *node, writes int) {
+	w.t.Helper()
+	for range writes {
+		w.create(n)
+		w.drain()
+		if !w.acked[n.asked[n.next]] {
+			w.t.Fatalf("write %s was not acknowledged", n.asked[n.next])
+		}
+	}
+}
+
+// isolate separates one node from the others.
+func (w *world) isolate(n *node) {
+	before := w.snapshot()
+	w.ring++
+	w.part[n.id] = 1
+	w.change(0, before)
+	w.change(1, before)
+}
+
+// splitDuringWrites separates two nodes when each has delivered a write of its own and lacks the
+// other's. The ring allows this: messages that follow a gap are delivered just before the new view.
+func (w *world) splitDuringWrites() {
+	for _, n := range w.nodes {
+		w.create(n)
+		w.handle(n, &Deliver{From: n.member, Body: w.sent[n.id][0]})
+		w.sent[n.id] = nil
+	}
+	w.isolate(w.nodes[1])
+}
+
+func TestWaitingWriteIsNotAcknowledgedAfterAMergeDroppedIt(t *testing.T) {
+	w := running(t, 2, nil)
+	w.splitDuringWrites()
+	w.settle()
+	if lost := w.lost(); len(lost) > 0 {
+		t.Errorf("acknowledged, but not in the document: %v", lost)
+	}
+}
+
+func TestWriteConfirmedAfterASplitIsSavedWhenItLoses(t *testing.T) {
+	w := running(t, 2, nil)
+	w.tieBreaker = func(int) bool { return true } // two_node
+	w.splitDuringWrites()
+	w.drain()
+	if len(w.acked) != 3 {
+		t.Fatalf("acknowledged: %v, want the writes of both sides", w.acked)
+	}
+	w.settle()
+	if missing := w.unsaved(); len(missing) > 0 {
+		t.Errorf("discarded without being saved: %v", missing)
+	}
+}
+
+func TestRepeatedWriteIsCarriedOutAgainAfterAMergeDroppedIt(t *testing.T) {
+	w := running(t, 3, nil)
+	alone := w.nodes[2]
+	send := func() {
+		alone.next++
+		data := []byte(`<primitive id="repeated" class="lsb" type="x"/>`)
+		w.handle(alone, &Write{ID: alone.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data, ID: "x"}})
+	}
+	w.isolate(alone)
+	w.drain()
+	send() // the client does not get this answer
+	w.commit(w.nodes[0], 1)
+	w.crash(w.nodes[0])
+	w.crash(w.nodes[1])
+	w.settle() // the configuration comes from the majority, the status from the node that kept running
+
+	alone.asked[alone.next+1] = "repeated"
+	send()
+	w.drain()
+	if !w.safe["repeated"] || len(w.lost()) > 0 {
+		t.Errorf("acknowledged: %v, not in the document: %v", w.safe, w.lost())
+	}
+}
+
+// upgradeWithout returns a world whose third node left and changed its configuration under an older
+// release, and whose other nodes were then upgraded and acknowledged a write.
+func upgradeWithout(t *testing.T) *world {
+	w := running(t, 3, withoutTerms)
+	w.isolate(w.nodes[2])
+	w.drain()
+	w.commit(w.nodes[2], 3)
+	w.powerOff()
+	w.start(w.nodes[0])
+	w.start(w.nodes[1])
+	w.drain()
+	w.commit(w.nodes[0], 1)
+	return w
+}
+
+func TestNodeThatMissedTheUpgradeDoesNotReplaceWritesOfTheMajority(t *testing.T) {
+	for _, coldStart := range []bool{false, true} {
+		t.Run(fmt.Sprint("cold start ", coldStart), func(t *testing.T) {
+			w := upgradeWithout(t)
+			if coldStart {
+				w.powerOff()
+			}
+			w.settle()
+			if lost := w.lost(); len(lost) > 0 {
+				t.Errorf("acknowledged with quorum and lost: %v", lost)
+			}
+			if missing := w.unsaved(); len(missing) > 0 {
+				t.Errorf("discarded without being saved: %v", missing)
+			}
+		})
+	}
+}
+
+func TestNodeThatMissedADowngradeDoesNotReplaceWritesOfTheMajority(t *testing.T) {
+	w := running(t, 3, withoutTerms)
+	w.powerOff()
+	w.settle()
+	w.commit(w.nodes[0], 1)
+	w.powerOff()
+	w.releases = withoutTerms
+	w.start(w.nodes[0])
+	w.start(w.nodes[1])
+	w.drain()
+	w.commit(w.nodes[0], 1)
+	w.powerOff()
+	w.releases = nil
+	w.start(w.nodes[2])
+	w.drain()
+	w.settle()
+	if lost := w.lost(); len(lost) > 0 {
+		t.Errorf("acknowledged with quorum and lost: %v", lost)
+	}
+}
+
+func TestConfigurationThatLosesToAnOlderReleaseIsSaved(t *testing.T) {
+	w := upgradeWithout(t)
+	w.powerOff()
+	w.releases = withoutTerms
+	w.start(w.nodes[2])
+	w.releases = nil
+	w.settle()
+	if missing := w.unsaved(); len(missing) > 0 {
+		t.Errorf("discarded without being saved: %v", missing)
+	}
+}
+
+func TestHangingDiskDoesNotBlockWritesForEver(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		t.Run(fmt.Sprint("during a proposal ", restart), func(t *testing.T) {
+			w := running(t, 2, nil)
+			origin, hanging := w.nodes[0], w.nodes[1]
+			if restart {
+				w.crash(origin)
+				w.start(origin)
+			}
+			w.create(origin)
+			for range 25 * time.Second / TickEvery {
+				w.drain(hanging)
+				for _, n := range w.nodes {
+					if n.core.Waiting() {
+						w.handle(n, &Tick{})
+					}
+				}
+			}
+			if !w.acked[origin.asked[origin.next]] {
+				t.Fatal("the write still waits for the disk of the other node")
+			}
+			w.create(origin)
+			w.drain(hanging)
+			if !w.acked[origin.asked[origin.next]] {
+				t.Error("the next write waits again")
+			}
+			w.settle()
+			w.check(1, false)
+		})
+	}
+}
+
+func TestSurvivorOfTwoNodesWinsThoughTheRingFormsFirst(t *testing.T) {
+	w := running(t, 2, nil)
+	w.tieBreaker = func(int) bool { return true } // two_node
+	survivor, fenced := w.nodes[0], w.nodes[1]
+	w.isolate(fenced)
+	w.drain()
+	w.commit(fenced, 2)
+	w.crash(fenced)
+	w.commit(survivor, 1)
+	w.split(1)
+	w.boot(fenced)
+	w.drain()
+	w.settle()
+	if !has(fenced.core.Root(), survivor.asked[survivor.next]) {
+		t.Error("the configuration of the fenced node replaced that of the survivor")
+	}
+}
