@@ -192,8 +192,8 @@ type AttrUpdate struct {
 }
 
 // AttrStorage is the transient attribute of a node that cannot store the CIB. Its
-// value says why: "disk full", "read-only" or "failed". It is gone when the node can
-// store again.
+// value says why: "disk full", "read-only", "hangs" or "failed". It is gone when the
+// node can store again.
 const AttrStorage = "cib-not-stored"
 
 // AttrDiscarded is the transient attribute of a node that has saved a configuration whose changes

@@ -240,7 +240,11 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	for _, v := range versions {
 		next := bare(v.Root)
 		n := len(records)
-		records = s.log.appendRecord(records, base, v.Mark.since(mark), last, next)
+		logged := v.Mark
+		if base == "" { // the first record repeats the mark of cib.xml, which may get lost
+			logged = logged.since(mark)
+		}
+		records = s.log.appendRecord(records, base, logged, last, next)
 		if len(records) > n {
 			base, mark = "", v.Mark
 		}

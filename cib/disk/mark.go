@@ -17,7 +17,7 @@ import (
 //
 // Both parts are single lines without "--", and either both are empty or neither is.
 type Mark struct {
-	Base string // is written to the log only when it changes
+	Base string // is written to the log when it changes, and with the first change after cib.xml
 	Head string // is written with every change; contains no spaces
 }
 

@@ -58,3 +58,35 @@ func TestDiscardedDocumentsAreBoundedAndPrivate(t *testing.T) {
 		t.Errorf("file is %v, %v", info, err)
 	}
 }
+
+// A new mark alone replaces cib.xml without a backup, so the log has to repeat it.
+func TestMarkIsRecoveredWhenTheFileIsDamaged(t *testing.T) {
+	dir := t.TempDir()
+	s, err := Open(dir, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	add := func(epoch uint64, mark Mark) {
+		t.Helper()
+		root := document.Empty("")
+		document.SetVersions(root, 0, epoch, 0)
+		document.Add(document.Section(root, "nodes"), "node", "id", fmt.Sprint(epoch))
+		if err := s.AddMarked(Marked{Root: root, Mark: mark}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	add(1, Mark{"first term", "1"})
+	add(2, Mark{"first term", "2"})
+	if err := s.Settle(); err != nil {
+		t.Fatal(err)
+	}
+	add(2, Mark{"second term", "2"})
+	want := Mark{"second term", "3"}
+	add(3, want)
+	if err := os.WriteFile(s.path(), []byte("<cib"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, notes := s.Load(); s.Mark() != want {
+		t.Errorf("recovered %v with %v, want %v", s.Mark(), notes, want)
+	}
+}

@@ -262,7 +262,7 @@ func (e *Engine) run() {
 // tell lets metrics and error texts know what the replica is at, and keeps the
 // time for it.
 func (e *Engine) tell() {
-	now := coreState{mode: e.core.Mode(), members: e.core.Members()}
+	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs()}
 	if *e.met.state.Load() != now {
 		e.met.state.Store(&now)
 	}

@@ -28,8 +28,9 @@ type metrics struct {
 
 // coreState is what the owner last told of the replica.
 type coreState struct {
-	mode    replica.Mode
-	members int
+	mode      replica.Mode
+	members   int
+	diskHangs bool
 }
 
 func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {

@@ -252,6 +252,11 @@ func (e *Engine) handOver() error {
 		return err
 	}
 	e.takeQueued()
+	for _, root := range e.disk.discards {
+		if _, err := keep.Discard(root); err != nil {
+			return err
+		}
+	}
 	latest := disk.Marked{Root: e.present.Load().root, Mark: disk.Mark(e.disk.mark)}
 	if err := keep.AddMarked(latest); err != nil {
 		return err
@@ -285,9 +290,27 @@ func (e *Engine) rescued(root *etree.Element) *etree.Element {
 		return root
 	}
 	e.cfg.Log.Warn("taking over the cib that the process before could not store", "version", operation.VersionOf(left).String())
-	e.disk.mark = replica.Mark(s.Mark())
+	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.rescuedDiscards()
 	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
 	return left
+}
+
+// rescuedDiscards returns the discarded documents that an earlier process of this boot could not save.
+func (e *Engine) rescuedDiscards() []*etree.Element {
+	list, failure := disk.ListDiscarded(e.rescue())
+	var roots []*etree.Element
+	for _, d := range list {
+		root, err := disk.Read(d.Path)
+		if err != nil {
+			failure = errors.Join(failure, err)
+			continue
+		}
+		roots = append(roots, root)
+	}
+	if failure != nil {
+		e.cfg.Log.Error("discarded configuration not taken over from the previous process", "err", failure)
+	}
+	return roots
 }
 
 // room refuses a change of the configuration that could not be stored. The status

@@ -4,6 +4,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
@@ -163,6 +164,71 @@ func TestTheFileFollowsTheChanges(t *testing.T) {
 		}
 		if !has("last") {
 			t.Error("the file lacks a change after the stop")
+		}
+	})
+}
+
+func TestAHangingDiskEndsTheWriteAndIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), nil)
+		if err := create(t.Context(), e, "a"); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		wake := e.saves.more
+		e.saves.more = nil // the goroutine that stores no longer learns of new versions
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		if err := create(ctx, e, "b"); cib.OutcomeOf(err) != cib.OutcomeMade {
+			t.Errorf("the write ended with %v", err)
+		}
+		reported := func() string {
+			time.Sleep(storageCheck + 2*time.Second)
+			synctest.Wait()
+			list, err := e.Attrs(t.Context(), cib.AttrStorage, "node1")
+			if err != nil || len(list) != 1 {
+				t.Fatalf("%v, %v", list, err)
+			}
+			return list[0].Value
+		}
+		if got := reported(); got != "hangs" {
+			t.Errorf("the others see %q", got)
+		}
+		e.saves.more = wake
+		wake <- struct{}{}
+		if got := reported(); got != "" {
+			t.Errorf("after the disk has answered the others see %q", got)
+		}
+	})
+}
+
+func TestAnUnsavedDiscardedDocumentGoesToTheNextProcess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := Config{Dir: t.TempDir(), RunDir: t.TempDir(), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}
+		open := func() *Engine {
+			cfg.Bus = cibtest.NewNet().Bus(1, "node1")
+			e, err := Open(cfg)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = e.Close() })
+			return e
+		}
+		e := open()
+		if err := create(t.Context(), e, "a"); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		e.discards.put(e.present.Load().root)
+		if err := errors.Join(e.handOver(), e.Close()); err != nil {
+			t.Fatal(err)
+		}
+		cfg.Dir = t.TempDir()
+		if err := create(t.Context(), open(), "b"); err != nil {
+			t.Fatal(err)
+		}
+		if list, err := disk.ListDiscarded(cfg.Dir); err != nil || len(list) != 1 {
+			t.Errorf("saved: %v, %v", list, err)
 		}
 	})
 }

@@ -31,6 +31,10 @@ func (e *Engine) tellStorage() {
 		if e.disk.store == nil || id == "0" || name == "" || e.met.mode() != replica.ModeReady {
 			continue
 		}
+		if e.met.state.Load().diskHangs {
+			e.keepAttr(id, name, cib.AttrStorage, "hangs")
+			continue // listing the directory might hang too
+		}
 		if why := e.failing.Load(); why != nil {
 			e.keepAttr(id, name, cib.AttrStorage, *why)
 		}

@@ -12,23 +12,21 @@
 //
 // A member delivers its own message possibly before any other member has it.
 // So the origin answers its client only when (1) it has applied the write, (2)
-// a configuration change is durable on its disk, and (3) so many other members
-// have told that they delivered it that a majority of the group has it: then
-// no crash of a minority loses it. The members next to the origin tell, with
-// one small cumulative message, never more than one under way at a time. When
-// the group shrinks, the survivors have the same messages (virtual synchrony):
-// writes that wait are answered if half or more of the group came along, and
-// as uncertain otherwise.
+// a majority of the group has echoed it, and (3) if it changes the configuration,
+// it is on the origin's disk and on a majority of disks. The members next to the
+// origin echo, with one small cumulative message at a time. When the group shrinks,
+// the survivors have the same messages (virtual synchrony). If half or more of the
+// group remain, they stamp and store the waiting writes again; otherwise these
+// are answered as uncertain.
 //
 // # Meeting
 //
 // When members join, each member states version and digest of its document and
 // in which earlier group it stood. When all have stated, each computes the
-// same choice: the highest admin_epoch wins, then the side that had quorum, then
-// the highest version, on a tie that of the larger group, then of the lowest
-// node. The status section is that of the
-// largest running group, for a daemon that just started knows nothing of the
-// present. Those two members send their parts; meanwhile writes are held back,
+// same choice, by admin_epoch, identity, term and version (docs/design/cib.md).
+// The status section comes from a running group, because a daemon that just
+// started knows nothing of the present.
+// The two chosen members send their parts; meanwhile writes are held back,
 // and applied when all have the document. If the group changes before, all
 // begin anew, and each origin sends its held writes again.
 //

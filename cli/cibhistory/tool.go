@@ -48,7 +48,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.IntVarP(&c.number, "number", "n", 20, "With log, how many changes to show at most; 0 is all")
 	fs.BoolVarP(&c.patch, "patch", "p", false, "With log, show the changes as patchsets for cibadmin --patch")
-	fs.BoolVar(&c.dry, "dry-run", false, "With undo, show what would change, and change nothing")
+	fs.BoolVar(&c.dry, "dry-run", false, "With undo and restore, show what would change, and change nothing")
 	return cli.Execute(ctx, io, cmd, args)
 }
 
