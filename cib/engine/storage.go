@@ -106,7 +106,7 @@ func (e *Engine) saveLast() {
 // reports whether the engine goes on.
 func (e *Engine) saveOnce() bool {
 	if now := e.present.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
-		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the folder was emptied or is another one
+		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the directory was emptied or replaced
 	}
 	err := e.makeRoom(int(e.size.Load()))
 	switch {

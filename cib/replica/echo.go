@@ -148,7 +148,7 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 	}
 	if !c.matches(m) {
 		c.diverged(from, m.Pos)
-		return // the sender does not hold the same writes, so its echo does not count
+		return // the sender does not hold the same writes, so its echo is ignored
 	}
 	c.acked[from] = echo{applied: m.Pos, durable: m.Durable, failed: m.Failed}
 	if m.Failed && !c.doubt && len(c.waits) > 0 {

@@ -28,7 +28,7 @@ const (
 	kindAck     kind = 4  // the sender delivered up to Position
 	kindState   kind = 5  // what the sender has, at a meeting
 	kindPart    kind = 6  // a piece of the chosen document
-	kindResync  kind = 7  // digests differ, or a meeting is stuck: meet anew
+	kindResync  kind = 7  // digests differ, or a meeting is stuck: meet again
 	kindAsk     kind = 8  // every member is to tell what it delivered
 	kindGoOn    kind = 9  // the meeting goes on without the members in Out
 	kindAttrs   kind = 10 // attribute updates

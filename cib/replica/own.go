@@ -80,8 +80,8 @@ func (c *Core) ownAttrs() *ownAttrs {
 	return own
 }
 
-// restoreAttrs gives each member that was separated from the source of the status section its own
-// attributes back. It reports whether it changed root.
+// restoreAttrs restores the own attributes of each member that was separated from the source of the
+// status section. It reports whether it changed root.
 func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 	changed := false
 	for _, m := range c.members {

@@ -240,3 +240,21 @@ func TestSurvivorOfTwoNodesWinsThoughTheRingFormsFirst(t *testing.T) {
 		t.Error("the configuration of the fenced node replaced that of the survivor")
 	}
 }
+
+func TestFirstWriteOfATermInFlightDoesNotOutrankALaterAcknowledgedOne(t *testing.T) {
+	w := running(t, 2, nil)
+	first, second := w.nodes[0], w.nodes[1]
+	w.powerOff()
+	w.settle()
+	w.create(second)
+	w.drain(first) // only the second node stores it, so it is not acknowledged
+	w.powerOff()
+	w.boot(second)
+	w.start(first)
+	w.drain()
+	w.commit(first, 1)
+	w.settle()
+	if !has(second.core.Root(), first.asked[first.next]) {
+		t.Error("the acknowledged write is lost")
+	}
+}

@@ -18,7 +18,7 @@ type scenario struct {
 	nodes int
 	// replace empties the disks of all nodes but one, once.
 	replace bool
-	// arbiter gives quorum to the part that holds node 1, as a quorum device with a tie-breaker does.
+	// arbiter makes the part that holds node 1 quorate, as a quorum device with a tie-breaker does.
 	arbiter bool
 	// grow adds two empty nodes to the node list, one after the other.
 	grow bool
@@ -62,15 +62,17 @@ func (w *world) work(steps int, mayWrite func(*node) bool) {
 }
 
 // fault injects one random fault or repair.
-func (w *world) fault() {
+func (w *world) fault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
+	// Node 2 must not get quorum from a node 1 without a replica: it would acknowledge its waiting writes alone.
+	needsReplica := s.arbiter && !s.conflicts && n.id == 1
 	switch r := w.rng.IntN(20); {
 	case n.absent:
 	case r < 8 && n.core == nil:
 		w.start(n)
-	case r < 10:
+	case r < 10 && !needsReplica:
 		w.boot(n) // the ring counts the node before its replica runs
-	case r < 11 && n.core != nil:
+	case r < 11 && n.core != nil && !needsReplica:
 		w.kill(n)
 	case r < 13 && n.inRing:
 		w.crash(n)
@@ -130,13 +132,11 @@ func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *worl
 	}
 	w.work(600, func(*node) bool { return false })
 	for round := range 60 {
-		w.fault()
+		w.fault(s)
 		if s.badDisks {
 			w.nodes[w.rng.IntN(s.nodes)].diskFails = w.rng.IntN(3) == 0
 		}
-		w.work(w.rng.IntN(100*s.nodes), func(n *node) bool {
-			return !s.arbiter || s.conflicts || n.id == 1 || w.nodes[0].core != nil || !w.nodes[0].inRing
-		})
+		w.work(w.rng.IntN(100*s.nodes), func(*node) bool { return true })
 		if s.replace && round == 30 {
 			w.replaceMachines()
 		}

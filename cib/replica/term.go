@@ -80,7 +80,7 @@ func (c *Core) ringChanged(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing tells the group about the ring, unless the quorum view is older than the group.
+// reportRing sends the view of the ring to the group, unless the quorum view is older than the group.
 // A view that is newer than the group does no harm: the report then arrives with an outdated tag.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.reportSeq >= c.ringID.Seq {
@@ -150,7 +150,7 @@ func (c *Core) propose(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// answerProposal tells the group whether the proposed term is on this disk. After a failure, the
+// answerProposal reports whether the proposed term is on this disk. After a failure, the
 // member answers again when the disk has recovered.
 func (c *Core) answerProposal(ev *Stored) {
 	if c.promiseAt == 0 || ev.Index < c.promiseAt || c.mode != ModeReady {
@@ -215,6 +215,12 @@ func (c *Core) stampWrite() {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
+		// Of two nodes, each stores every acknowledged write of a major term. If this one has none of
+		// the promised term, those that the other has stored must not outrank this write.
+		promised := term{Major: c.record.Promised.Major}
+		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
+			*written = stamp{Term: promised}
+		}
 		written.Weak++
 	}
 }
