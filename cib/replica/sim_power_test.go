@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/messaging"
 )
 
 // The simulations in this file have no limit on how many nodes fail, and start nodes in any order.
@@ -83,6 +84,18 @@ func (w *world) fault(s scenario) {
 	default:
 		w.split(1)
 	}
+}
+
+// deliverAfterGap delivers what a node has sent in its old group to those members only that stay with it.
+func (w *world) deliverAfterGap(n *node, group []messaging.MemberID) {
+	for _, body := range w.sent[n.id] {
+		for _, p := range w.peers(w.part[n.id]) {
+			if slices.Contains(group, p.member) {
+				p.inbox = append(p.inbox, &Deliver{From: n.member, Body: w.mutated(body)})
+			}
+		}
+	}
+	w.sent[n.id] = nil
 }
 
 // kill ends a node's replica and leaves the node in the ring.

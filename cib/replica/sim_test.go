@@ -239,18 +239,6 @@ func (w *world) split(parts int) {
 	}
 }
 
-// deliverAfterGap delivers what a node has sent in its old group to those members only that stay with it.
-func (w *world) deliverAfterGap(n *node, group []messaging.MemberID) {
-	for _, body := range w.sent[n.id] {
-		for _, p := range w.peers(w.part[n.id]) {
-			if slices.Contains(group, p.member) {
-				p.inbox = append(p.inbox, &Deliver{From: n.member, Body: w.mutated(body)})
-			}
-		}
-	}
-	w.sent[n.id] = nil
-}
-
 func (w *world) mutated(body []byte) []byte {
 	if w.mutate == nil {
 		return body
