@@ -53,7 +53,9 @@ func (f *fencer) observe(target string) fencing.Target {
 		return fencing.Target{}
 	}
 	r := f.Record(n)
-	return fencing.Target{BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n)}
+	return fencing.Target{
+		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Quorate: r.Working() && f.Quorum.Quorate,
+	}
 }
 
 // levels lists the devices for a target; see [fencing.LevelsTo].
@@ -122,6 +124,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		ID: f.Cfg.NewID(), Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a),
 		IfAbsent: action != "on" && n != nil && !n.Online() && !f.Record(n).Is(nodes.CrashLooping),
+		// If the node has to be fenced for another reason too, the next plan asks again.
+		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
 }
 

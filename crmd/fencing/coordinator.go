@@ -33,6 +33,8 @@ type Request struct {
 	BootID string
 	// IfAbsent is set if the only reason for the request is that the target or its controller is absent.
 	IfAbsent bool
+	// IfNoQuorum is set if the request was made by a partition without quorum, and ends when quorum returns.
+	IfNoQuorum bool
 }
 
 // own reports whether the cluster itself asks.

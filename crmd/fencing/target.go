@@ -17,6 +17,8 @@ type Target struct {
 	BootedAt time.Duration
 	// Excused says why the node's absence is no longer a reason to fence it, or is "".
 	Excused string
+	// Quorate is set if the node is a member of a partition that has quorum.
+	Quorate bool
 }
 
 // Withdrawn reports whether the operation ended because the reason for it no longer held.
@@ -56,6 +58,11 @@ func (o *op) ifAbsent() bool {
 	return o.req.IfAbsent && !slices.ContainsFunc(o.joined, func(r Request) bool { return !r.IfAbsent })
 }
 
+// ifNoQuorum reports whether all requests of the operation end when quorum returns.
+func (o *op) ifNoQuorum() bool {
+	return o.req.IfNoQuorum && !slices.ContainsFunc(o.joined, func(r Request) bool { return !r.IfNoQuorum })
+}
+
 // keepsOff reports whether somebody wants the machine switched off, whichever boot it is in.
 func (o *op) keepsOff() bool {
 	wantsOff := func(r Request) bool { return r.Action == "off" && !r.own() }
@@ -82,6 +89,8 @@ func (c *Coordinator) obsolete(m moment, o *op) string {
 		return "" // The step only restores power.
 	case c.rebooted(m, o) && !o.keepsOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
+	case o.ifNoQuorum() && l.at == 0 && c.target(m, o.req.Target).Quorate:
+		return "the partition of " + o.req.Target + " has quorum again"
 	case o.ifAbsent() && l.at == 0:
 		return c.target(m, o.req.Target).Excused
 	}
