@@ -127,7 +127,7 @@ func (l *Node) leave(why string) {
 	l.leaveWith(why, err)
 }
 
-// leaveWith leaves the group in good order and ends the controller with err.
+// leaveWith leaves the group cleanly and ends the controller with err.
 func (l *Node) leaveWith(why string, err error) {
 	disarm := l.releaseWatchdog()
 	l.leaving = true

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node's quorum view is no proof that the other nodes hear it. Behind a one-way link, the
+// A node's quorum view does not prove that the other nodes hear it. Behind a one-way link, the
 // view stays quorate for several token timeouts after the others have formed a ring without
 // the node. The node therefore sends echo requests through the ring, and feeds its watchdog
 // only under a lease that those echoes renew.

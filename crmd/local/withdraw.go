@@ -21,7 +21,7 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // the other nodes can recover its resources. canStop reports whether the executor works. The
 // caller repeats the call for as long as the outage lasts.
 //
-// A node that runs nothing leaves in good order. For a node that runs resources, Withdraw
+// A node that runs nothing leaves cleanly. For a node that runs resources, Withdraw
 // reports that it must be fenced. If fencing is disabled, the node first stops its resources,
 // provided that it can (ADR 27). A node whose resources are all unmanaged stays, since
 // nobody would recover them.
