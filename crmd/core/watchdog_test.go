@@ -146,3 +146,19 @@ func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
 		c.fatalf("%d resets", c.resets)
 	}
 }
+
+func TestWatchdogResetsANodeWhoseControllerKeepsCrashing(t *testing.T) {
+	for _, lifetime := range []time.Duration{time.Millisecond, time.Second, 4 * time.Second} {
+		c := formed(t, 16, byWatchdogs())
+		c.runFor(5 * time.Second)
+		victim := c.nodes[(c.dc().i+1)%3]
+		var kill func()
+		kill = func() {
+			c.killCRM(victim.i, 100*time.Millisecond)
+			c.after(100*time.Millisecond+lifetime, kill)
+		}
+		kill()
+		c.waitFor("reset", 30*time.Second, func() bool { return c.resets == 1 })
+		c.waitFor("recovery", 30*time.Second, c.allRunning)
+	}
+}

@@ -34,6 +34,7 @@ func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
 	for _, m := range o.To {
 		if m == l.Member {
 			l.joined, l.ackedBy = 0, 0
+			l.watchdog.inherited = false
 			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + offerEvery})
 			l.Send(&wire.Message{JoinRequest: &wire.JoinRequest{
 				JoinID: o.JoinID, FeatureSet: history.FeatureSet, CIBVersion: l.Version.String(), Boot: l.Boot,

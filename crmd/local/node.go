@@ -102,6 +102,7 @@ func (l *Node) Configured() {
 		// of an earlier boot, so it is not trusted if the first attempt to feed fails.
 		w.armed = fencing.Armed(l.NodeState(l.uuid))
 		w.fedAt = l.Now.Mono - w.armed
+		w.inherited = w.armed > 0 && l.joined == 0
 		l.watchdogTick()
 	}
 }

@@ -25,17 +25,20 @@ const (
 	feedEvery     = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
+	// slowElection is how long a restarted controller waits for a DC before it feeds without one.
+	slowElection = 2 * time.Second
 )
 
 type watchdog struct {
-	ticks    bool          // timerWatchdog is set
-	exempt   bool          // the host list of a fence_watchdog leaves this node out
-	doomed   bool          // this node is being fenced by its watchdog
-	armed    time.Duration // the timeout that the watchdog is armed with, or 0
-	fedAt    time.Duration // when the watchdog was last fed
-	starving bool          // the watchdog is not fed because the lease has expired
-	note     string        // names the watchdog, or says why there is none
-	waits    []watchdogWait
+	ticks     bool          // timerWatchdog is set
+	exempt    bool          // the host list of a fence_watchdog leaves this node out
+	doomed    bool          // this node is being fenced by its watchdog
+	armed     time.Duration // the timeout that the watchdog is armed with, or 0
+	fedAt     time.Duration // when the watchdog was last fed
+	starving  bool          // the watchdog is not fed because the lease has expired
+	inherited bool          // an earlier controller armed the watchdog, and no DC has invited this one yet
+	note      string        // names the watchdog, or says why there is none
+	waits     []watchdogWait
 	// absent holds the start of each wait that timed out, for as long as its target stays away.
 	// The next attempt continues it, since a target may need more time than one attempt has.
 	absent map[string]time.Duration
@@ -100,9 +103,17 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "timeout", w.armed)
 	}
 	w.starving = starving
-	if !w.doomed && !unproven {
+	if !w.doomed && !unproven && !l.onProbation() {
 		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
 	}
+}
+
+// onProbation reports whether this controller has to wait for the DC's invitation before it
+// feeds a watchdog that an earlier controller armed. The DC does not invite a controller that
+// keeps crashing. If each new process fed the watchdog, such a node could never be fenced.
+func (l *Node) onProbation() bool {
+	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+slowElection
+	return l.watchdog.inherited && l.Quorum.Quorate && !electionStalls
 }
 
 // OnEcho handles an echo of this node's request, and feeds at once if it makes the lease valid.
