@@ -1,0 +1,255 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// console returns the node on which the administrator runs the command of a step. If a
+// daemon that the command needs is not running there, the administrator uses another node.
+func (w *world) console(l Line, needs daemon) *machine {
+	for _, m := range append([]*machine{w.pickNode(l.text("via", "dc"))}, w.nodes...) {
+		if m.procs[needs].running() && (needs != controllerDaemon || m.controller.core != nil) {
+			return m
+		}
+	}
+	return nil
+}
+
+// configure merges sections into the configuration. Each change carries a numbered note, by
+// which the checker of G5 recognizes it.
+func (w *world) configure(l Line, options, sections string) {
+	m := w.console(l, cibDaemon)
+	if m == nil {
+		return
+	}
+	w.ledger.last++
+	note := noteID(w.ledger.last)
+	data := fmt.Sprintf(`<configuration><crm_config>%s<cluster_property_set id="notes">`+
+		`<nvpair id="%s" name="%[2]s" value="1"/></cluster_property_set></crm_config>%s</configuration>`,
+		options, note, sections)
+	req := cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: []byte(data), Client: "cibadmin"}
+	w.submit(m.cib, req, func() { w.acknowledged(m, note) })
+}
+
+// configureFor makes a change, and undoes it when the step's time is over. change returns the
+// arguments for configure.
+func (w *world) configureFor(l Line, change func(on bool) (options, sections string)) {
+	options, sections := change(true)
+	w.configure(l, options, sections)
+	if l.has("for") {
+		w.afterFault(length(l), func() {
+			w.disturb()
+			options, sections := change(false)
+			w.configure(l, options, sections)
+		})
+	}
+}
+
+func (w *world) submit(s *cibServer, req cib.Request, acknowledged func()) {
+	s.post(requestStream, func() {
+		s.write(req, func(_ cib.Result, err error) {
+			w.logf(s.m, "the administrator's write ends: %v", err)
+			if err == nil {
+				acknowledged()
+			}
+		})
+	})
+}
+
+func (w *world) writeNotes(l Line) {
+	for range l.number("times", 1) {
+		w.configure(l, "", "")
+	}
+}
+
+func (w *world) command(l Line, call func(step.Token) step.Event, done func(error)) {
+	if m := w.console(l, controllerDaemon); m != nil {
+		m.controller.ask(call, func(err error) {
+			w.logf(m, "%s ends: %v", l.Verb, err)
+			if done != nil {
+				done(err)
+			}
+		})
+	}
+}
+
+func (w *world) refresh(l Line) { w.eraseHistory(l, false) }
+func (w *world) cleanUp(l Line) { w.eraseHistory(l, true) }
+
+func (w *world) eraseHistory(l Line, failuresOnly bool) {
+	req := crmd.CleanupRequest{FailuresOnly: failuresOnly}
+	if r := w.pickResource(l); r != nil && r.kind != "unique" {
+		req.Resource = r.name
+	}
+	if l.has("node") {
+		req.Node = w.pick(l.text("node", "")).name
+	}
+	w.command(l, func(t step.Token) step.Event { return step.Cleanup{Token: t, Req: req} }, nil)
+}
+
+func (w *world) clearHistory(l Line) {
+	w.command(l, func(t step.Token) step.Event { return step.ClearFencing{Token: t, Node: "*"} }, nil)
+}
+
+func (w *world) fenceByHand(l Line) {
+	target := w.pick(l.text("node", "node1"))
+	if target.remote != nil && target.remote.container != "" {
+		return
+	}
+	check := w.fencingRequested(target)
+	w.command(l, func(t step.Token) step.Event {
+		return step.Fence{Token: t, Node: target.name, Action: "reboot"}
+	}, check)
+}
+
+func (w *world) maintenance(l Line) {
+	w.configureFor(l, func(on bool) (string, string) {
+		var x xmlText
+		x.pair("option", "maintenance-mode", fmt.Sprint(on))
+		return `<cluster_property_set id="cib-bootstrap-options">` + x.String() + `</cluster_property_set>`, ""
+	})
+}
+
+func (w *world) standby(l Line) {
+	m := w.pickNode(l.text("node", "dc"))
+	w.configureFor(l, func(on bool) (string, string) {
+		var x xmlText
+		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)
+		x.pair(m.name, "standby", fmt.Sprint(on))
+		x.add(`</instance_attributes></node></nodes>`)
+		return "", x.String()
+	})
+}
+
+// move makes a resource, or its promoted role, prefer a node.
+func (w *world) move(l Line) {
+	if r := w.pickResource(l); r != nil {
+		w.locate(l, r, "move", w.pick(l.text("to", "node1")), "INFINITY")
+	}
+}
+
+// ban keeps a resource, or its promoted role, off a node. The default is where it runs.
+func (w *world) ban(l Line) {
+	if r := w.pickResource(l); r != nil {
+		w.locate(l, r, "ban", w.pick(l.text("node", "host:"+r.name)), "-INFINITY")
+	}
+}
+
+func (w *world) locate(l Line, r *resource, id string, m *machine, score string) {
+	role := "Started"
+	if r.kind == "promotable" {
+		role = "Promoted"
+	}
+	w.configureFor(l, func(on bool) (string, string) {
+		if !on {
+			score = "0"
+		}
+		return "", fmt.Sprintf(`<constraints><rsc_location id="%s-%s" rsc="%s" role="%s" node="%s" score="%s"/></constraints>`,
+			id, r.name, r.top(), role, m.name, score)
+	})
+}
+
+func (w *world) disable(l Line) {
+	r := w.pickResource(l)
+	if r == nil {
+		return
+	}
+	w.configureFor(l, func(on bool) (string, string) {
+		role := "Started"
+		if on {
+			role = "Stopped"
+		}
+		return "", r.attribute("meta_attributes", "meta", "target-role", role)
+	})
+}
+
+// setParameter changes "size", which needs a restart, or with "reload" a reloadable parameter.
+func (w *world) setParameter(l Line) {
+	name := "size"
+	if l.has("reload") {
+		name = "tune"
+	}
+	if r := w.pickResource(l); r != nil {
+		w.configure(l, "", r.attribute("instance_attributes", "params", name, fmt.Sprint(w.script.next)))
+	}
+}
+
+// attribute returns a resources section that sets one attribute of the resource.
+func (r *resource) attribute(tag, set, name, value string) string {
+	var x xmlText
+	x.add(`<primitive id="%s"><%s id="%[1]s-%[3]s">`, r.name, tag, set)
+	x.pair(r.name, name, value)
+	x.add(`</%s></primitive>`, tag)
+	text := x.String()
+	if r.cloned() {
+		text = fmt.Sprintf(`<clone id="%s">%s</clone>`, r.top(), text)
+	}
+	if r.group != "" {
+		text = fmt.Sprintf(`<group id="%s">%s</group>`, r.group, text)
+	}
+	return "<resources>" + text + "</resources>"
+}
+
+// setTicket grants the ticket, or with "revoke" revokes it.
+func (w *world) setTicket(l Line) {
+	m := w.console(l, cibDaemon)
+	if m == nil {
+		return
+	}
+	serial := w.script.next
+	if l.has("revoke") {
+		w.ledger.revoked = true
+	}
+	data := fmt.Sprintf(`<status><tickets><ticket_state id="site" granted="%t" last-granted="%d" serial="%d"/></tickets></status>`,
+		!l.has("revoke"), m.wall().Unix(), serial)
+	req := cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(data), Client: "crm_ticket"}
+	w.submit(m.cib, req, func() { w.ticketAcknowledged(m, serial) })
+}
+
+// joinNewNode adds a node with an empty disk to the ring's configuration and boots it.
+func (w *world) joinNewNode(Line) {
+	if w.cfg.twoNode() || len(w.nodes) > 5 {
+		return
+	}
+	m := w.addNode()
+	m.standing.cause = "the cluster has not seen it yet"
+	w.reconfigured()
+	m.powerOn()
+}
+
+// removeNode stops a node, removes it from the ring's configuration and has the cluster
+// forget it. A careful administrator does that only when nothing runs on the node any more.
+func (w *world) removeNode(l Line) {
+	m := w.pickNode(l.text("node", "node1"))
+	w.recovery.stopRequested(m)
+	m.stopStack(func() {
+		m.plans++
+		w.afterFault(2*time.Second, func() {
+			if w.isMajority(2) || m.enabled || len(m.services)+len(m.standing.ghosts) > 0 {
+				m.plugIn()
+				return
+			}
+			m.configured = false
+			w.reconfigured()
+			w.command(l, func(t step.Token) step.Event { return step.RemoveNode{Token: t, Node: m.name} }, nil)
+		})
+	})
+}
+
+func (w *world) reconfigured() {
+	w.disturb()
+	w.ledger.weakenAll()
+	for _, m := range w.nodes {
+		if m.procs[messagingDaemon].running() {
+			m.bus.publishView()
+		}
+	}
+}

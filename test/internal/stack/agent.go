@@ -1,0 +1,320 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/lrmd/queue"
+)
+
+// agentMetadata describes the modeled agent. The parameter "name" identifies the service, a
+// change of "size" needs a restart, and a change of "tune" needs only a reload.
+const agentMetadata = `<resource-agent name="Service"><version>1.1</version><parameters>
+<parameter name="name" reloadable="0"><content type="string"/></parameter>
+<parameter name="size" reloadable="0"><content type="string"/></parameter>
+<parameter name="tune" reloadable="1"><content type="string"/></parameter>
+</parameters><actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`
+
+// killGrace is how long the executor waits for an agent that it has killed.
+const killGrace = 5 * time.Second
+
+// A service is what really runs on a machine for one resource instance. It exists from the
+// beginning of a start to the end of a successful stop.
+type service struct {
+	name     string // of the instance
+	spec     *resource
+	size     string // the parameter that it was started with
+	started  bool   // its start is complete
+	promoted bool   // from the beginning of a promotion to the end of a demotion
+	sick     bool   // it runs, but its monitor fails
+	dead     bool   // it has crashed, and nobody has cleaned up yet
+
+	stopping  bool // a stop has begun at some time
+	demoting  bool // a demotion has begun since the last promotion
+	forgotten bool // the administrator has erased the record of its parameters
+	leaked    bool // a stop with the wrong parameters has missed it
+	waived    bool // the cluster was allowed to overlook it
+}
+
+func (s *service) active() bool  { return s != nil && !s.dead }
+func (s *service) healthy() bool { return s.active() && s.started && !s.sick && !s.stopping }
+
+// An agentFault makes the next run of an action go wrong.
+type agentFault struct {
+	resource, action string
+	how              string        // "error", "timeout" or "unkillable"
+	lasts            time.Duration // how long an unkillable agent outlives its timeout
+}
+
+// An agentRun is one run of a resource agent.
+type agentRun struct {
+	w    *world
+	m    *machine
+	id   queue.Run
+	op   lrmd.Op
+	spec *resource // nil for fence devices and connections
+	over bool
+	done func(lrmd.Result)
+}
+
+func (r *agentRun) begin() {
+	w, op := r.w, r.op
+	if err := certificate.Check(op); err != nil {
+		r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusError, ExitReason: err.Error()})
+		return
+	}
+	if op.Agent.IsConnection() {
+		r.connect(w.now + op.Timeout)
+		return
+	}
+	r.spec = w.cfg.resource(op.Resource)
+	takes := w.between(5*time.Millisecond, 50*time.Millisecond)
+	if r.spec != nil && op.Interval == 0 {
+		w.logf(r.m, "agent: %s of %s begins", op.Action, op.Resource)
+		takes += r.spec.duration(op.Action)
+		r.prepare()
+	}
+	fault := r.takeFault()
+	if fault.how == "" && takes > op.Timeout {
+		fault.how = "timeout"
+	}
+	switch fault.how {
+	case "":
+		r.after(takes, func() { r.end(lrmd.Result{ExitCode: r.act()}) })
+	case "error":
+		r.after(takes, func() {
+			r.interrupt()
+			r.end(lrmd.Result{ExitCode: outcome.GenericError})
+		})
+	case "timeout":
+		r.after(op.Timeout, func() {
+			r.interrupt()
+			r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
+		})
+	default:
+		r.outlive(fault.lasts)
+	}
+}
+
+// outlive models an agent that sleeps in the kernel: the executor gives it up, and the agent
+// does its work later.
+func (r *agentRun) outlive(lasts time.Duration) {
+	r.w.suspect(r.m, "an agent could not be killed")
+	r.after(r.op.Timeout+killGrace, func() {
+		r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
+	})
+	r.w.afterFault(r.op.Timeout+killGrace+lasts, r.m.during(func() {
+		r.prepare()
+		r.act()
+	}))
+}
+
+// after runs f unless the agent has been killed or the machine has gone down.
+func (r *agentRun) after(d time.Duration, f func()) {
+	if r.op.Interval == 0 && r.spec != nil {
+		r.w.busyUntil = max(r.w.busyUntil, r.w.now+d)
+	}
+	boots := r.m.boots
+	r.w.after(d, func() {
+		if !r.over && r.m.on && r.m.boots == boots {
+			f()
+		}
+	})
+}
+
+func (r *agentRun) end(res lrmd.Result) {
+	r.over = true
+	r.done(res)
+}
+
+func (r *agentRun) takeFault() agentFault {
+	faults := r.w.agentFaults
+	i := slices.IndexFunc(faults, func(f agentFault) bool {
+		return r.spec != nil && f.resource == r.spec.name && f.action == actionName(r.op)
+	})
+	if i < 0 {
+		return agentFault{}
+	}
+	f := faults[i]
+	r.w.agentFaults = slices.Delete(faults, i, i+1)
+	r.w.disturb()
+	return f
+}
+
+// actionName returns the action of an operation, and "probe" for a monitor that runs once.
+func actionName(op lrmd.Op) string {
+	if op.Action == "monitor" && op.Interval == 0 {
+		return "probe"
+	}
+	return op.Action
+}
+
+// prepare does what an action does as soon as it begins.
+func (r *agentRun) prepare() {
+	w, op := r.w, r.op
+	s := r.m.services[op.Resource]
+	switch op.Action {
+	case "start":
+		w.checkStart(r.m, r.spec, op.Resource)
+		if !s.active() {
+			r.m.services[op.Resource] = &service{name: op.Resource, spec: r.spec, size: op.Params["size"]}
+		}
+	case "promote":
+		if s.active() {
+			w.checkPromote(r.m, s)
+			s.promoted, s.demoting = true, false
+		}
+	case "demote":
+		if s.active() && s.promoted {
+			w.checkStop(r.m, s, "demote")
+			s.demoting = true
+		}
+	case "stop":
+		if s.active() {
+			w.checkStop(r.m, s, "stop")
+			s.stopping = true
+		}
+	}
+	peer := w.machine(op.Params["CRM_meta_migrate_target"])
+	if peer == r.m {
+		peer = w.machine(op.Params["CRM_meta_migrate_source"])
+	}
+	w.trigger(moment{kind: actionName(op), node: r.m, peer: peer, resource: op.Resource})
+}
+
+// interrupt ends an agent halfway, so that its action may or may not have taken effect.
+func (r *agentRun) interrupt() {
+	if r.over {
+		return
+	}
+	r.over = true
+	s := r.m.services[r.op.Resource]
+	switch {
+	case r.spec == nil || r.op.Interval > 0:
+	case r.w.coin():
+		r.act()
+	case r.op.Action == "start" && s != nil && !s.started:
+		delete(r.m.services, r.op.Resource)
+	case r.op.Action == "promote" && s != nil:
+		s.promoted = false
+	}
+}
+
+// act completes the action and returns the agent's exit code.
+func (r *agentRun) act() lrmd.ExitCode {
+	if r.spec == nil {
+		return r.actAsDevice()
+	}
+	s := r.m.services[r.op.Resource]
+	switch r.op.Action {
+	case "notify":
+		return outcome.OK
+	case "stop":
+		r.stop(s)
+		return outcome.OK
+	case "monitor":
+		return r.monitor(s)
+	}
+	if !s.active() {
+		return outcome.NotRunning
+	}
+	switch r.op.Action {
+	case "start":
+		s.started, s.stopping = true, false
+		r.spec.vanished = false
+		r.w.bootGuest(r.m, r.spec)
+		r.setScore(s)
+	case "demote":
+		s.promoted = false
+	case "migrate_to":
+		return r.handOver(s)
+	}
+	return outcome.OK
+}
+
+// actAsDevice is the agent of a fence device, whose resource is only a flag.
+func (r *agentRun) actAsDevice() lrmd.ExitCode {
+	switch name := r.op.Resource; {
+	case r.op.Action == "start" || r.op.Action == "stop":
+		r.m.holds[name] = r.op.Action == "start"
+	case !r.m.holds[name]:
+		return outcome.NotRunning
+	}
+	return outcome.OK
+}
+
+// stop stops the service only if the parameters describe it. Like many real agents, it
+// reports success when it finds nothing to stop.
+func (r *agentRun) stop(s *service) {
+	if s == nil {
+		return
+	}
+	params := r.op.Params
+	if s.active() && (params["name"] != r.spec.name || params["size"] != s.size && !s.forgotten) {
+		r.w.logf(r.m, "agent: the stop of %s has the wrong parameters and stops nothing", s.name)
+		s.leaked = true
+		return
+	}
+	delete(r.m.services, s.name)
+	r.w.haltGuest(r.m, r.spec)
+}
+
+func (r *agentRun) monitor(s *service) lrmd.ExitCode {
+	if s != nil && r.op.Interval == 0 {
+		s.forgotten = true
+		if s.dead {
+			delete(r.m.services, s.name)
+		}
+	}
+	switch {
+	case !s.active():
+		return outcome.NotRunning
+	case s.sick && s.promoted:
+		return outcome.FailedPromoted
+	case s.sick:
+		return outcome.GenericError
+	}
+	s.stopping = false
+	r.setScore(s)
+	if s.promoted {
+		return outcome.RunningPromoted
+	}
+	return outcome.OK
+}
+
+// handOver moves a service to the target of a live migration, as a hypervisor does. It needs
+// only the target machine, not the cluster software there.
+func (r *agentRun) handOver(s *service) lrmd.ExitCode {
+	target := r.w.machine(r.op.Params["CRM_meta_migrate_target"])
+	if target == nil || !target.on || target.frozen > 0 || target.side != r.m.side || target.services[s.name].active() {
+		return outcome.GenericError
+	}
+	delete(r.m.services, s.name)
+	s.forgotten = true
+	target.services[s.name] = s
+	r.w.logf(target, "agent: %s has arrived", s.name)
+	return outcome.OK
+}
+
+// setScore sets the promotion score of a promotable instance if the CIB lacks it.
+func (r *agentRun) setScore(s *service) {
+	via := r.m.manager()
+	if r.spec.kind != "promotable" || via == nil || !via.procs[cibDaemon].running() {
+		return
+	}
+	server := via.cib
+	up := cib.AttrUpdate{Node: r.m.name, Name: "master-" + r.spec.name, Value: "5"}
+	if s.promoted {
+		up.Value = "10"
+	}
+	if have := server.core.Attrs(up.Name, up.Node); len(have) != 1 || have[0].Value != up.Value {
+		server.post(requestStream, func() { server.setAttr(up, func(cib.Result, error) {}) })
+	}
+}

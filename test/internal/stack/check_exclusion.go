@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+// This file checks G1 and G2 at the moment when an agent begins an action.
+
+// checkStart checks that an instance may start on a machine.
+func (w *world) checkStart(m *machine, r *resource, instance string) {
+	w.checkRivals(m, instance, r.limit(), "started", func(*service) bool { return true })
+	if r.first == nil || r.first.vanished || w.excusedWithoutFencing(m) {
+		return
+	}
+	for _, o := range w.machines {
+		for _, s := range o.services {
+			ready := s.started && (s.promoted || r.first.kind != "promotable")
+			if s.spec == r.first && (ready && (!r.beside || o == m) || s.dead || o.standing.cause != "") {
+				return
+			}
+		}
+	}
+	if w.undisturbed() {
+		w.fail("G1", "a resource started before what it depends on", "%s on %s, without %s", instance, m.name, r.first.name)
+	}
+}
+
+func (w *world) checkPromote(m *machine, s *service) {
+	w.checkRivals(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
+}
+
+// checkRivals checks that fewer than limit other machines have the instance in a role.
+func (w *world) checkRivals(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
+	rivals := 0
+	for _, o := range w.machines {
+		if o == m {
+			continue
+		}
+		s := o.services[instance]
+		if !o.on {
+			s = o.standing.ghosts[instance]
+		}
+		if !s.active() || !inRole(s) || s.waived {
+			continue
+		}
+		if !s.leaked && (o.standing.liedAbout && !together(m, o) || w.excusedWithoutFencing(o) || w.excusedWithoutFencing(m)) {
+			s.waived = true
+			continue
+		}
+		rivals++
+		switch {
+		case rivals < limit:
+		case !o.on:
+			w.fail("G2", role+" although the node that went down is not fenced", "%s on %s, after %s", instance, m.name, o.name)
+		case s.leaked:
+			w.fail("G1", role+" twice after a stop with the wrong parameters", "%s on %s and %s", instance, m.name, o.name)
+		case !together(m, o):
+			w.fail("G2", role+" although the lost node runs on", "%s on %s and %s", instance, m.name, o.name)
+		default:
+			w.fail("G1", role+" on too many nodes", "%s on %s and %s", instance, m.name, o.name)
+		}
+	}
+}
+
+// excusedWithoutFencing reports whether a cluster with fencing would be entitled to fence the
+// machine, but the administrator has disabled fencing.
+func (w *world) excusedWithoutFencing(m *machine) bool {
+	return w.cfg.fencing == "none" && m.standing.cause != ""
+}
+
+// together reports whether the controllers that manage two machines are in one group.
+func together(a, b *machine) bool {
+	a, b = a.manager(), b.manager()
+	return a != nil && b != nil && a.inGroup() && b.inGroup() && a.bus.ring == b.bus.ring
+}
+
+// inGroup reports whether the node's controller is a member of its group.
+func (m *machine) inGroup() bool {
+	return m.procs[messagingDaemon].alive() && m.procs[controllerDaemon].alive() && m.bus.groups[controllerGroup] != nil
+}
+
+// undisturbed reports whether every machine that is up has its place in the cluster. Only
+// then can the cluster keep an order between resources on different machines.
+func (w *world) undisturbed() bool {
+	for _, m := range w.machines {
+		if m.on && m.enabled && m.standing.lost {
+			return false
+		}
+	}
+	return true
+}
+
+// checkStop checks that a service may be stopped or demoted.
+func (w *world) checkStop(m *machine, s *service, action string) {
+	if !s.healthy() {
+		return
+	}
+	if w.calm {
+		w.fail("G3", "a healthy resource was stopped without a cause", "%s of %s on %s", action, s.name, m.name)
+	}
+	if s.waived || s.spec.vanished || s.spec.cloned() && action != "demote" {
+		return
+	}
+	for _, o := range w.machines {
+		for _, then := range o.sortedServices() {
+			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived
+			if inTheWay && (o == m || !then.spec.beside && w.undisturbed() && together(m, o) && !m.stopping && !m.standing.liedAbout) {
+				w.fail("G1", "a resource was stopped under one that depends on it",
+					"%s of %s on %s, under %s on %s", action, s.name, m.name, then.name, o.name)
+			}
+		}
+	}
+}

@@ -1,0 +1,263 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// This file keeps the truth about each machine, and checks the part of G3 that is about fencing.
+
+// forgiveAfter is how long a machine must be a healthy member before its trouble stops being
+// a cause for fencing it.
+const forgiveAfter = 15 * time.Second
+
+// A standing is the truth about whether the cluster may fence a machine.
+type standing struct {
+	cause     string        // the trouble that the machine is in; "" if it is a healthy member
+	lost      bool          // the trouble has separated it from other machines
+	wellSince time.Duration // since when it has been healthy; 0 if it is not
+	guilt     string        // a cause that lasts until the machine is reset, such as a failed stop
+	requests  int           // the administrator's requests to fence it that are not answered
+	liedAbout bool          // a device has falsely reported that it fenced this boot
+	unplugged bool          // a fence device cannot turn it on
+	resets    int           // how often a device has really fenced it
+
+	// witnesses are the controllers that know that the machine is safely down, and why it is.
+	witnesses []*controller
+	downBy    string
+	// ghosts are the services that it ran when it went down, until it is fenced or boots.
+	ghosts map[string]*service
+}
+
+// suspect records trouble for which the cluster may fence a machine.
+func (w *world) suspect(m *machine, cause string) {
+	m.standing.cause, m.standing.wellSince = cause, 0
+}
+
+func (w *world) booted(m *machine) {
+	st := &m.standing
+	st.ghosts, st.guilt, st.liedAbout = nil, "", false
+	w.activeAt = w.now
+}
+
+func (w *world) wentDown(m *machine, why string) {
+	w.disturb()
+	w.suspect(m, why)
+	m.standing.lost = true
+	for _, s := range m.services {
+		s.spec.vanished = true
+	}
+	// A watchdog fences by time alone, and a guest is fenced by the recovery of its container.
+	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.standing.liedAbout {
+		m.standing.ghosts = m.services
+	}
+}
+
+// ringFormed records which nodes a new ring has separated or brought together.
+func (w *world) ringFormed(r *ring, previous map[*bus]*ring) {
+	w.activeAt = w.now
+	for _, b := range r.members {
+		old := previous[b]
+		if old == nil {
+			b.m.standing.witnesses = nil
+			w.suspect(b.m, "it has not joined yet")
+			continue
+		}
+		for _, o := range old.members {
+			if !slices.Contains(r.members, o) && !o.left {
+				w.disturb()
+				w.suspect(o.m, "it left the ring")
+				o.m.standing.lost = true
+			}
+		}
+		if old != previous[r.members[0]] {
+			w.trigger(moment{kind: "merge", node: b.m, peer: r.members[0].m})
+		}
+	}
+}
+
+// controllersOf returns the controllers in the group of a node's ring.
+func controllersOf(b *bus) []*controller {
+	var list []*controller
+	if b == nil || b.ring == nil {
+		return nil
+	}
+	for _, o := range b.ring.members {
+		if o.m.bus == o && o.m.inGroup() {
+			list = append(list, o.m.controller)
+		}
+	}
+	return list
+}
+
+// leftInOrder records that a controller has left its group on purpose.
+func (w *world) leftInOrder(b *bus) {
+	m := b.m
+	w.suspect(m, "its controller has left")
+	if len(m.services) == 0 && m.standing.guilt == "" {
+		w.witness(m, b, "it was shut down in an orderly way")
+	}
+}
+
+func (w *world) remoteLeftInOrder(m, holder *machine) {
+	w.suspect(m, "it has left")
+	if len(m.services) == 0 && m.standing.guilt == "" && holder.procs[controllerDaemon].running() {
+		w.witness(m, holder.bus, "it was shut down in an orderly way")
+	}
+}
+
+// claimed records that a cluster node has connected to a remote machine.
+func (w *world) claimed(m *machine) { m.standing.witnesses = nil }
+
+// fenced records that a device has reported success.
+func (w *world) fenced(by *controller, target *machine, lie bool) {
+	target.standing.ghosts = nil
+	target.standing.resets++
+	if !lie && by.running() {
+		w.witness(target, by.m.bus, "it has been fenced already")
+	}
+}
+
+// witness notes that the controllers of a ring know that a machine is down, provided that the
+// ring holds together for long enough to pass the news on.
+func (w *world) witness(m *machine, via *bus, why string) {
+	present, boots, plans := controllersOf(via), m.boots, m.bus
+	w.after(time.Second, func() {
+		if m.boots != boots || m.bus != plans {
+			return
+		}
+		for _, c := range present {
+			if c.m != m && !(c.running() && c.m.complete() && c.m.bus.ring == present[0].m.bus.ring) && present[0].m != m {
+				return
+			}
+		}
+		m.standing.witnesses, m.standing.downBy = present, why
+	})
+}
+
+// reported records the failures that an executor reports.
+func (w *world) reported(m *machine, res lrmd.Result) {
+	op := res.Op
+	w.activeAt = w.now
+	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
+		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
+	if ok && res.Status == lrmd.StatusDone || res.Status == lrmd.StatusCancelled {
+		return
+	}
+	w.calm = false
+	r := w.cfg.resource(op.Resource)
+	w.recovery.failed(m, r, op)
+	switch {
+	case op.Action == "stop":
+		m.standing.guilt = "a stop failed"
+	case r != nil && r.line.text("on-fail", "") == "fence":
+		m.standing.guilt = "a resource with on-fail=fence failed"
+	}
+	if far := w.machine(op.Resource); far != nil {
+		w.suspect(far, "its connection failed")
+	}
+}
+
+// healthy reports whether a machine is a working member of a partition with quorum.
+func (m *machine) healthy() bool {
+	if !m.on || !m.complete() {
+		return false
+	}
+	if m.remote != nil {
+		holder := m.manager()
+		return holder != nil && holder.healthy()
+	}
+	return m.inGroup() && m.bus.working() && m.bus.quorate()
+}
+
+func (w *world) updateStandings() {
+	for _, m := range w.machines {
+		st := &m.standing
+		switch {
+		case !m.healthy() || m.remote == nil && w.cfg.twoNode() && w.nodes[0].side != w.nodes[1].side:
+			st.wellSince = 0
+			if st.cause == "" {
+				st.cause = "it is not a working member of a partition with quorum"
+			}
+			st.lost = true
+		case st.wellSince == 0:
+			st.wellSince = w.now
+		case w.now >= st.wellSince+forgiveAfter && !st.liedAbout:
+			st.cause = ""
+		case w.now >= st.wellSince+2*time.Second:
+			st.lost = false
+		}
+	}
+}
+
+// causeToFence returns why a machine may be fenced, or "".
+func (w *world) causeToFence(m *machine) string {
+	st := &m.standing
+	switch {
+	case st.cause != "":
+		return st.cause
+	case st.guilt != "":
+		return st.guilt
+	case st.requests > 0:
+		return "the administrator asked for it"
+	case !m.healthy():
+		return "it is not a working member"
+	}
+	for _, s := range m.services {
+		if s.spec.line.text("ticket", "") == "fence" && w.ledger.revoked {
+			return "it runs a resource whose ticket was revoked"
+		}
+	}
+	return ""
+}
+
+// checkFencing checks a fencing at the last moment at which the cluster could hold it back:
+// when the delay is over and the fence agent starts.
+func (w *world) checkFencing(by, target *machine) {
+	st := &target.standing
+	if st.requests > 0 {
+		return
+	}
+	informed := controllersOf(by.bus)
+	known := len(informed) > 0 && !slices.ContainsFunc(informed, func(c *controller) bool {
+		return !slices.Contains(st.witnesses, c)
+	})
+	noun := "a node"
+	if target.remote != nil {
+		noun = "a remote node"
+	}
+	switch {
+	case known:
+		w.fail("G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
+	case w.causeToFence(target) == "" && together(by, target):
+		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
+	}
+}
+
+// checkReset checks that a machine has a cause to reset itself.
+func (w *world) checkReset(m *machine) {
+	if w.causeToFence(m) == "" {
+		w.fail("G3", "a node reset itself without a cause", "%s", m.name)
+	}
+}
+
+// fencingRequested records an administrator's request and returns the check of its answer.
+func (w *world) fencingRequested(target *machine) func(error) {
+	st := &target.standing
+	st.requests++
+	boots, resets := target.boots, st.resets
+	return func(err error) {
+		// A request that failed may have left work behind, such as a watchdog that is not fed.
+		w.suspect(target, "the administrator asked for it")
+		st.requests--
+		if err == nil && target.on && target.boots == boots && st.resets == resets && target.enabled && w.now-target.bootedAt > forgiveAfter && !st.liedAbout {
+			w.fail("G2", "a fencing succeeded although nothing reset the node", "%s", target.name)
+		}
+	}
+}

@@ -1,0 +1,272 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// This file checks G4, and decides when a healthy service has no cause to be stopped.
+
+// recoveryTime is how long the cluster may owe a recovery while nothing new happens. The time
+// in which agents and fence devices are at work does not count, and the ring's timeouts and
+// the attempts to reach remote nodes are added.
+const recoveryTime = 3 * time.Minute
+
+// recovery is the state of the checker of G4.
+type recovery struct {
+	since    time.Duration // since when the cluster has owed something; 0 if it owes nothing
+	waited   time.Duration // how much of that time counts
+	settled  bool          // at the last tick, everything ran as configured
+	failures map[placement]int
+	anyFault bool // some operation has failed
+	stopping []*machine
+	of       *etree.Element // the configuration that settings was read from
+	settings map[string]*etree.Element
+}
+
+type placement struct {
+	m *machine
+	r *resource
+}
+
+// fatal is the weight of a failure that bans a resource from a node.
+const fatal = 1_000_000
+
+func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
+	rc.anyFault = true
+	if rc.failures == nil {
+		rc.failures = map[placement]int{}
+	}
+	if op.Interval > 0 {
+		rc.failures[placement{m, r}]++
+	} else {
+		rc.failures[placement{m, r}] += fatal
+	}
+}
+
+func (rc *recovery) stopRequested(m *machine) { rc.stopping = append(rc.stopping, m) }
+
+// disturb records that something has happened which gives the cluster new work.
+func (w *world) disturb() {
+	w.calm, w.recovery.settled = false, false
+	w.recovery.waited = 0
+}
+
+// beforeStep decides whether a step can be a cause for stopping a healthy service. These
+// steps cannot, provided that everything ran as configured before.
+func (w *world) beforeStep(l Line) {
+	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
+	if l.Verb == "kill" && !l.has("for") {
+		m, d := w.pickDaemon(l)
+		harmless = d != messagingDaemon && m.remote == nil && w.quietFor(restTime)
+	}
+	rc := &w.recovery
+	calm := harmless && !rc.anyFault && (w.calm || rc.settled && w.quietFor(restTime))
+	w.disturb()
+	w.calm, w.activeAt = calm, w.now
+	w.faultsUntil = max(w.faultsUntil, w.now)
+}
+
+// checkRecovery reports whether the cluster owes something that it is able to do.
+func (w *world) checkRecovery() bool {
+	rc := &w.recovery
+	rc.stopping = slices.DeleteFunc(rc.stopping, func(m *machine) bool { return !m.stopping })
+	rc.settled = false
+	kind, what := "", ""
+	if able := w.ableNodes(); len(able) > 0 {
+		root := able[0].cib.core.Root()
+		rc.read(root)
+		rc.settled = len(rc.stopping) == 0 && !slices.ContainsFunc(w.machines, func(m *machine) bool {
+			return m.enabled && m.standing.lost
+		})
+		if !w.blocked(able) {
+			kind, what = w.owed(root, able)
+		}
+	}
+	if kind == "" {
+		rc.since, rc.waited = 0, 0
+		return false
+	}
+	rc.settled = false
+	if rc.since == 0 {
+		rc.since = w.now
+	}
+	if w.now > w.busyUntil {
+		rc.waited += tickEvery
+	}
+	limit := recoveryTime + 5*w.cfg.token + time.Duration(len(w.remotes)*len(w.nodes))*time.Minute
+	if rc.waited > limit {
+		w.fail("G4", kind, "%s, for %v", what, w.now-rc.since)
+	}
+	return true
+}
+
+// ableNodes returns the healthy nodes of the partition with quorum.
+func (w *world) ableNodes() []*machine {
+	var able []*machine
+	for _, m := range w.nodes {
+		if m.healthy() && (len(able) == 0 || m.bus.ring == able[0].bus.ring) {
+			able = append(able, m)
+		}
+	}
+	return able
+}
+
+// blocked reports whether something beyond the cluster's power keeps it from recovering.
+func (w *world) blocked(able []*machine) bool {
+	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil {
+		w.recovery.settled = false
+		return true
+	}
+	canFence := w.cfg.fencing != "none" && w.device.faultAt(w.now) == ""
+	for _, m := range w.machines {
+		troubled := m.standing.guilt != "" || !m.healthy() && (m.configured || m.remote != nil)
+		switch {
+		case !troubled:
+		case w.cfg.fencing == "none" && m.standing.guilt == "" && m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side):
+			// Without fencing, the cluster takes a node that is gone for stopped.
+		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil):
+			w.recovery.settled = false
+			return true
+		}
+	}
+	return false
+}
+
+// read indexes the settings that the administrator's steps change.
+func (rc *recovery) read(root *etree.Element) {
+	conf := document.Child(root, "configuration")
+	if conf == rc.of {
+		return
+	}
+	rc.of, rc.settings = conf, map[string]*etree.Element{}
+	for _, tag := range []string{"nvpair", "rsc_location", "meta_attributes"} {
+		for e := range document.All(conf, tag) {
+			rc.settings[document.ID(e)] = e
+		}
+	}
+}
+
+func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
+
+// owed returns the first thing that the cluster ought to do and has not done.
+func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
+	rc := &w.recovery
+	for _, r := range w.cfg.resources {
+		if w.leftAlone(r) {
+			return "", "" // what is blocked can hold up anything that is ordered with it
+		}
+	}
+	for _, r := range w.cfg.resources {
+		if kind := w.owedFor(r, root, able); kind != "" {
+			return kind, r.name
+		}
+	}
+	for _, m := range rc.stopping {
+		if slices.Contains(able, m) {
+			return "a shutdown does not end", m.name
+		}
+	}
+	return "", ""
+}
+
+// leftAlone reports whether the configuration tells the cluster not to recover the resource
+// from a failure that it has had.
+func (w *world) leftAlone(r *resource) bool {
+	if !slices.Contains([]string{"block", "stop", "ignore"}, r.line.text("on-fail", "")) {
+		return false
+	}
+	return slices.ContainsFunc(w.machines, func(m *machine) bool { return w.recovery.failures[placement{m, r}] > 0 })
+}
+
+func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) string {
+	rc := &w.recovery
+	disabled := rc.setting(r.name+"-target-role") == "Stopped"
+	for _, m := range w.machines {
+		if !m.healthy() || m.manager().bus.ring != able[0].bus.ring {
+			continue
+		}
+		for _, s := range m.services {
+			switch {
+			case s.spec != r || s.leaked:
+			case s.dead || s.sick:
+				return "a failed resource is not recovered"
+			case disabled:
+				return "a disabled resource is not stopped"
+			case !s.forgotten && s.size != rc.setting(r.name+"-size"):
+				return "a changed parameter does not take effect"
+			}
+		}
+	}
+	if disabled || w.runs(r, able, nil) || r.line.has("ticket") && document.Get(ticketOf(root), "granted") != "true" {
+		return ""
+	}
+	if r.first != nil && (!w.runs(r.first, able, nil) || rc.setting(r.first.name+"-target-role") == "Stopped") {
+		return ""
+	}
+	for _, m := range able {
+		if w.eligible(m, r) && (!r.beside || w.runs(r.first, able, m)) && !w.pinned(r, able) {
+			return "a resource is not started"
+		}
+	}
+	return ""
+}
+
+// runs reports whether the resource serves, in the promoted role if it has one. If on is not
+// nil, only that machine counts.
+func (w *world) runs(r *resource, able []*machine, on *machine) bool {
+	for _, m := range w.machines {
+		if on != nil && m != on || m.remote == nil && m.side != able[0].side {
+			continue
+		}
+		for _, s := range m.services {
+			if s.spec == r && s.active() && s.started && (s.promoted || r.kind != "promotable") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// eligible reports whether nothing keeps the resource off a node. A failure counts for good,
+// because the checker does not follow what cleanups and failure timeouts erase.
+func (w *world) eligible(m *machine, r *resource) bool {
+	rc := &w.recovery
+	if m.stopping || rc.setting(m.name+"-standby") == "true" {
+		return false
+	}
+	for _, o := range w.cfg.resources {
+		failures := rc.failures[placement{m, o}]
+		if failures > 0 && o.line.text("on-fail", "") == "standby" {
+			return false
+		}
+		if o != r && (r.group == "" || o.group != r.group) {
+			continue
+		}
+		ban := rc.settings["ban-"+o.name]
+		banned := document.Get(ban, "node") == m.name && document.Get(ban, "score") != "0"
+		if banned || failures >= o.line.number("migration-threshold", fatal) {
+			return false
+		}
+	}
+	return true
+}
+
+// pinned reports whether a promotable clone has no instance where it could be promoted,
+// because its few instances stay on other nodes.
+func (w *world) pinned(r *resource, able []*machine) bool {
+	if r.kind != "promotable" || !r.line.has("max") {
+		return false
+	}
+	return slices.ContainsFunc(w.machines, func(m *machine) bool {
+		return m.services[r.name].active() && (!slices.Contains(able, m) || !w.eligible(m, r))
+	})
+}

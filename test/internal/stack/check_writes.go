@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/replica"
+)
+
+// This file checks G5.
+
+// A ledger has the administrator's writes that were acknowledged with quorum.
+type ledger struct {
+	last    int // the number of the last note
+	notes   []*note
+	ticket  int  // the serial number of the last change of the ticket
+	revoked bool // the administrator has tried to revoke the ticket
+	wiped   bool // a disk was replaced
+	rival   bool // the administrator has configured an empty document, so one configuration must lose
+}
+
+type note struct {
+	id string
+	// weak is set when the administrator has replaced disks or changed the set of nodes, so
+	// that a majority can form without any node that has the write.
+	weak bool
+}
+
+func noteID(n int) string { return "note-" + strconv.Itoa(n) }
+
+func hasNote(root *etree.Element, id string) bool {
+	set := document.ChildWith(document.Section(root, "crm_config"), "cluster_property_set", "id", "notes")
+	return document.ChildWith(set, "nvpair", "id", id) != nil
+}
+
+func isConfigured(root *etree.Element) bool { return document.Section(root, "rsc_defaults") != nil }
+
+func ticketOf(root *etree.Element) *etree.Element {
+	return document.Child(document.Child(document.Child(root, "status"), "tickets"), "ticket_state")
+}
+
+func ticketSerial(root *etree.Element) int {
+	serial, _ := strconv.Atoi(document.Get(ticketOf(root), "serial"))
+	return serial
+}
+
+// hasQuorum reports whether a majority of the configured nodes have replicas in m's group.
+func (w *world) hasQuorum(m *machine) bool {
+	return m.bus.working() && w.isMajority(len(m.bus.ring.membersOf(cibGroup)))
+}
+
+func (w *world) acknowledged(m *machine, id string) {
+	if w.hasQuorum(m) {
+		// Whoever configures an empty document creates a rival of the real one.
+		w.ledger.notes = append(w.ledger.notes, &note{id: id, weak: !isConfigured(m.cib.core.Root())})
+	}
+	if !isConfigured(m.cib.core.Root()) {
+		w.ledger.rival = true
+	}
+}
+
+func (w *world) ticketAcknowledged(m *machine, serial int) {
+	if w.hasQuorum(m) {
+		w.ledger.ticket = max(w.ledger.ticket, serial)
+	}
+}
+
+func (l *ledger) weakenAll() {
+	for _, n := range l.notes {
+		n.weak = true
+	}
+}
+
+// wipe replaces a machine by one with an empty disk.
+func (w *world) wipe(m *machine) {
+	m.powerOff("it is replaced")
+	m.disk = cibDisk{}
+	w.ledger.wiped = true
+	for _, n := range w.ledger.notes {
+		holders := 0
+		for _, o := range w.nodes {
+			if o.disk.stored != nil && hasNote(o.disk.stored, n.id) {
+				holders++
+			}
+		}
+		n.weak = n.weak || !w.isMajority(holders)
+	}
+}
+
+// published checks that a replica does not give up a document for one that lacks its writes.
+func (w *world) published(m *machine, p *replica.Publish) {
+	if document.Child(p.Old, "configuration") != document.Child(p.New, "configuration") {
+		w.activeAt = w.now
+	}
+	if !p.Whole || w.ledger.rival {
+		return
+	}
+	if isConfigured(p.Old) && !isConfigured(p.New) {
+		w.fail("G5", "an empty configuration replaced the real one", "on %s", m.name)
+	}
+	for _, n := range w.ledger.notes {
+		if !n.weak && hasNote(p.Old, n.id) && !hasNote(p.New, n.id) {
+			w.fail("G5", "a merge lost an acknowledged write", "%s on %s", n.id, m.name)
+		}
+	}
+	if old, now := ticketSerial(p.Old), ticketSerial(p.New); old == w.ledger.ticket && 0 < now && now < old && !w.ledger.wiped {
+		w.fail("G5", "a merge rolled back a ticket", "on %s", m.name)
+	}
+}
+
+// checkWritesAtEnd checks that the replicas of a partition with quorum have every write, if
+// all nodes are in that partition.
+func (w *world) checkWritesAtEnd() {
+	away := func(m *machine) bool { return m.configured && !m.healthy() }
+	if w.ledger.rival || slices.ContainsFunc(w.nodes, away) {
+		return
+	}
+	for _, m := range w.nodes {
+		for _, n := range w.ledger.notes {
+			if m.configured && !n.weak && !hasNote(m.cib.core.Root(), n.id) {
+				w.fail("G5", "an acknowledged write is gone", "%s on %s", n.id, m.name)
+			}
+		}
+	}
+}

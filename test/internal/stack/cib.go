@@ -1,0 +1,208 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/cib/replica"
+	"github.com/quorate/quorate/messaging"
+)
+
+// writeTimeout is how long the CIB daemon lets a write wait.
+const writeTimeout = 30 * time.Second
+
+// A cibDisk is the directory in which a node stores its CIB.
+type cibDisk struct {
+	stored    *etree.Element // nil on an empty disk
+	fullUntil time.Duration
+}
+
+// A cibServer is a CIB daemon: the real replica in a model of cib/engine.
+type cibServer struct {
+	*process
+	core    *replica.Core
+	member  *member
+	calls   map[uint64]func(cib.Result, error)
+	lastID  uint64
+	timers  map[string]bool
+	ticking bool
+	unsaved *replica.Persist
+	saving  bool
+	failing bool // the last attempt to store the document failed
+	watcher func(*replica.Publish)
+}
+
+func startCIB(p *process) *cibServer {
+	s := &cibServer{process: p, calls: map[uint64]func(cib.Result, error){}, timers: map[string]bool{}}
+	s.core = replica.New(s.load())
+	s.joinGroup()
+	return s
+}
+
+// load returns the document that the daemon starts with.
+func (s *cibServer) load() *etree.Element {
+	root := document.Empty("")
+	document.SetVersions(root, 0, 0, 0)
+	if stored := s.m.disk.stored; stored != nil {
+		var err error
+		root, err = disk.Decode(disk.Encode(stored))
+		must(err)
+	}
+	document.Unset(root, "dc-uuid")
+	document.Set(root, "have-quorum", "0")
+	return root
+}
+
+func (s *cibServer) joinGroup() {
+	b := s.m.bus
+	if b == nil || !b.running() {
+		s.after(s.w.between(20*time.Millisecond, 250*time.Millisecond), s.joinGroup)
+		return
+	}
+	s.member = &member{
+		client:  s.process,
+		group:   cibGroup,
+		changed: func(c *messaging.ConfigChange) { s.step(&replica.View{Change: c}) },
+		deliver: func(from messaging.MemberID, body []byte) { s.step(&replica.Deliver{From: from, Body: body}) },
+	}
+	b.join(s.member, func() {
+		s.step(&replica.Lost{})
+		s.joinGroup()
+	})
+	s.step(&replica.Joined{Self: s.member.id})
+}
+
+func (s *cibServer) step(ev replica.Event) {
+	for _, a := range s.core.Step(ev) {
+		s.act(a)
+	}
+	if s.core.Waiting() && !s.ticking {
+		s.ticking = true
+		s.after(replica.TickEvery, func() {
+			s.ticking = false
+			s.step(&replica.Tick{})
+		})
+	}
+}
+
+func (s *cibServer) act(a replica.Action) {
+	switch a := a.(type) {
+	case *replica.Multicast:
+		s.member.multicast(a.Body)
+	case *replica.Publish:
+		s.w.published(s.m, a)
+		if s.watcher != nil {
+			s.watcher(a)
+		}
+	case *replica.Persist:
+		s.unsaved = a
+		s.saveAfter(s.w.between(time.Millisecond, 10*time.Millisecond))
+	case *replica.Answer:
+		if done := s.calls[a.ID]; done != nil {
+			delete(s.calls, a.ID)
+			done(a.Result, a.Err)
+		}
+	case *replica.StartTimer:
+		if !s.timers[a.Name] {
+			s.timers[a.Name] = true
+			s.after(a.After, func() {
+				delete(s.timers, a.Name)
+				s.step(&replica.TimerFired{Name: a.Name})
+			})
+		}
+	case *replica.Notice:
+		s.w.logf(s.m, "cibd: %s %v", a.Name, a.Attrs)
+	}
+}
+
+func (s *cibServer) saveAfter(d time.Duration) {
+	if s.saving {
+		return
+	}
+	s.saving = true
+	s.after(d, func() {
+		s.saving = false
+		saved := s.unsaved
+		full := s.m.disk.fullUntil > s.w.now
+		if full != s.failing {
+			s.failing = full
+			up := cib.AttrUpdate{Node: s.m.name, Name: cib.AttrStorage, Value: "disk full", Delete: !full}
+			s.setAttr(up, func(cib.Result, error) {})
+		}
+		if full {
+			s.step(&replica.Stored{Index: saved.Index, Err: disk.ErrFull})
+			s.saveAfter(5 * time.Second)
+			return
+		}
+		s.m.disk.stored, s.unsaved = saved.Root, nil
+		s.step(&replica.Stored{Index: saved.Index})
+	})
+}
+
+// close stops the daemon in an orderly way.
+func (s *cibServer) close() {
+	if s.unsaved != nil && s.m.disk.fullUntil <= s.w.now {
+		s.m.disk.stored = s.unsaved.Root
+	}
+	if s.member != nil {
+		s.member.leave(messaging.ReasonLeave)
+	}
+	s.exit()
+}
+
+// write submits a request. done runs in the daemon and must not call it again.
+func (s *cibServer) write(req cib.Request, done func(cib.Result, error)) {
+	if s.m.disk.fullUntil > s.w.now && req.Section != "status" && !req.HeldOnly {
+		done(cib.Result{}, &cib.Error{Code: cib.CodeError, Op: req.Op, What: cib.OutcomeLater, Msg: "the disk is full"})
+		return
+	}
+	meta := operation.Meta{
+		Node:       s.m.name,
+		Client:     req.Client,
+		Written:    s.m.wall().Format(operation.WrittenLayout),
+		KeepStatus: true,
+	}
+	s.step(&replica.Write{ID: s.await(done), Req: req, Meta: meta})
+}
+
+// setAttr submits an update of a transient attribute.
+func (s *cibServer) setAttr(up cib.AttrUpdate, done func(cib.Result, error)) {
+	if up.Permanent {
+		panic(errors.New("the model does not support permanent updates through SetAttr"))
+	}
+	if up.Node == "" {
+		up.Node = s.m.name
+	}
+	id := attrs.NodeID(s.core.Root(), up.Node)
+	if m := s.w.machine(up.Node); id == "" && m != nil && m.configured {
+		id = strconv.Itoa(int(m.id))
+	}
+	if id == "" && !up.Flush {
+		done(cib.Result{}, &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpModify, Msg: "no node " + up.Node})
+		return
+	}
+	s.step(&replica.SetAttr{ID: s.await(done), Up: attrs.Update{AttrUpdate: up, NodeID: id}})
+}
+
+func (s *cibServer) await(done func(cib.Result, error)) uint64 {
+	s.lastID++
+	id := s.lastID
+	s.calls[id] = done
+	s.after(writeTimeout, func() {
+		if s.calls[id] != nil {
+			s.step(&replica.GiveUp{ID: id})
+		}
+	})
+	return id
+}

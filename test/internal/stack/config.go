@@ -1,0 +1,267 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// A config is the part of a scenario that describes the cluster.
+type config struct {
+	line        Line // the "cluster" line
+	nodes       int
+	token       time.Duration // the ring's token timeout
+	fencing     string        // "device", "watchdog" or "none"
+	fenceTime   time.Duration // how long the fence device takes
+	bootTime    time.Duration // how long a machine takes to come back from a reset
+	startSpread time.Duration // within which the daemons of a node start
+	computeTime time.Duration // the longest that the scheduler takes
+	latency     time.Duration // the longest that a message takes
+	resources   []*resource
+	remotes     []Line
+}
+
+// A resource is one primitive, which may be cloned.
+type resource struct {
+	line   Line
+	name   string
+	kind   string // "primitive", "vm", "clone", "unique" or "promotable"
+	group  string
+	guest  string    // the guest node that runs inside the resource
+	first  *resource // what must be started or promoted before it
+	beside bool      // it must run on the same node as first
+
+	// vanished is set when an instance ended without the cluster's doing, which what depends
+	// on the resource cannot know at once.
+	vanished bool
+}
+
+func readConfig(s Scenario) *config {
+	c := &config{}
+	for _, l := range s {
+		switch l.Verb {
+		case "cluster":
+			c.line = l
+		case "remote":
+			c.remotes = append(c.remotes, l)
+		case "resource":
+			c.addResource(l, l.text("name", "r"))
+			for i := 2; i <= l.number("copies", 1); i++ {
+				c.addResource(l, fmt.Sprintf("%s-%d", l.text("name", "r"), i))
+			}
+		}
+	}
+	l := c.line
+	c.nodes = min(max(l.number("nodes", 3), 2), 5)
+	c.token = l.duration("token", 800*time.Millisecond)
+	c.fencing = l.text("fencing", "device")
+	c.fenceTime = l.duration("fence-time", 200*time.Millisecond)
+	c.bootTime = l.duration("boot-time", 20*time.Second)
+	c.startSpread = l.duration("start-spread", 100*time.Millisecond)
+	c.computeTime = l.duration("compute-time", 5*time.Millisecond)
+	c.latency = l.duration("latency", time.Millisecond)
+	return c
+}
+
+func (c *config) addResource(l Line, name string) {
+	r := &resource{line: l, name: name, kind: l.text("kind", "primitive")}
+	if r.kind == "primitive" {
+		r.group, r.guest = l.text("group", ""), l.text("guest", "")
+	}
+	for _, o := range c.resources {
+		if r.group != "" && o.group == r.group {
+			r.first, r.beside = o, true
+		}
+	}
+	if first := c.resource(l.text("after", "")); r.group == "" && first != nil && first.group == "" && !r.cloned() {
+		r.first, r.beside = first, l.has("beside")
+	}
+	c.resources = append(c.resources, r)
+}
+
+// resource returns the resource that an instance belongs to, or nil.
+func (c *config) resource(instance string) *resource {
+	name, _, _ := strings.Cut(instance, ":")
+	for _, r := range c.resources {
+		if r.name == name {
+			return r
+		}
+	}
+	return nil
+}
+
+func (c *config) twoNode() bool { return c.nodes == 2 }
+
+func (r *resource) cloned() bool { return r.kind != "primitive" && r.kind != "vm" }
+
+// top returns the ID that constraints use for the resource.
+func (r *resource) top() string {
+	if r.cloned() {
+		return r.name + "-clone"
+	}
+	return r.name
+}
+
+// limit returns on how many nodes one instance name may be active.
+func (r *resource) limit() int {
+	if r.kind == "clone" || r.kind == "promotable" {
+		return r.line.number("max", 100)
+	}
+	return 1
+}
+
+// duration returns how long an action of the resource takes in addition to the usual time.
+func (r *resource) duration(action string) time.Duration { return r.line.duration(action, 0) }
+
+// A xmlText collects XML.
+type xmlText struct{ strings.Builder }
+
+func (x *xmlText) add(format string, args ...any) { fmt.Fprintf(x, format, args...) }
+
+// pair adds a name and a value, unless the value is empty.
+func (x *xmlText) pair(owner, name, value string) {
+	if value != "" {
+		x.add(`<nvpair id="%s-%s" name="%s" value="%s"/>`, owner, name, name, value)
+	}
+}
+
+// document returns the CIB that the cluster starts with.
+func (c *config) document() string {
+	var x xmlText
+	x.add(`<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="10" num_updates="0"><configuration>`)
+	c.writeOptions(&x)
+	x.add(`<nodes>`)
+	for i := 1; i <= c.nodes; i++ {
+		x.add(`<node id="%d" uname="node%d"/>`, i, i)
+	}
+	x.add(`</nodes><resources>`)
+	c.writeResources(&x)
+	x.add(`</resources><constraints>`)
+	for _, r := range c.resources {
+		c.writeConstraints(&x, r)
+	}
+	x.add(`</constraints><rsc_defaults><meta_attributes id="defaults">`)
+	x.pair("defaults", "resource-stickiness", "100")
+	x.add(`</meta_attributes></rsc_defaults></configuration><status/></cib>`)
+	return x.String()
+}
+
+func (c *config) writeOptions(x *xmlText) {
+	x.add(`<crm_config><cluster_property_set id="cib-bootstrap-options">`)
+	x.pair("option", "stonith-enabled", fmt.Sprint(c.fencing != "none"))
+	if c.fencing == "watchdog" {
+		x.pair("option", "stonith-watchdog-timeout", "10s")
+	}
+	for _, name := range []string{"no-quorum-policy", "batch-limit", "node-action-limit", "stonith-action"} {
+		x.pair("option", name, c.line.text(name, ""))
+	}
+	x.add(`</cluster_property_set></crm_config>`)
+}
+
+func (c *config) writeResources(x *xmlText) {
+	if c.fencing == "device" {
+		x.add(`<primitive id="switch" class="stonith" type="fence_switch"><instance_attributes id="switch-params">`)
+		x.pair("switch", "pcmk_host_list", "node1 node2 node3 node4 node5 node6 far")
+		if c.twoNode() {
+			x.pair("switch", "pcmk_delay_base", "node1:5s")
+		}
+		x.add(`</instance_attributes></primitive>`)
+	}
+	for _, l := range c.remotes {
+		name := l.text("name", "far")
+		x.add(`<primitive id="%s" class="ocf" provider="pacemaker" type="remote">`, name)
+		x.add(`<instance_attributes id="%s-params">`, name)
+		x.pair(name, "reconnect_interval", l.text("reconnect", ""))
+		x.add(`</instance_attributes><operations><op id="%s-start" name="start" interval="0" timeout="20s"/>`, name)
+		x.add(`<op id="%s-monitor" name="monitor" interval="10s" timeout="20s"/></operations></primitive>`, name)
+	}
+	written := map[string]bool{}
+	for _, r := range c.resources {
+		switch {
+		case r.group == "":
+			r.write(x)
+		case !written[r.group]:
+			written[r.group] = true
+			x.add(`<group id="%s">`, r.group)
+			for _, member := range c.resources {
+				if member.group == r.group {
+					member.write(x)
+				}
+			}
+			x.add(`</group>`)
+		}
+	}
+}
+
+func (r *resource) write(x *xmlText) {
+	if r.cloned() {
+		x.add(`<clone id="%s"><meta_attributes id="%[1]s-meta">`, r.top())
+		x.pair(r.top(), "promotable", fmt.Sprint(r.kind == "promotable"))
+		x.pair(r.top(), "notify", r.line.text("notify", ""))
+		x.pair(r.top(), "priority", r.line.text("priority", ""))
+		if r.kind == "unique" {
+			x.pair(r.top(), "globally-unique", "true")
+			x.pair(r.top(), "clone-node-max", "2")
+			x.pair(r.top(), "clone-max", "2")
+		} else {
+			x.pair(r.top(), "clone-max", r.line.text("max", ""))
+		}
+		x.add(`</meta_attributes>`)
+		defer x.add(`</clone>`)
+	}
+	x.add(`<primitive id="%s" class="ocf" provider="test" type="Service"><instance_attributes id="%[1]s-params">`, r.name)
+	x.pair(r.name, "name", r.name)
+	x.pair(r.name, "size", "0")
+	x.add(`</instance_attributes><meta_attributes id="%s-meta">`, r.name)
+	for _, name := range []string{"priority", "failure-timeout", "migration-threshold"} {
+		x.pair(r.name, name, r.line.text(name, ""))
+	}
+	x.pair(r.name, "remote-node", r.guest)
+	if r.kind == "vm" {
+		x.pair(r.name, "allow-migrate", "true")
+	}
+	x.add(`</meta_attributes><operations>`)
+	r.writeOperations(x)
+	x.add(`</operations></primitive>`)
+}
+
+func (r *resource) writeOperations(x *xmlText) {
+	onFail := ""
+	if r.line.has("on-fail") {
+		onFail = fmt.Sprintf(` on-fail="%s"`, r.line.text("on-fail", ""))
+	}
+	x.add(`<op id="%s-monitor" name="monitor" interval="10s"%s/>`, r.name, onFail)
+	if r.kind == "promotable" {
+		x.add(`<op id="%s-promoted" name="monitor" interval="9s" role="Promoted"%s/>`, r.name, onFail)
+	}
+	for _, action := range []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"} {
+		if d := r.duration(action); d > 0 {
+			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%d"/>`, r.name, action, (d + 20*time.Second).Milliseconds())
+		}
+	}
+}
+
+func (c *config) writeConstraints(x *xmlText, r *resource) {
+	if node := r.line.text("prefer", ""); node != "" && !r.cloned() {
+		x.add(`<rsc_location id="prefer-%s" rsc="%[1]s" node="%s" score="200"/>`, r.name, node)
+	}
+	if policy := r.line.text("ticket", ""); policy != "" {
+		x.add(`<rsc_ticket id="ticket-%s" rsc="%s" ticket="site" loss-policy="%s"/>`, r.name, r.top(), policy)
+	}
+	if r.first == nil || r.group != "" {
+		return
+	}
+	action, role := "start", "Started"
+	if r.first.kind == "promotable" {
+		action, role = "promote", "Promoted"
+	}
+	x.add(`<rsc_order id="order-%s" first="%s" first-action="%s" then="%[1]s" then-action="start"/>`,
+		r.name, r.first.top(), action)
+	if r.beside {
+		x.add(`<rsc_colocation id="beside-%s" rsc="%[1]s" with-rsc="%s" with-rsc-role="%s" score="INFINITY"/>`,
+			r.name, r.first.top(), role)
+	}
+}

@@ -1,0 +1,302 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"errors"
+	"time"
+
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/replica"
+	"github.com/quorate/quorate/crmd/core"
+	"github.com/quorate/quorate/crmd/local"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A controller is the real controller core in a model of crmd/engine.
+type controller struct {
+	*process
+	core     *core.Core // nil until the messaging daemon has answered
+	member   *member
+	leaving  bool
+	timers   map[string]*timer
+	writer   writer
+	jobs     map[jobKey][]job
+	sessions map[step.Machine]*session
+	replies  map[step.Token]func(error)
+	calls    step.Token
+	patches  patch.Series
+	// cancelCompute ends the scheduler run in progress.
+	cancelCompute func()
+	run           *transitionRun
+}
+
+type timer struct{ at time.Duration }
+
+func startController(p *process) *controller {
+	c := &controller{
+		process:  p,
+		timers:   map[string]*timer{},
+		jobs:     map[jobKey][]job{},
+		sessions: map[step.Machine]*session{},
+		replies:  map[step.Token]func(error){},
+		calls:    1 << 40,
+	}
+	c.writer = writer{c: c, run: p.w.newID()}
+	c.connect(messagingDaemon, 0, func() {
+		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
+		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
+		c.core = core.New(cfg, c.time())
+		c.watchQuorum()
+		c.watchCIB()
+		c.watchExecutor()
+	})
+	return c
+}
+
+func (c *controller) time() step.Time { return step.Time{Mono: c.w.now, Wall: c.m.wall()} }
+
+// connect runs then as soon as a daemon of this node answers.
+func (c *controller) connect(d daemon, attempt int, then func()) {
+	if !c.m.procs[d].running() {
+		c.retry(attempt, func() { c.connect(d, attempt+1, then) })
+		return
+	}
+	then()
+}
+
+func (c *controller) watchQuorum() {
+	c.connect(messagingDaemon, 0, func() {
+		b := c.m.bus
+		b.watcher = func(v messaging.QuorumView) { c.deliver(quorumStream, step.Quorum{View: v}) }
+		b.publishView()
+		b.onExit(func() { c.retry(0, c.watchQuorum) })
+	})
+}
+
+// watchCIB follows the document. The core shares the replica's trees, which nobody changes.
+func (c *controller) watchCIB() {
+	c.connect(cibDaemon, 0, func() {
+		s := c.m.cib
+		s.watcher = func(p *replica.Publish) {
+			version := operation.VersionOf(p.New)
+			if p.Whole {
+				c.deliver(cibStream, step.CIBSnapshot{Root: p.New, Version: version})
+			} else if diff := c.patches.Make(p.Old, p.New); diff != nil {
+				c.deliver(cibStream, step.CIBChanged{Root: p.New, Version: version, Patch: diff})
+			}
+		}
+		s.watcher(&replica.Publish{New: s.core.Root(), Whole: true})
+		s.onExit(func() {
+			c.deliver(cibStream, step.CIBLost{})
+			c.retry(0, c.watchCIB)
+		})
+	})
+}
+
+func (c *controller) watchExecutor() {
+	c.connect(executorDaemon, 0, func() {
+		e := c.m.executor
+		c.deliver(resultStream, step.LRMSnapshot{Snapshot: e.snapshot()})
+		e.watcher = func(res lrmd.Result) { c.deliver(resultStream, step.LRMResult{Result: res}) }
+		e.onExit(func() {
+			c.deliver(resultStream, step.LRMLost{})
+			c.retry(0, c.watchExecutor)
+		})
+	})
+}
+
+func (c *controller) joinGroup() {
+	c.connect(messagingDaemon, 0, func() {
+		m := &member{
+			client:  c.process,
+			group:   controllerGroup,
+			changed: func(change *messaging.ConfigChange) { c.step(step.ConfigChange{Change: change}) },
+			deliver: func(from messaging.MemberID, body []byte) {
+				msg, err := wire.Decode(body)
+				must(err)
+				c.step(step.Message{From: from, Msg: msg})
+			},
+		}
+		c.post(groupStream, func() {
+			c.member = m
+			c.step(step.GroupJoined{Self: m.id})
+		})
+		c.m.bus.join(m, func() {
+			c.member = nil
+			if !c.leaving {
+				c.step(step.GroupLost{})
+			}
+		})
+		c.w.trigger(moment{kind: "join", node: c.m})
+	})
+}
+
+// deliver hands an event to the core after the usual delay of a stream.
+func (c *controller) deliver(s stream, ev step.Event) { c.post(s, func() { c.step(ev) }) }
+
+func (c *controller) step(ev step.Event) {
+	for _, a := range c.core.Step(c.time(), ev) {
+		if c.dead {
+			return
+		}
+		c.act(a)
+	}
+}
+
+// ask makes a call of the controller's API.
+func (c *controller) ask(call func(step.Token) step.Event, done func(error)) {
+	c.calls++
+	c.replies[c.calls] = done
+	c.deliver(requestStream, call(c.calls))
+}
+
+func (c *controller) shutDown() {
+	c.ask(func(t step.Token) step.Event { return step.Shutdown{Token: t} }, func(error) {})
+}
+
+func (c *controller) act(a step.Action) {
+	switch a := a.(type) {
+	case step.JoinGroup:
+		c.joinGroup()
+	case step.LeaveGroup:
+		c.leave(a)
+	case step.Send:
+		if c.member != nil {
+			body, err := wire.Encode(a.Msg)
+			must(err)
+			c.member.multicast(body)
+		}
+	case step.Write, step.Attr:
+		c.writer.add(a)
+	case step.SetTimer:
+		c.setTimer(a)
+	case step.StopTimer:
+		delete(c.timers, a.Name)
+	case step.Reply:
+		if done := c.replies[a.Token]; done != nil {
+			delete(c.replies, a.Token)
+			done(a.Err)
+		}
+	case step.Log:
+		if c.w.trace != nil {
+			c.w.logf(c.m, "crmd: %s %v", a.Msg, a.Attrs)
+		}
+	case step.StateChanged:
+		if c.w.trace != nil {
+			c.w.logf(c.m, "crmd: %s -> %s (%s)", a.From, a.To, a.Cause)
+		}
+	case step.Panic:
+		c.w.checkReset(c.m)
+		c.m.reset("its controller reset it")
+	case step.Exit:
+		c.w.suspect(c.m, "its controller gave up")
+		c.end(a.Err)
+	case step.RunEnded, step.Note, step.Draining, step.Alert:
+	default:
+		c.delegate(a)
+	}
+}
+
+// delegate runs the actions that need another daemon or a device.
+func (c *controller) delegate(a step.Action) {
+	switch a := a.(type) {
+	case step.Compute:
+		c.compute(a)
+	case step.StopCompute:
+		if c.cancelCompute != nil {
+			c.cancelCompute()
+		}
+	case step.Begin:
+		c.begin(a)
+	case step.Confirm, step.Abort:
+		c.run.tell(a)
+	case step.Attach:
+		c.attach(a)
+	case step.Detach:
+		delete(c.sessions, a.On)
+	case step.Execute:
+		c.execute(a)
+	case step.CancelOp:
+		c.cancelOp(a)
+	case step.ForgetRsc:
+		c.forget(a)
+	case step.Metadata:
+		c.metadata(a)
+	case step.RunFence:
+		c.runFence(a)
+	case step.DescribeFence:
+		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: fence.Info{Actions: []string{"on", "off", "reboot"}}})
+	case step.CheckFence:
+		c.deliver(answerStream, step.FenceChecked{Err: c.w.device.check(c.w.now)})
+	case step.Vouch:
+		c.deliver(answerStream, step.Vouched{})
+	case step.Feed:
+		c.feed(a)
+	default:
+		panic(unmodeled(a))
+	}
+}
+
+func (c *controller) setTimer(a step.SetTimer) {
+	if t := c.timers[a.Name]; t != nil && t.at == a.At {
+		return
+	}
+	t := &timer{a.At}
+	c.timers[a.Name] = t
+	c.after(a.At-c.w.now, func() {
+		if c.timers[a.Name] == t {
+			delete(c.timers, a.Name)
+			c.step(step.TimerFired{Name: a.Name})
+		}
+	})
+}
+
+func (c *controller) feed(a step.Feed) {
+	switch b := c.m.bus; {
+	case c.leaving || c.m.oldRelease:
+	case a.IfQuorate && (!b.running() || !b.quorate()):
+	case !c.m.procs[executorDaemon].running():
+		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Err: errUnavailable})
+	default:
+		c.m.feedWatchdog(a.Timeout)
+		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Name: "/dev/watchdog"})
+	}
+}
+
+// leave has the executor forget its history, leaves the group and ends the process.
+func (c *controller) leave(a step.LeaveGroup) {
+	c.leaving = true
+	c.after(c.w.between(time.Millisecond, 5*time.Millisecond), func() {
+		if c.m.procs[executorDaemon].running() {
+			if a.Disarm {
+				c.m.feedWatchdog(0)
+			}
+			c.m.executor.forget("")
+		}
+		if c.member != nil {
+			c.member.leave(messaging.ReasonLeave)
+		}
+		c.end(a.Err)
+	})
+}
+
+// end ends the process. The service manager restarts a controller that failed, unless the
+// node was fenced.
+func (c *controller) end(err error) {
+	c.w.logf(c.m, "crmd exits: %v", err)
+	c.exit()
+	switch {
+	case c.m.stopping:
+		c.m.stopDaemons()
+	case err != nil && !errors.Is(err, local.ErrFenced):
+		c.m.startLater(controllerDaemon, restartDelay)
+	}
+}

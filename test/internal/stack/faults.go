@@ -1,0 +1,244 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"time"
+)
+
+// stepTable returns the function for each verb of a step. The package comment describes them.
+func stepTable() map[string]func(*world, Line) {
+	return map[string]func(*world, Line){
+		"kill":          (*world).killDaemon,
+		"hang":          (*world).hangDaemon,
+		"crash-loop":    (*world).loopDaemon,
+		"freeze":        (*world).freezeMachine,
+		"power-off":     (*world).cutPower,
+		"shutdown":      (*world).shutDown,
+		"cold-start":    (*world).coldStart,
+		"partition":     (*world).partition,
+		"step-clock":    (*world).stepClock,
+		"fill-disk":     (*world).fillDisk,
+		"crash-service": (*world).breakService,
+		"fail-action":   (*world).failAction,
+		"break-device":  (*world).breakDevice,
+
+		"write":         (*world).writeNotes,
+		"refresh":       (*world).refresh,
+		"cleanup":       (*world).cleanUp,
+		"clear-history": (*world).clearHistory,
+		"fence":         (*world).fenceByHand,
+		"maintenance":   (*world).maintenance,
+		"standby":       (*world).standby,
+		"move":          (*world).move,
+		"ban":           (*world).ban,
+		"disable":       (*world).disable,
+		"set":           (*world).setParameter,
+		"ticket":        (*world).setTicket,
+		"add-node":      (*world).joinNewNode,
+		"remove-node":   (*world).removeNode,
+	}
+}
+
+// defaultLength is how long a fault lasts if its step does not say.
+const defaultLength = 10 * time.Minute
+
+func length(l Line) time.Duration { return l.duration("for", defaultLength) }
+
+func (w *world) pickDaemon(l Line) (*machine, daemon) {
+	m := w.pick(l.text("node", "dc"))
+	if m.remote != nil {
+		return m, executorDaemon
+	}
+	return m, daemon(max(slices.Index(daemonNames, l.text("daemon", "crmd")), 0))
+}
+
+// killDaemon kills a daemon. With "for", the daemon cannot start again for that long.
+func (w *world) killDaemon(l Line) {
+	m, d := w.pickDaemon(l)
+	if l.has("for") && m.on {
+		m.absent[d] = w.now + length(l)
+		w.afterFault(length(l), func() {})
+	}
+	m.kill(d)
+}
+
+func (w *world) hangDaemon(l Line) {
+	m, d := w.pickDaemon(l)
+	p := m.procs[d]
+	m.pause(d, min(length(l), hangLimit))
+	if length(l) >= hangLimit {
+		w.after(hangLimit-time.Millisecond, func() {
+			if p.alive() {
+				m.kill(d)
+			}
+		})
+	}
+}
+
+func (w *world) loopDaemon(l Line) {
+	m, d := w.pickDaemon(l)
+	if m.on {
+		m.looping[d] = crashLoop{until: w.now + length(l), lives: l.duration("lives", 2*time.Second)}
+		w.afterFault(length(l), func() {})
+		m.kill(d)
+	}
+}
+
+// freezeMachine stops all daemons of a machine for a time. Its services and its watchdog go on.
+func (w *world) freezeMachine(l Line) {
+	m := w.pick(l.text("node", "dc"))
+	if !m.on {
+		return
+	}
+	m.frozen++
+	w.afterFault(length(l), m.during(func() { m.frozen-- }))
+	for d := range daemons {
+		m.pause(d, length(l))
+	}
+}
+
+func (w *world) cutPower(l Line) {
+	for _, m := range w.pickAll(l.text("node", "dc")) {
+		m.standing.unplugged = true
+		m.powerOff("its power failed")
+		w.bringBack(m, length(l), l)
+	}
+}
+
+// shutDown stops the stack in an orderly way, and starts it again later.
+func (w *world) shutDown(l Line) {
+	for _, m := range w.pickAll(l.text("node", "dc")) {
+		w.recovery.stopRequested(m)
+		m.stopStack(func() { w.bringBack(m, length(l), l) })
+	}
+}
+
+// bringBack starts a machine again after a time, unless a later step has other plans for it.
+func (w *world) bringBack(m *machine, after time.Duration, l Line) {
+	m.plans++
+	plan := m.plans
+	w.afterFault(after, func() {
+		if m.plans != plan {
+			return
+		}
+		if l.text("disk", "") == "empty" && !m.enabled {
+			w.wipe(m)
+		}
+		if !m.enabled && m.remote == nil {
+			m.oldRelease = l.text("release", "") == "first"
+		}
+		m.plugIn()
+	})
+}
+
+// coldStart takes all nodes down and starts them one after the other. The first "empty" nodes
+// in that order have been replaced and have empty disks.
+func (w *world) coldStart(l Line) {
+	left := len(w.nodes)
+	down := func() {
+		left--
+		if left > 0 {
+			return
+		}
+		first := slices.Index(w.nodes, w.pickNode(l.text("first", "node1")))
+		for i := range w.nodes {
+			var how Line
+			if i < min(l.number("empty", 0), len(w.nodes)-1) {
+				how = how.with("disk", "empty")
+			}
+			w.bringBack(w.nodes[(first+i)%len(w.nodes)], time.Second+time.Duration(i)*l.duration("gap", 0), how)
+		}
+	}
+	for _, m := range w.nodes {
+		m.plans++
+		if l.has("orderly") {
+			w.recovery.stopRequested(m)
+			m.stopStack(down)
+			continue
+		}
+		m.powerOff("its power failed")
+		down()
+	}
+}
+
+// partition cuts machines off from the rest. With "one-way", they still hear the others.
+func (w *world) partition(l Line) {
+	side := w.script.next
+	for _, m := range w.pickAll(l.text("node", "dc")) {
+		if r := m.remote; r != nil {
+			w.suspect(m, "it was cut off")
+			r.cut++
+			r.session = nil
+			w.afterFault(length(l), func() { r.cut-- })
+			continue
+		}
+		m.side, m.hears = side, l.has("one-way")
+	}
+	w.network.changed()
+	w.afterFault(length(l), func() {
+		for _, m := range w.nodes {
+			if m.side == side {
+				m.side = 0
+			}
+		}
+		w.network.changed()
+	})
+}
+
+func (w *world) stepClock(l Line) {
+	for _, m := range w.pickAll(l.text("node", "all")) {
+		m.skew += l.duration("by", -time.Hour)
+	}
+}
+
+// fillDisk fills the file system of the executor's journal, or that of the CIB.
+func (w *world) fillDisk(l Line) {
+	for _, m := range w.pickAll(l.text("node", "all")) {
+		if l.text("of", "journal") == "journal" {
+			m.journal.fullUntil = w.now + length(l)
+		} else {
+			m.disk.fullUntil = w.now + length(l)
+		}
+	}
+	w.afterFault(length(l), func() {})
+}
+
+// breakService ends a service, or with "sick" makes only its monitor fail.
+func (w *world) breakService(l Line) {
+	m, s := w.instanceOf(w.pickResource(l))
+	switch {
+	case s == nil || !s.started:
+	case l.has("sick"):
+		s.sick = true
+	default:
+		w.crashService(s)
+		w.haltGuest(m, s.spec)
+	}
+}
+
+func (w *world) crashService(s *service) {
+	s.dead, s.promoted, s.spec.vanished = true, false, true
+}
+
+func (w *world) failAction(l Line) {
+	r := w.pickResource(l)
+	if r == nil {
+		return
+	}
+	for range l.number("times", 1) {
+		w.agentFaults = append(w.agentFaults, agentFault{
+			resource: r.name,
+			action:   l.text("action", "start"),
+			how:      l.text("how", "error"),
+			lasts:    l.duration("for", time.Minute),
+		})
+	}
+}
+
+func (w *world) breakDevice(l Line) {
+	w.device = device{fault: l.text("how", "fails"), until: w.now + length(l)}
+	w.afterFault(length(l), func() {})
+}

@@ -1,0 +1,292 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// Times of the service manager, as the shipped units set them.
+const (
+	restartDelay = 100 * time.Millisecond
+	hangLimit    = 30 * time.Second // a daemon that hangs for this long is killed
+)
+
+// A machine is a cluster node, a remote node or a guest, with everything that outlives its
+// processes.
+type machine struct {
+	w    *world
+	name string
+	id   messaging.NodeID // 0 for remote nodes and guests
+	cpus int
+
+	configured bool // the ring's configuration lists the node
+	on         bool
+	boots      int
+	bootedAt   time.Duration
+	skew       time.Duration // how far its wall clock is off
+	side       int           // its side of a partition; 0 is the main network
+	hears      bool          // it is cut off but still hears the others
+	frozen     int
+	oldRelease bool
+
+	enabled  bool // the service manager keeps the daemons running
+	stopping bool
+	stopped  func()                 // runs when an orderly stop of the stack is complete
+	plans    int                    // counts the steps that decided when the machine comes back
+	absent   [daemons]time.Duration // until when a daemon cannot start
+	looping  [daemons]crashLoop
+	procs    [daemons]*process
+
+	bus        *bus
+	cib        *cibServer
+	executor   *executor
+	controller *controller
+	remote     *remoteSide // nil for cluster nodes
+
+	disk     cibDisk
+	journal  journalFile
+	watchdog int // counts the times that the watchdog was fed or disarmed
+	services map[string]*service
+	holds    map[string]bool // the connections to remote nodes that were started here
+	standing standing
+}
+
+// A crashLoop kills a daemon a fixed time after each start.
+type crashLoop struct{ until, lives time.Duration }
+
+var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+
+func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
+
+// bootID is what the kernel calls the present boot.
+func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
+
+// during returns a function that runs f only if the machine has not lost power meanwhile.
+func (m *machine) during(f func()) func() {
+	boots := m.boots
+	return func() {
+		if m.on && m.boots == boots {
+			f()
+		}
+	}
+}
+
+func (m *machine) powerOn() {
+	if m.on || m.remote != nil && !m.remote.canBoot() {
+		return
+	}
+	m.w.logf(m, "boots")
+	m.on, m.bootedAt = true, m.w.now
+	m.boots++
+	m.services, m.holds = map[string]*service{}, map[string]bool{}
+	m.journal = journalFile{}
+	m.w.booted(m)
+	m.startStack()
+}
+
+// powerOff stops the machine at once.
+func (m *machine) powerOff(why string) {
+	if !m.on {
+		return
+	}
+	m.w.logf(m, "goes down: %s", why)
+	m.w.wentDown(m, why)
+	m.on, m.enabled, m.stopping, m.frozen = false, false, false, 0
+	m.absent, m.looping = [daemons]time.Duration{}, [daemons]crashLoop{}
+	m.services = nil
+	for _, p := range m.procs {
+		p.exit()
+	}
+	if m.remote != nil {
+		m.remote.wentDown()
+	}
+	for _, guest := range m.w.remotes {
+		if guest.remote.host == m {
+			guest.powerOff("its host went down")
+		}
+	}
+	m.finishStop()
+}
+
+// reset restarts the machine, as a fence device or a watchdog does.
+func (m *machine) reset(why string) {
+	m.powerOff(why)
+	m.w.afterFault(m.w.cfg.bootTime+m.w.between(0, time.Second), m.powerOn)
+}
+
+// startStack starts the daemons, each at its own time.
+func (m *machine) startStack() {
+	if !m.on || m.enabled || m.remote == nil && !m.configured {
+		return
+	}
+	m.enabled = true
+	for d := range daemons {
+		if m.remote == nil || d == executorDaemon {
+			m.startLater(d, m.w.between(0, m.w.cfg.startSpread))
+		}
+	}
+}
+
+func (m *machine) startLater(d daemon, delay time.Duration) {
+	m.w.after(delay, m.during(func() {
+		switch {
+		case !m.enabled || m.stopping || m.procs[d].alive():
+		case m.frozen > 0 || m.absent[d] > m.w.now:
+			m.startLater(d, max(m.absent[d]-m.w.now, time.Second))
+		default:
+			m.start(d)
+		}
+	}))
+}
+
+func (m *machine) start(d daemon) {
+	m.w.logf(m, "%v starts", d)
+	p := &process{w: m.w, m: m}
+	m.procs[d] = p
+	switch d {
+	case messagingDaemon:
+		m.bus = startBus(p)
+	case cibDaemon:
+		m.cib = startCIB(p)
+	case executorDaemon:
+		m.executor = startExecutor(p)
+	case controllerDaemon:
+		m.controller = startController(p)
+	}
+	if loop := m.looping[d]; loop.until > m.w.now {
+		p.after(loop.lives, func() { m.kill(d) })
+	}
+}
+
+// kill ends a daemon without warning. The service manager restarts it, unless the stack is
+// being stopped.
+func (m *machine) kill(d daemon) {
+	if !m.procs[d].alive() {
+		return
+	}
+	m.w.logf(m, "%v is killed", d)
+	m.w.suspect(m, d.String()+" died")
+	m.procs[d].exit()
+	m.startLater(d, restartDelay+m.w.between(10*time.Millisecond, 100*time.Millisecond))
+	if d == controllerDaemon && m.stopping {
+		m.stopDaemons()
+	}
+}
+
+// pause keeps a daemon from running for a time.
+func (m *machine) pause(d daemon, lasts time.Duration) {
+	p := m.procs[d]
+	if !p.alive() {
+		return
+	}
+	m.w.suspect(m, d.String()+" hung")
+	p.paused++
+	m.w.network.changed()
+	m.w.afterFault(lasts, func() {
+		p.resume()
+		m.w.network.changed()
+	})
+}
+
+// stopStack drains the node, stops its daemons in order and then calls done.
+func (m *machine) stopStack(done func()) {
+	m.stopped = done
+	switch {
+	case m.stopping:
+	case !m.enabled:
+		m.finishStop()
+	case m.remote != nil:
+		m.remote.shutDown()
+	case m.procs[controllerDaemon].alive() && m.controller.core != nil:
+		m.stopping = true
+		m.controller.shutDown()
+	default:
+		m.stopDaemons()
+	}
+}
+
+// stopDaemons stops the daemons that are left when the controller has ended.
+func (m *machine) stopDaemons() {
+	m.enabled, m.stopping = false, true
+	m.procs[controllerDaemon].exit()
+	rest := m.during(func() {
+		if m.procs[cibDaemon].alive() {
+			m.cib.close()
+		}
+		m.w.after(20*time.Millisecond, m.during(func() {
+			for _, p := range m.procs {
+				p.exit()
+			}
+			m.w.logf(m, "the stack has stopped")
+			m.stopping = false
+			m.finishStop()
+		}))
+	})
+	if m.procs[executorDaemon].running() {
+		m.executor.close(rest)
+		return
+	}
+	rest()
+}
+
+func (m *machine) finishStop() {
+	if done := m.stopped; done != nil {
+		m.stopped = nil
+		done()
+	}
+}
+
+// complete reports whether all daemons of the machine are running.
+func (m *machine) complete() bool {
+	for d := range daemons {
+		expected := m.remote == nil || d == executorDaemon
+		if expected && (!m.procs[d].running() || m.looping[d].until > m.w.now) {
+			return false
+		}
+	}
+	return true
+}
+
+// feedWatchdog resets the machine unless it is called again in time. A timeout of 0 disarms
+// the watchdog.
+func (m *machine) feedWatchdog(timeout time.Duration) {
+	m.watchdog++
+	if timeout == 0 {
+		return
+	}
+	fed := m.watchdog
+	m.w.after(timeout, m.during(func() {
+		if m.watchdog == fed {
+			m.w.checkReset(m)
+			m.reset("its watchdog expired")
+		}
+	}))
+}
+
+func (w *world) addNode() *machine {
+	id := len(w.nodes) + 1
+	m := &machine{w: w, name: fmt.Sprintf("node%d", id), id: messaging.NodeID(id), cpus: 4, configured: true} //nolint:gosec // at most 6
+	if m.name == w.cfg.line.text("small", "") {
+		m.cpus = 1
+	}
+	w.nodes, w.machines = append(w.nodes, m), append(w.machines, m)
+	return m
+}
+
+func (w *world) addRemote(name, container string) {
+	m := &machine{w: w, name: name, cpus: 1}
+	m.remote = &remoteSide{m: m, container: container}
+	w.remotes, w.machines = append(w.remotes, m), append(w.machines, m)
+}
+
+// plugIn restores the power of a machine and starts its stack.
+func (m *machine) plugIn() {
+	m.standing.unplugged = false
+	m.powerOn()
+	m.startStack()
+}

@@ -1,0 +1,188 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"errors"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// Times of the link to a remote node.
+const (
+	linkPoll    = 500 * time.Millisecond
+	linkSilence = 5 * time.Second // a session that hears nothing for this long ends
+)
+
+// A remoteSide is what a remote node or a guest has in addition to its executor.
+type remoteSide struct {
+	m         *machine
+	container string   // the resource that a guest is; "" for a remote node
+	host      *machine // where the guest runs
+	holder    *machine // the cluster node that has claimed the machine
+	session   *session
+	cut       int // how many faults keep it off the network
+}
+
+// A session is the attachment of a controller to a remote node.
+type session struct {
+	c       *controller
+	on      step.Machine
+	to      *machine
+	serving *executor // the executor that it reached last; nil while it is connecting
+	heard   time.Duration
+}
+
+func (r *remoteSide) canBoot() bool { return r.container == "" || r.host != nil }
+
+func (r *remoteSide) answers() bool { return r.cut == 0 && r.m.procs[executorDaemon].running() }
+
+func (r *remoteSide) wentDown() {
+	if r.host != nil && r.host.on {
+		if s := r.host.services[r.container]; s != nil {
+			r.m.w.crashService(s)
+		}
+	}
+	r.host, r.holder, r.session = nil, nil, nil
+}
+
+// shutDown asks the holder to drain the machine. Without a holder, the daemon just stops.
+func (r *remoteSide) shutDown() {
+	r.m.stopping = true
+	if r.holder == nil {
+		r.m.stopDaemons()
+	}
+}
+
+// manager returns the cluster node that speaks for the machine, or nil.
+func (m *machine) manager() *machine {
+	if m.remote == nil {
+		return m
+	}
+	if s := m.remote.session; s != nil && s.live() {
+		return s.c.m
+	}
+	return nil
+}
+
+func (w *world) bootGuest(host *machine, container *resource) {
+	if guest := w.machine(container.guest); guest != nil {
+		guest.remote.host = host
+		guest.powerOn()
+	}
+}
+
+func (w *world) haltGuest(host *machine, container *resource) {
+	if guest := w.machine(container.guest); guest != nil && guest.remote.host == host {
+		guest.powerOff("its container was stopped")
+	}
+}
+
+// connect is the agent of a connection. It waits for the remote machine until the deadline.
+func (r *agentRun) connect(deadline time.Duration) {
+	r.after(r.w.between(5*time.Millisecond, 50*time.Millisecond), func() {
+		code, answered := r.askRemote()
+		switch {
+		case answered:
+			r.end(lrmd.Result{ExitCode: code})
+		case r.w.now < deadline:
+			r.after(linkPoll, func() { r.connect(deadline) })
+		default:
+			r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
+		}
+	})
+}
+
+func (r *agentRun) askRemote() (code lrmd.ExitCode, answered bool) {
+	far := r.w.machine(r.op.Resource)
+	side := far.remote
+	holds := side.answers() && side.holder == r.m
+	switch actionName(r.op) {
+	case "start", "migrate_from":
+		r.m.holds[far.name] = true
+		if s := r.m.services[side.container]; s != nil && s.dead {
+			return outcome.NotRunning, true
+		}
+		if side.answers() && !holds {
+			side.holder, side.session = r.m, nil
+			r.w.claimed(far)
+		}
+		return outcome.OK, side.answers()
+	case "stop":
+		delete(r.m.holds, far.name)
+		if holds {
+			side.release()
+		}
+	case "probe":
+		if !r.m.holds[far.name] || !holds {
+			return outcome.NotRunning, true
+		}
+	case "monitor":
+		switch {
+		case !r.m.holds[far.name]:
+			return outcome.NotRunning, true
+		case !side.answers():
+			return outcome.GenericError, false
+		case side.holder == nil:
+			return outcome.GenericError, true
+		}
+	}
+	return outcome.OK, true
+}
+
+func (r *remoteSide) release() {
+	holder := r.holder
+	r.holder, r.session = nil, nil
+	r.m.executor.forget("")
+	if r.m.stopping {
+		r.m.w.remoteLeftInOrder(r.m, holder)
+		r.m.stopDaemons()
+	}
+}
+
+func (c *controller) attach(a step.Attach) {
+	s := &session{c: c, on: a.On, to: c.w.machine(a.Node)}
+	c.sessions[a.On] = s
+	c.after(c.w.between(time.Millisecond, 20*time.Millisecond), s.poll)
+}
+
+func (s *session) wanted() bool { return s.c.alive() && s.c.sessions[s.on] == s }
+
+func (s *session) live() bool {
+	return s.wanted() && s.to.remote.session == s && s.serving != nil && s.serving.alive()
+}
+
+// poll notices that a session has ended, and begins the next one.
+func (s *session) poll() {
+	c, side := s.c, s.to.remote
+	switch {
+	case !s.wanted():
+		return
+	case s.live():
+		s.heard = c.w.now
+		if s.to.stopping {
+			c.deliver(resultStream, step.RemoteLeaves{On: s.on})
+		}
+	case s.serving != nil && (side.answers() || c.w.now > s.heard+linkSilence):
+		s.serving = nil
+		c.deliver(resultStream, step.RemoteSilent{On: s.on, For: c.w.now - s.heard})
+	case !side.answers():
+	case side.holder != c.m:
+		err := errors.New("this node does not hold the remote node")
+		c.deliver(resultStream, step.RemoteLost{On: s.on, Err: err, Taken: side.holder != nil})
+		return
+	default:
+		side.session, s.serving, s.heard = s, s.to.executor, c.w.now
+		c.deliver(resultStream, step.LRMSnapshot{On: s.on, Snapshot: s.serving.snapshot()})
+		s.serving.watcher = func(res lrmd.Result) {
+			if s.live() {
+				c.deliver(resultStream, step.LRMResult{On: s.on, Result: res})
+			}
+		}
+	}
+	c.after(linkPoll, s.poll)
+}

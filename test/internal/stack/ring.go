@@ -1,0 +1,233 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// restartGrace is how long a ring waits for a messaging daemon whose port is closed.
+const restartGrace = 1100 * time.Millisecond
+
+// The network models the Totem protocol by what it promises. A ring orders messages as long
+// as all its members reach each other. Otherwise it stalls, and each side forms a new ring
+// when its own timeout expires.
+type network struct {
+	w       *world
+	seq     uint64 // of the last ring
+	clients uint64 // the last client number
+	forming []*formation
+}
+
+// A ring is one membership.
+type ring struct {
+	id       messaging.RingID
+	members  []*bus
+	formedAt time.Duration
+	stalled  bool
+	since    time.Duration // when it stalled
+}
+
+// A formation is a ring that will be installed unless the network changes first.
+type formation struct{ members []*bus }
+
+// A bus is a messaging daemon.
+type bus struct {
+	*process
+	ring    *ring    // nil until it has formed its first ring
+	waiting []func() // what it will order when its ring works again
+	groups  [groups]*member
+	sawAll  bool // it has been in a ring with all nodes, which two_node requires for quorum
+	left    bool // it has told the others that it stops
+	watcher func(messaging.QuorumView)
+}
+
+func startBus(p *process) *bus {
+	b := &bus{process: p}
+	p.onExit(func() {
+		b.left = p.m.on && !p.m.enabled
+		p.w.network.changed()
+	})
+	p.after(p.w.between(time.Millisecond, 30*time.Millisecond), func() {
+		p.w.network.install([]*bus{b})
+		p.w.network.changed()
+	})
+	return b
+}
+
+// working reports whether the daemon is in a ring that orders messages.
+func (b *bus) working() bool { return b != nil && b.running() && b.ring != nil && !b.ring.stalled }
+
+// order runs f at the next place in the ring's total order.
+func (b *bus) order(f func()) {
+	if b.working() && len(b.waiting) == 0 {
+		f()
+		return
+	}
+	b.waiting = append(b.waiting, f)
+}
+
+func (b *bus) flush() {
+	waiting := b.waiting
+	b.waiting = nil
+	for _, f := range waiting {
+		f()
+	}
+}
+
+// view returns the membership and the votes as the daemon last learned them.
+func (b *bus) view() messaging.QuorumView {
+	v := messaging.QuorumView{Ring: b.ring.id, Self: b.m.id}
+	for _, m := range b.w.nodes {
+		member := slices.ContainsFunc(b.ring.members, func(o *bus) bool { return o.m == m })
+		if !member && !m.configured {
+			continue
+		}
+		v.Nodes = append(v.Nodes, messaging.Node{ID: m.id, Name: m.name, Votes: 1, Member: member})
+		v.ExpectedVotes++
+		if member {
+			v.TotalVotes++
+		}
+	}
+	v.Quorum, v.Quorate = v.ExpectedVotes/2+1, b.quorate()
+	if b.w.cfg.twoNode() {
+		v.Quorum, v.WaitForAll, v.Flags = 1, !b.sawAll, []string{"2Node", "WaitForAll"}
+	}
+	return v
+}
+
+func (b *bus) quorate() bool {
+	if b.ring == nil {
+		return false
+	}
+	if b.w.cfg.twoNode() {
+		return b.sawAll
+	}
+	return b.w.isMajority(len(b.ring.members))
+}
+
+// operational reports whether the daemon still believes that its ring works.
+func (b *bus) operational() bool {
+	return b.ring != nil && (!b.ring.stalled || b.w.now < b.ring.since+b.w.cfg.token)
+}
+
+// changed stalls, resumes and replaces rings after a change of processes or connectivity.
+func (n *network) changed() {
+	var sides [][]*bus
+	for _, m := range n.w.nodes {
+		b := m.bus
+		if b == nil || !b.running() || b.ring == nil {
+			continue
+		}
+		i := slices.IndexFunc(sides, func(side []*bus) bool { return side[0].m.side == m.side })
+		if i < 0 {
+			i = len(sides)
+			sides = append(sides, nil)
+		}
+		sides[i] = append(sides[i], b)
+	}
+	for _, m := range n.w.nodes {
+		if m.bus != nil && m.bus.ring != nil {
+			n.stallOrResume(m.bus.ring)
+		}
+	}
+	before := n.forming
+	n.forming = nil
+	for _, side := range sides {
+		if r := side[0].ring; !r.stalled && len(r.members) == len(side) {
+			continue
+		}
+		if i := slices.IndexFunc(before, func(f *formation) bool { return slices.Equal(f.members, side) }); i >= 0 {
+			n.forming = append(n.forming, before[i])
+			continue
+		}
+		n.form(side)
+	}
+}
+
+func (n *network) stallOrResume(r *ring) {
+	broken := slices.ContainsFunc(r.members, func(b *bus) bool {
+		return !b.running() || b.ring != r || b.m.side != r.members[0].m.side
+	})
+	switch {
+	case broken && !r.stalled:
+		r.stalled, r.since = true, n.w.now
+	case !broken && r.stalled:
+		r.stalled = false
+		for _, b := range r.members {
+			b.flush()
+		}
+	}
+}
+
+// form schedules the ring of one side for the time when it has given up all missing nodes.
+func (n *network) form(side []*bus) {
+	at := n.w.now + n.w.between(10*time.Millisecond, 300*time.Millisecond)
+	var seen *ring
+	for _, b := range side {
+		if b.ring == seen {
+			continue
+		}
+		seen = b.ring
+		for _, missing := range b.ring.members {
+			if !slices.ContainsFunc(side, func(o *bus) bool { return o.m == missing.m }) {
+				at = max(at, b.ring.since+n.timeToNotice(b, missing))
+			}
+		}
+	}
+	f := &formation{side}
+	n.forming = append(n.forming, f)
+	n.w.schedule(at, nil, func() {
+		if slices.Contains(n.forming, f) {
+			n.install(side)
+			n.changed()
+		}
+	})
+}
+
+// timeToNotice returns how long a daemon takes to give up a member of its ring.
+func (n *network) timeToNotice(b, missing *bus) time.Duration {
+	token := n.w.cfg.token
+	switch {
+	case b.m.side != 0 && b.m.hears: // it keeps trying to form a ring with those it hears
+		return n.w.between(4*token, token*9/2)
+	case b.m.side == missing.m.side && missing.left:
+		return 0
+	case b.m.side == missing.m.side && missing.dead && missing.m.on:
+		return restartGrace
+	}
+	return n.w.between(token, token*5/4)
+}
+
+// install makes the daemons members of a new ring.
+func (n *network) install(members []*bus) {
+	n.seq += 4
+	r := &ring{id: messaging.RingID{Rep: members[0].m.id, Seq: n.seq}, members: members, formedAt: n.w.now}
+	previous := map[*bus]*ring{}
+	for _, b := range members {
+		previous[b] = b.ring
+	}
+	n.w.ringFormed(r, previous)
+	for _, b := range members {
+		b.ring = r
+		b.sawAll = b.sawAll || len(members) == 2
+		n.w.logf(b.m, "ring %v has %d members", r.id, len(members))
+	}
+	for g := range groups {
+		r.announce(g, previous, nil)
+	}
+	for _, b := range members {
+		b.publishView()
+		b.flush()
+	}
+}
+
+func (b *bus) publishView() {
+	if b.watcher != nil && b.ring != nil {
+		b.watcher(b.view())
+	}
+}

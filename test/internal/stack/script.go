@@ -1,0 +1,181 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Bounds on how long a step waits.
+const (
+	maxMomentWait = time.Minute
+	maxRestWait   = 10 * time.Minute
+	restTime      = 4 * time.Second // without activity, after which the cluster is at rest
+)
+
+// A script runs the steps of a scenario one after the other.
+type script struct {
+	steps   []Line
+	next    int
+	awaited string // the kind of moment that the next step waits for
+	moment  moment // the last one that a step waited for
+}
+
+// A moment is the beginning of something that a fault can disturb: an action of an agent, a
+// fencing, a join or a merge of rings.
+type moment struct {
+	kind       string
+	node, peer *machine // peer is the other end of a migration or a fencing
+	resource   string
+}
+
+func (s *script) done() bool { return s.next == len(s.steps) }
+
+// nextStep waits for the time of the next step. A step with "on" waits for a moment, one with
+// "after" waits for that time, and one with neither waits until the cluster is at rest.
+func (w *world) nextStep() {
+	s := &w.script
+	if s.done() {
+		return
+	}
+	l, index := s.steps[s.next], s.next
+	switch {
+	case l.has("on"):
+		s.awaited = l.text("on", "")
+		w.after(max(w.busyUntil-w.now, 0)+maxMomentWait+2*w.cfg.token, func() {
+			if s.next == index && s.awaited != "" {
+				w.trigger(moment{kind: s.awaited})
+			}
+		})
+	case l.has("after"):
+		w.after(l.duration("after", 0), w.runStep)
+	default:
+		w.activeAt = w.now
+		w.awaitRest(w.now + maxRestWait)
+	}
+}
+
+func (w *world) awaitRest(deadline time.Duration) {
+	if w.quietFor(restTime) && w.recovery.since == 0 || w.now > deadline {
+		w.runStep()
+		return
+	}
+	w.after(time.Second, func() { w.awaitRest(deadline) })
+}
+
+func (w *world) trigger(m moment) {
+	s := &w.script
+	if s.awaited == m.kind {
+		s.awaited, s.moment = "", m
+		w.after(s.steps[s.next].duration("after", 0), w.runStep)
+	}
+}
+
+func (w *world) runStep() {
+	s := &w.script
+	l := s.steps[s.next]
+	s.next++
+	w.logf(nil, "STEP %v", l)
+	w.beforeStep(l)
+	stepTable()[l.Verb](w, l)
+	w.nextStep()
+}
+
+// pick returns the machine that a selector names. If the selector does not apply at this
+// time, it returns the first node.
+func (w *world) pick(selector string) *machine {
+	var m *machine
+	switch kind, name, _ := strings.Cut(selector, ":"); kind {
+	case "dc":
+		m = w.dc()
+	case "it":
+		m = w.script.moment.node
+	case "peer":
+		m = w.script.moment.peer
+	case "host":
+		m = w.hostOf(name)
+	default:
+		m = w.machine(selector)
+	}
+	if m == nil {
+		return w.nodes[0]
+	}
+	return m
+}
+
+// pickNode is like pick, but returns the responsible cluster node for a remote node.
+func (w *world) pickNode(selector string) *machine {
+	m := w.pick(selector)
+	switch {
+	case m.remote == nil:
+		return m
+	case m.remote.holder != nil:
+		return m.remote.holder
+	}
+	return w.nodes[0]
+}
+
+// pickAll returns the machines of a list of selectors. "all" means all cluster nodes.
+func (w *world) pickAll(list string) []*machine {
+	if list == "all" {
+		return w.nodes
+	}
+	var picked []*machine
+	for selector := range strings.SplitSeq(list, ",") {
+		if m := w.pick(selector); !slices.Contains(picked, m) {
+			picked = append(picked, m)
+		}
+	}
+	return picked
+}
+
+// pickResource returns the resource that a step names, or nil.
+func (w *world) pickResource(l Line) *resource {
+	if name := l.text("resource", ""); name != "it" {
+		return w.cfg.resource(name)
+	}
+	return w.cfg.resource(w.script.moment.resource)
+}
+
+// dc returns the node that considers itself the DC, preferably one with quorum, or nil.
+func (w *world) dc() *machine {
+	var found *machine
+	for _, m := range w.nodes {
+		if !m.procs[controllerDaemon].alive() || m.controller.core == nil {
+			continue
+		}
+		if s := m.controller.core.Status(); s.DC == m.name && (found == nil || s.Quorate) {
+			found = m
+		}
+	}
+	return found
+}
+
+// hostOf returns the machine that runs a resource, the promoted instance if there is one, or
+// the node that holds a remote node.
+func (w *world) hostOf(name string) *machine {
+	if far := w.machine(name); far != nil && far.remote != nil {
+		return far.remote.holder
+	}
+	m, _ := w.instanceOf(w.cfg.resource(name))
+	return m
+}
+
+func (w *world) instanceOf(r *resource) (host *machine, found *service) {
+	for _, m := range w.machines {
+		for _, s := range m.sortedServices() {
+			if s.spec == r && s.active() && (found == nil || s.promoted) {
+				host, found = m, s
+			}
+		}
+	}
+	return host, found
+}
+
+func (m *machine) sortedServices() []*service {
+	return slices.SortedFunc(maps.Values(m.services), func(a, b *service) int { return strings.Compare(a.name, b.name) })
+}

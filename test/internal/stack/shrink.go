@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "slices"
+
+// Shrink returns a scenario that fails with the same signature as s, and from which no single
+// line or argument can be removed without losing that failure.
+func Shrink(s Scenario, signature string) Scenario {
+	fails := func(candidate Scenario) bool {
+		f := Run(candidate, nil)
+		return f != nil && f.Signature() == signature
+	}
+	for {
+		before := s.String()
+		s = dropArguments(dropLines(s, fails), fails)
+		if s.String() == before {
+			return s
+		}
+	}
+}
+
+func dropLines(s Scenario, fails func(Scenario) bool) Scenario {
+	for i := len(s) - 1; i >= 0; i-- {
+		if s[i].Verb == "cluster" {
+			continue
+		}
+		if shorter := slices.Delete(slices.Clone(s), i, i+1); fails(shorter) {
+			s = shorter
+		}
+	}
+	return s
+}
+
+func dropArguments(s Scenario, fails func(Scenario) bool) Scenario {
+	for i := range s {
+		for j := len(s[i].Args) - 1; j >= 0; j-- {
+			// A step reads better with its subject than with the default for it.
+			if slices.Contains([]string{"name", "node", "daemon", "action"}, s[i].Args[j].Name) {
+				continue
+			}
+			simpler := slices.Clone(s)
+			simpler[i].Args = slices.Delete(slices.Clone(s[i].Args), j, j+1)
+			if fails(simpler) {
+				s = simpler
+			}
+		}
+	}
+	return s
+}

@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// Bounds of a run. A cluster that exceeds one is reported as a failure of G4.
+const (
+	maxTransitions = 1000
+	maxEvents      = 2_000_000
+	maxAftermath   = time.Hour // from the end of the last fault
+)
+
+// A Failure is a broken guarantee.
+type Failure struct {
+	// Checker is "G1" to "G5", or "panic" if the product or the model panicked.
+	Checker string
+	// Kind says what went wrong, in words that are the same for all seeds.
+	Kind string
+	// Detail names the resources and nodes.
+	Detail string
+	// At is the virtual time since the start of the run.
+	At time.Duration
+}
+
+// Signature identifies the failures that look alike.
+func (f *Failure) Signature() string { return f.Checker + ": " + f.Kind }
+
+func (f *Failure) Error() string {
+	return fmt.Sprintf("%s: %s (at %v)", f.Signature(), f.Detail, f.At.Round(time.Millisecond))
+}
+
+// A world is one run of a scenario.
+type world struct {
+	clock
+	cfg      *config
+	nodes    []*machine
+	remotes  []*machine // remote nodes and guests
+	machines []*machine // both
+	network  network
+	device   device
+	script   script
+
+	agentFaults []agentFault
+	faultsUntil time.Duration // when the last fault that is known so far ends
+	busyUntil   time.Duration // until when an agent or a fence device is at work
+	activeAt    time.Duration // when the cluster last did something
+
+	recovery recovery
+	ledger   ledger
+	calm     bool // nothing has happened that could be a reason to stop a healthy service
+
+	ids         int
+	transitions int
+	trace       io.Writer
+	failure     *Failure
+	finished    bool
+}
+
+// Run runs a scenario and returns the first guarantee that it breaks, or nil. If trace is
+// not nil, Run writes everything that happens to it. The result depends on the scenario only.
+func Run(s Scenario, trace io.Writer) (failure *Failure) {
+	w := newWorld(s, trace)
+	defer func() {
+		if fault := recover(); fault != nil {
+			kind, _, _ := strings.Cut(fmt.Sprint(fault), "\n")
+			failure = &Failure{"panic", kind, string(debug.Stack()), w.now}
+		}
+	}()
+	w.begin()
+	for events := 0; w.failure == nil && !w.finished; events++ {
+		w.advance()
+		if events > maxEvents || w.transitions > maxTransitions {
+			w.fail("G4", "the cluster spins", "%d transitions and %d events", w.transitions, events)
+		}
+	}
+	return w.failure
+}
+
+func newWorld(s Scenario, trace io.Writer) *world {
+	w := &world{cfg: readConfig(s), trace: trace}
+	w.rng = rand.New(rand.NewPCG(uint64(w.cfg.line.number("timing", 0)), 1)) //nolint:gosec // a run must be repeatable
+	w.now = time.Second                                                      // the cores use 0 for "never"
+	w.network.w = w
+	for _, l := range s {
+		if l.isStep() {
+			w.script.steps = append(w.script.steps, l)
+		}
+	}
+	root, err := document.Parse([]byte(w.cfg.document()))
+	must(err)
+	for range w.cfg.nodes {
+		w.addNode().disk.stored = root
+	}
+	for _, l := range w.cfg.remotes {
+		w.addRemote(l.text("name", "far"), "")
+	}
+	for _, r := range w.cfg.resources {
+		if r.guest != "" && w.machine(r.guest) == nil {
+			w.addRemote(r.guest, r.name)
+		}
+	}
+	return w
+}
+
+func (w *world) begin() {
+	for _, m := range w.machines {
+		m.standing.cause = "the cluster has not seen it yet"
+		if m.name != w.cfg.line.text("unplugged", "") {
+			m.powerOn()
+		} else {
+			m.standing.unplugged = true
+			w.afterFault(5*time.Minute, m.plugIn)
+		}
+	}
+	w.nextStep()
+	w.tick()
+}
+
+// tickEvery is how often the checkers look at states, as opposed to events.
+const tickEvery = time.Second
+
+func (w *world) tick() {
+	w.updateStandings()
+	owed := w.checkRecovery()
+	if w.script.done() && w.now > w.faultsUntil {
+		switch {
+		case !owed && w.quietFor(25*time.Second+5*w.cfg.token) && w.now > w.faultsUntil+25*time.Second:
+			w.checkWritesAtEnd()
+			w.finished = true
+		case w.now > w.faultsUntil+maxAftermath:
+			w.fail("G4", "the cluster never comes to rest", "%v after the last fault", maxAftermath)
+		}
+	}
+	w.after(tickEvery, w.tick)
+}
+
+// quietFor reports whether the cluster has done nothing for a time, and no ring is forming.
+func (w *world) quietFor(d time.Duration) bool {
+	return w.now > max(w.activeAt, w.busyUntil)+d && len(w.network.forming) == 0
+}
+
+// afterFault schedules the end of a fault. The run goes on at least until then.
+func (w *world) afterFault(d time.Duration, end func()) {
+	w.faultsUntil = max(w.faultsUntil, w.now+d)
+	w.after(d, func() {
+		w.activeAt = w.now
+		end()
+	})
+}
+
+func (w *world) machine(name string) *machine {
+	for _, m := range w.machines {
+		if m.name == name {
+			return m
+		}
+	}
+	return nil
+}
+
+// isMajority reports whether n nodes are more than half of the configured ones.
+func (w *world) isMajority(n int) bool {
+	configured := 0
+	for _, m := range w.nodes {
+		if m.configured {
+			configured++
+		}
+	}
+	return 2*n > configured
+}
+
+func (w *world) newID() string {
+	w.ids++
+	return fmt.Sprintf("%08x-0000-4000-8000-%012d", w.rng.Uint32(), w.ids)
+}
+
+func (w *world) fail(checker, kind, format string, args ...any) {
+	if w.failure == nil {
+		w.failure = &Failure{checker, kind, fmt.Sprintf(format, args...), w.now}
+		w.logf(nil, "FAILURE %v", w.failure)
+	}
+}
+
+func (w *world) logf(m *machine, format string, args ...any) {
+	if w.trace == nil {
+		return
+	}
+	name := "-"
+	if m != nil {
+		name = m.name
+	}
+	fmt.Fprintf(w.trace, "%9.3f %-5s %s\n", w.now.Seconds(), name, fmt.Sprintf(format, args...))
+}
+
+// must panics on an error that no fault of the model can cause.
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func unmodeled(action any) error {
+	return fmt.Errorf("the model does not handle the action %T", action)
+}
