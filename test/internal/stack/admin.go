@@ -46,7 +46,6 @@ func (w *world) configureFor(l Line, change func(on bool) (options, sections str
 	w.configure(l, options, sections)
 	if l.has("for") {
 		w.afterFault(length(l), func() {
-			w.disturb()
 			options, sections := change(false)
 			w.configure(l, options, sections)
 		})

@@ -163,6 +163,7 @@ func (r *agentRun) prepare() {
 	switch op.Action {
 	case "start":
 		w.checkStart(r.m, r.spec, op.Resource)
+		r.m.standing.needsTicket = r.m.standing.needsTicket || r.spec.line.text("ticket", "") == "fence"
 		if !s.active() {
 			r.m.services[op.Resource] = &service{name: op.Resource, spec: r.spec, size: op.Params["size"]}
 		}
@@ -259,7 +260,8 @@ func (r *agentRun) stop(s *service) {
 	params := r.op.Params
 	if s.active() && (params["name"] != r.spec.name || params["size"] != s.size && !s.forgotten) {
 		r.w.logf(r.m, "agent: the stop of %s has the wrong parameters and stops nothing", s.name)
-		s.leaked = true
+		s.leaked, s.waived = true, false
+		r.w.checkLeak(r.m, s)
 		return
 	}
 	delete(r.m.services, s.name)

@@ -28,6 +28,15 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkRivals(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
+// checkLeak checks that a service which a stop has missed does not run elsewhere already.
+func (w *world) checkLeak(m *machine, s *service) {
+	for _, o := range w.machines {
+		if o != m && s.spec.limit() == 1 && o.services[s.name].active() {
+			w.fail("G1", "started twice after a stop with the wrong parameters", "%s on %s and %s", s.name, o.name, m.name)
+		}
+	}
+}
+
 // checkRivals checks that fewer than limit other machines have the instance in a role.
 func (w *world) checkRivals(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
@@ -103,6 +112,8 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 	for _, o := range w.machines {
 		for _, then := range o.sortedServices() {
 			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived
+			// An order after a clone binds only the instance that the resource is colocated with.
+			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
 			if inTheWay && (o == m || !then.spec.beside && w.undisturbed() && together(m, o) && !m.stopping && !m.standing.liedAbout) {
 				w.fail("G1", "a resource was stopped under one that depends on it",
 					"%s of %s on %s, under %s on %s", action, s.name, m.name, then.name, o.name)

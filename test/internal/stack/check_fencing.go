@@ -26,7 +26,9 @@ type standing struct {
 	requests  int           // the administrator's requests to fence it that are not answered
 	liedAbout bool          // a device has falsely reported that it fenced this boot
 	unplugged bool          // a fence device cannot turn it on
-	resets    int           // how often a device has really fenced it
+	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
+	needsTicket bool
+	resets      int // how often a device has really fenced it
 
 	// witnesses are the controllers that know that the machine is safely down, and why it is.
 	witnesses []*controller
@@ -42,7 +44,7 @@ func (w *world) suspect(m *machine, cause string) {
 
 func (w *world) booted(m *machine) {
 	st := &m.standing
-	st.ghosts, st.guilt, st.liedAbout = nil, "", false
+	st.ghosts, st.guilt, st.liedAbout, st.needsTicket = nil, "", false, false
 	w.activeAt = w.now
 }
 
@@ -147,11 +149,14 @@ func (w *world) reported(m *machine, res lrmd.Result) {
 	w.activeAt = w.now
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
+	r := w.cfg.resource(op.Resource)
+	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {
+		m.standing.needsTicket = true
+	}
 	if ok && res.Status == lrmd.StatusDone || res.Status == lrmd.StatusCancelled {
 		return
 	}
 	w.calm = false
-	r := w.cfg.resource(op.Resource)
 	w.recovery.failed(m, r, op)
 	switch {
 	case op.Action == "stop":
@@ -161,6 +166,7 @@ func (w *world) reported(m *machine, res lrmd.Result) {
 	}
 	if far := w.machine(op.Resource); far != nil {
 		w.suspect(far, "its connection failed")
+		w.recovery.failed(m, w.cfg.resource(far.remote.container), lrmd.Op{})
 	}
 }
 
@@ -208,11 +214,8 @@ func (w *world) causeToFence(m *machine) string {
 		return "the administrator asked for it"
 	case !m.healthy():
 		return "it is not a working member"
-	}
-	for _, s := range m.services {
-		if s.spec.line.text("ticket", "") == "fence" && w.ledger.revoked {
-			return "it runs a resource whose ticket was revoked"
-		}
+	case st.needsTicket && (w.ledger.revoked || w.ledger.ticket == 0):
+		return "it has run a resource whose ticket is not granted"
 	}
 	return ""
 }

@@ -239,7 +239,7 @@ func (r *resource) writeOperations(x *xmlText) {
 	}
 	for _, action := range []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"} {
 		if d := r.duration(action); d > 0 {
-			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%d"/>`, r.name, action, (d + 20*time.Second).Milliseconds())
+			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"/>`, r.name, action, (d + 20*time.Second).Milliseconds())
 		}
 	}
 }

@@ -81,7 +81,11 @@ func (w *world) hangDaemon(l Line) {
 func (w *world) loopDaemon(l Line) {
 	m, d := w.pickDaemon(l)
 	if m.on {
-		m.looping[d] = crashLoop{until: w.now + length(l), lives: l.duration("lives", 2*time.Second)}
+		m.looping[d] = crashLoop{
+			until: w.now + length(l),
+			lives: l.duration("lives", 5*time.Millisecond),
+			down:  l.duration("down", 2*time.Second),
+		}
 		w.afterFault(length(l), func() {})
 		m.kill(d)
 	}

@@ -39,7 +39,7 @@ func Generate(seed uint64) Scenario {
 var features = []string{
 	"slow", "slow", "slow", "promotable", "promotable", "vm", "vm", "remote", "remote", "guest", "clone", "unique",
 	"group", "order", "order", "priority", "on-fail", "failure-timeout", "ticket", "limits", "many", "watchdog",
-	"no-fencing", "token", "timing", "policy", "plain", "plain",
+	"watchdog", "no-fencing", "no-fencing", "token", "timing", "policy", "plain", "plain",
 }
 
 func oneOf[T any](g *generator, choices ...T) T { return choices[g.rng.IntN(len(choices))] }
@@ -77,7 +77,7 @@ func (g *generator) drawCluster() {
 		with("nodes", g.nodes).
 		with("timing", g.rng.IntN(1000)).
 		with("fencing", fencing).
-		with("token", g.given("token", "500ms", "3s", "3s", "10s", "30s")).
+		with("token", g.given("token", "500ms", "3s", "10s", "10s", "30s")).
 		with("boot-time", g.maybe(40, "2s", "5s", "3m")).
 		with("start-spread", g.maybe(40, "1s", "3s")).
 		with("fence-time", g.given("timing", "", "3s", "15s")).
@@ -92,7 +92,7 @@ func (g *generator) drawCluster() {
 	if g.has("remote") {
 		g.others = append(g.others, "far")
 	}
-	if g.percent(6) {
+	if g.percent(4) {
 		l = l.with("unplugged", oneOf(g, append(g.others, g.node())...))
 	}
 	g.scenario = append(g.scenario, l)
@@ -116,7 +116,11 @@ func (g *generator) drawResources() {
 		g.addResource("app", Line{}.with("group", "g"))
 	}
 	if g.has("many") {
-		g.addResource("job", Line{}.with("copies", oneOf(g, 4, 5, 6)).with("prefer", g.machine))
+		first := g.maybe(60, "base")
+		if first != "" {
+			g.addResource(first, Line{}.with("prefer", g.machine))
+		}
+		g.addResource("job", Line{}.with("copies", oneOf(g, 4, 5, 6)).with("prefer", g.machine).with("after", first))
 	}
 	if len(g.resources) == 0 || g.has("guest") || g.percent(20) {
 		g.addResource("web", Line{})
@@ -142,10 +146,10 @@ func (g *generator) addResource(name string, extra Line) {
 		actions = append(actions, "migrate_to", "migrate_to", "migrate_from")
 	}
 	if !l.has("prefer") && (kind == "" || kind == "vm") {
-		l = l.with("prefer", g.maybe(60, append(slices.Clone(g.others), g.machine, g.node())...))
+		l = l.with("prefer", g.maybe(75, append(slices.Clone(g.others), g.machine, g.machine, g.node())...))
 	}
 	for _, action := range slices.Compact(actions) {
-		if g.has("slow") && g.percent(50) || g.percent(10) || l.has("copies") && g.percent(50) {
+		if g.has("slow") && g.percent(60) || g.percent(20) || l.has("copies") && g.percent(50) {
 			l = l.with(action, oneOf(g, "2s", "10s", "10s", "150s"))
 		}
 	}

@@ -5,25 +5,27 @@ package stack
 
 import "slices"
 
-// faultVerbs and adminVerbs are the kinds of steps. A verb that is listed twice is drawn twice
-// as often.
+// An episode has up to three steps. The first sets a condition that does no harm by itself,
+// the second gives the cluster work, and the third interferes with that work. A verb that is
+// listed twice is drawn twice as often.
 var (
-	faultVerbs = []string{
-		"kill", "kill", "kill", "kill", "kill", "hang", "crash-loop", "freeze", "power-off", "power-off", "shutdown",
-		"shutdown", "shutdown", "cold-start", "partition", "partition", "partition", "step-clock", "fill-disk",
-		"crash-service", "crash-service", "crash-service", "fail-action", "break-device", "break-device",
+	conditions = []string{
+		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",
+		"fail-action", "break-device", "break-device", "kill", "kill", "crash-loop", "hang",
 	}
-	adminVerbs = []string{
-		"write", "write", "refresh", "refresh", "refresh", "cleanup", "clear-history", "fence", "fence", "maintenance",
-		"standby", "standby", "move", "move", "move", "ban", "ban", "disable", "set", "add-node", "remove-node",
+	changes = []string{"move", "move", "ban", "ban", "standby", "standby", "crash-service", "crash-service", "disable", "set"}
+	outages = []string{
+		"power-off", "power-off", "power-off", "partition", "partition", "partition", "partition", "shutdown", "shutdown",
+		"shutdown", "shutdown", "fence", "fence", "freeze", "cold-start", "cold-start", "add-node", "remove-node",
+	}
+	interferences = []string{
+		"kill", "kill", "kill", "kill", "kill", "hang", "refresh", "refresh", "write", "shutdown", "shutdown", "power-off",
+		"partition", "fence", "move", "ban", "standby", "set", "maintenance",
 	}
 )
 
-// provoked lists what usually follows a step, and so what the next step can wait for.
+// provoked lists the moments that usually follow an outage.
 var provoked = map[string][]string{
-	"move": nil, "ban": nil, "standby": nil, "disable": nil, "set": nil, "crash-service": nil, "shutdown": nil,
-	"refresh":    {"probe"},
-	"cleanup":    {"probe"},
 	"power-off":  {"fence", "fence", "start", "join", "merge"},
 	"partition":  {"fence", "fence", "stop", "merge"},
 	"freeze":     {"fence", "merge"},
@@ -31,59 +33,87 @@ var provoked = map[string][]string{
 	"cold-start": {"merge", "join", "probe", "start"},
 }
 
+// some draws the one or two verbs of a list that a scenario uses.
+func (g *generator) some(verbs []string) []string {
+	first := oneOf(g, verbs...)
+	if g.percent(40) {
+		return []string{first}
+	}
+	return []string{first, oneOf(g, verbs...)}
+}
+
 func (g *generator) drawSteps() {
-	var verbs []string
-	for range 1 + g.rng.IntN(3) {
-		verbs = append(verbs, oneOf(g, faultVerbs...))
-	}
-	for range 1 + g.rng.IntN(2) {
-		verbs = append(verbs, oneOf(g, adminVerbs...))
-	}
-	if g.has("vm") || g.has("promotable") || g.has("many") {
-		verbs = append(verbs, oneOf(g, "move", "ban", "standby"))
+	first, second, third := g.some(conditions), g.some(outages), g.some(interferences)
+	switch busy := g.has("vm") || g.has("promotable") || g.has("many") || g.has("slow"); {
+	case g.percent(25) || busy && g.percent(50):
+		second = g.some(changes)
+	case g.percent(40):
+		second = append(second, oneOf(g, changes...))
 	}
 	if g.has("ticket") {
 		g.scenario = append(g.scenario, Line{Verb: "ticket"})
-		verbs = append(verbs, "ticket")
+		third = append(third, "ticket")
 	}
 	g.resource = g.resources[0].text("name", "")
-	if g.percent(40) {
+	if g.percent(30) {
 		g.resource = oneOf(g, g.resources...).text("name", "")
 	}
-	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "lrmd", "lrmd", "cibd", "cibd", "messagingd", "pengined", "transitiond")
-	previous := ""
-	for range 2 + g.rng.IntN(6) {
-		verb := oneOf(g, verbs...)
-		on := g.moment(previous)
-		l := g.drawStep(verb, on != "").with("on", on)
-		switch {
-		case on != "":
-			l = l.with("after", g.maybe(60, "2ms", "20ms", "1s", "1s"))
-		case previous != "" && g.percent(35) || g.percent(3):
-			l = l.with("after", oneOf(g, "0s", "20ms", "300ms", "2s", "10s", "40s"))
-		}
-		g.scenario = append(g.scenario, l)
-		previous = verb
+	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "crmd", "lrmd", "lrmd", "cibd", "cibd", "messagingd", "pengined", "transitiond")
+	for episode := range oneOf(g, 1, 2, 2, 3, 3) {
+		g.drawEpisode(g.maybe(65, first...), oneOf(g, second...), third, episode > 0 && g.percent(50))
 	}
 }
 
-// moment returns the moment that a step waits for after the previous step, or "".
-func (g *generator) moment(previous string) string {
-	moments, provokes := provoked[previous]
-	if !provokes || g.percent(50) {
-		return ""
+func (g *generator) drawEpisode(condition, work string, interferences []string, healed bool) {
+	begin := len(g.scenario)
+	l := g.drawStep(work, false)
+	if condition != "" {
+		g.scenario = append(g.scenario, g.drawStep(condition, false))
+		l = l.with("after", g.maybe(35, "0s", "20ms", "300ms", "2s"))
 	}
-	if moments == nil {
-		moments = []string{"start", "stop"}
-		if g.has("vm") {
-			moments = append(moments, "migrate_to", "migrate_to", "migrate_to", "migrate_from")
+	g.scenario = append(g.scenario, l)
+	switch opening := &g.scenario[begin]; {
+	case healed:
+		*opening = opening.with("healed", "yes")
+	case g.percent(8):
+		*opening = opening.with("after", oneOf(g, "0s", "300ms", "2s", "10s"))
+	}
+	for i := range oneOf(g, 0, 1, 1, 1, 2) {
+		on := ""
+		if i == 0 && g.percent(70) {
+			on = g.moment(work)
 		}
-		if g.has("promotable") {
-			moments = append(moments, "demote", "demote", "promote")
+		l := g.drawStep(oneOf(g, interferences...), on != "" || i > 0).with("on", on)
+		if on != "" {
+			l = l.with("after", g.maybe(75, "2ms", "20ms", "1s", "1s", "1s"))
+		} else {
+			l = l.with("after", g.maybe(60, "0s", "20ms", "300ms", "2s", "2s", "10s"))
 		}
-		if g.has("many") {
-			moments = append(moments, "queued", "queued")
+		g.scenario = append(g.scenario, l)
+	}
+}
+
+// moment returns a moment that is likely to follow a step. It prefers actions that are slow.
+func (g *generator) moment(verb string) string {
+	if moments := provoked[verb]; moments != nil {
+		return oneOf(g, moments...)
+	}
+	moments := []string{"start", "stop"}
+	for _, r := range g.resources {
+		if r.has("copies") {
+			moments = append(moments, "queued", "queued", "queued")
 		}
+		for _, action := range []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"} {
+			if r.has(action) {
+				moments = append(moments, action, action, action)
+			}
+		}
+	}
+	if g.has("vm") {
+		moments = append(moments, "migrate_to", "migrate_to", "migrate_from")
+	}
+	if g.has("promotable") {
+		moments = append(moments, "demote", "promote")
 	}
 	return oneOf(g, moments...)
 }
@@ -136,17 +166,18 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).with("for", oneOf(g, "500ms", "3s", "10s", "30s"))
 	case "crash-loop":
 		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).
-			with("lives", oneOf(g, "500ms", "2s", "2s", "10s")).with("for", oneOf(g, "5s", "20s", "5m"))
+			with("lives", g.maybe(50, "20ms", "1s", "10s")).with("down", g.maybe(20, "0s", "5s")).
+			with("for", oneOf(g, "5s", "20s", "5m"))
 	case "freeze":
 		return l.with("node", g.target(atMoment)).with("for", g.length())
 	case "power-off", "shutdown":
-		l = l.with("node", g.targets(atMoment)).with("for", g.length()).with("disk", g.maybe(8, "empty"))
+		l = l.with("node", g.targets(atMoment)).with("for", g.length()).with("disk", g.maybe(4, "empty"))
 		return l.with("release", g.given("watchdog", "", "", "first"))
 	case "cold-start":
 		return l.with("first", oneOf(g, g.machine, g.node())).with("gap", g.maybe(80, "1s", "5s", "30s")).
-			with("orderly", g.maybe(50, "yes")).with("empty", g.maybe(25, "1", "2"))
+			with("orderly", g.maybe(50, "yes")).with("empty", g.maybe(15, "1", "2"))
 	case "partition":
-		return l.with("node", g.targets(atMoment)).with("one-way", g.maybe(35, "yes")).with("for", g.length())
+		return l.with("node", g.targets(atMoment)).with("one-way", g.maybe(40, "yes")).with("for", g.length())
 	case "step-clock":
 		return l.with("node", g.maybe(50, g.target(atMoment))).with("by", oneOf(g, "-1h", "-1h", "-30s", "30s", "1h"))
 	case "fill-disk":
@@ -155,7 +186,7 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 		return l.with("resource", g.anyResource()).with("sick", g.maybe(30, "yes"))
 	case "fail-action":
 		return l.with("resource", g.anyResource()).with("action", g.action()).
-			with("how", oneOf(g, "error", "error", "timeout", "unkillable")).with("times", g.maybe(20, "2", "3"))
+			with("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).with("times", g.maybe(20, "2", "3"))
 	case "break-device":
 		return l.with("how", oneOf(g, "fails", "fails", "hangs", "hangs", "lies")).with("for", oneOf(g, "20s", "1m", "3m"))
 	}

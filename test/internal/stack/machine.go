@@ -56,8 +56,8 @@ type machine struct {
 	standing standing
 }
 
-// A crashLoop kills a daemon a fixed time after each start.
-type crashLoop struct{ until, lives time.Duration }
+// A crashLoop kills a daemon a fixed time after each start, and then keeps it down for a time.
+type crashLoop struct{ until, lives, down time.Duration }
 
 var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
@@ -116,7 +116,11 @@ func (m *machine) powerOff(why string) {
 // reset restarts the machine, as a fence device or a watchdog does.
 func (m *machine) reset(why string) {
 	m.powerOff(why)
-	m.w.afterFault(m.w.cfg.bootTime+m.w.between(0, time.Second), m.powerOn)
+	m.w.afterFault(m.w.cfg.bootTime+m.w.between(0, time.Second), func() {
+		if !m.standing.unplugged {
+			m.powerOn()
+		}
+	})
 }
 
 // startStack starts the daemons, each at its own time.
@@ -159,7 +163,10 @@ func (m *machine) start(d daemon) {
 		m.controller = startController(p)
 	}
 	if loop := m.looping[d]; loop.until > m.w.now {
-		p.after(loop.lives, func() { m.kill(d) })
+		p.after(loop.lives, func() {
+			m.absent[d] = max(m.absent[d], m.w.now+loop.down)
+			m.kill(d)
+		})
 	}
 }
 

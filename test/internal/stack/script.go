@@ -36,7 +36,8 @@ type moment struct {
 func (s *script) done() bool { return s.next == len(s.steps) }
 
 // nextStep waits for the time of the next step. A step with "on" waits for a moment, one with
-// "after" waits for that time, and one with neither waits until the cluster is at rest.
+// "after" waits for that time, and any other waits until the cluster is at rest. With "healed",
+// it first waits for the end of all faults.
 func (w *world) nextStep() {
 	s := &w.script
 	if s.done() {
@@ -51,6 +52,9 @@ func (w *world) nextStep() {
 				w.trigger(moment{kind: s.awaited})
 			}
 		})
+	case l.has("healed"):
+		w.activeAt = w.now
+		w.awaitHealing(w.now + maxAftermath)
 	case l.has("after"):
 		w.after(l.duration("after", 0), w.runStep)
 	default:
@@ -65,6 +69,14 @@ func (w *world) awaitRest(deadline time.Duration) {
 		return
 	}
 	w.after(time.Second, func() { w.awaitRest(deadline) })
+}
+
+func (w *world) awaitHealing(deadline time.Duration) {
+	if w.now > w.faultsUntil && w.quietFor(restTime) || w.now > deadline {
+		w.awaitRest(w.now + maxRestWait)
+		return
+	}
+	w.after(time.Second, func() { w.awaitHealing(deadline) })
 }
 
 func (w *world) trigger(m moment) {

@@ -70,6 +70,9 @@ func runSeeds(first uint64, count int) (int, []failedSeed) {
 				if s := Generate(first + uint64(i)); wanted(s) {
 					ran.Add(1)
 					failures[i] = Run(s, nil)
+					if failures[i] != nil && testing.Verbose() {
+						fmt.Printf("seed %d: %v\n", first+uint64(i), failures[i])
+					}
 				}
 			}
 		})

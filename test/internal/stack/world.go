@@ -155,6 +155,7 @@ func (w *world) afterFault(d time.Duration, end func()) {
 	w.faultsUntil = max(w.faultsUntil, w.now+d)
 	w.after(d, func() {
 		w.activeAt = w.now
+		w.disturb()
 		end()
 	})
 }
