@@ -13,19 +13,28 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/disk"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/replica"
 	"github.com/quorate/quorate/messaging"
 )
 
-// writeTimeout is how long the CIB daemon lets a write wait.
-const writeTimeout = 30 * time.Second
+// Times of the CIB daemon.
+const (
+	writeTimeout  = 30 * time.Second
+	snapshotEvery = 250 * time.Millisecond
+)
 
 // A cibDisk is the directory in which a node stores its CIB.
 type cibDisk struct {
 	stored    *etree.Element // nil on an empty disk
+	mark      replica.Mark
 	fullUntil time.Duration
+}
+
+// A cibSnapshot is what a CIB daemon leaves to the next one of the same boot.
+type cibSnapshot struct {
+	state *replica.Snapshot
+	at    time.Duration
 }
 
 // A cibServer is a CIB daemon: the real replica in a model of cib/engine.
@@ -37,6 +46,7 @@ type cibServer struct {
 	lastID  uint64
 	timers  map[string]bool
 	ticking bool
+	changes uint64 // of the replica, when the last snapshot was taken
 	unsaved *replica.Persist
 	saving  bool
 	failing bool // the last attempt to store the document failed
@@ -45,23 +55,24 @@ type cibServer struct {
 
 func startCIB(p *process) *cibServer {
 	s := &cibServer{process: p, calls: map[uint64]func(cib.Result, error){}, timers: map[string]bool{}}
-	s.core = replica.New(s.load())
+	s.core = replica.Start(s.load())
+	s.keepSnapshot()
 	s.joinGroup()
 	return s
 }
 
-// load returns the document that the daemon starts with.
-func (s *cibServer) load() *etree.Element {
-	root := document.Empty("")
-	document.SetVersions(root, 0, 0, 0)
+// load returns what the daemon finds on its node.
+func (s *cibServer) load() replica.Config {
+	found := replica.Config{Mark: s.m.disk.mark, Seed: s.w.newID(), Now: s.m.wall()}
 	if stored := s.m.disk.stored; stored != nil {
 		var err error
-		root, err = disk.Decode(disk.Encode(stored))
+		found.Root, err = disk.Decode(disk.Encode(stored))
 		must(err)
 	}
-	document.Unset(root, "dc-uuid")
-	document.Set(root, "have-quorum", "0")
-	return root
+	if left := s.m.snapshot; left.state != nil {
+		found.Snapshot, found.SnapshotAge = left.state.Encode(), s.w.now-left.at
+	}
+	return found
 }
 
 func (s *cibServer) joinGroup() {
@@ -81,6 +92,7 @@ func (s *cibServer) joinGroup() {
 		s.joinGroup()
 	})
 	s.step(&replica.Joined{Self: s.member.id})
+	b.watch(s.process, func(v messaging.QuorumView) { s.step(&replica.Quorum{View: v}) })
 }
 
 func (s *cibServer) step(ev replica.Event) {
@@ -121,8 +133,14 @@ func (s *cibServer) act(a replica.Action) {
 				s.step(&replica.TimerFired{Name: a.Name})
 			})
 		}
+	case *replica.Checkpoint:
+		s.saveSnapshot(a.Snapshot)
+	case *replica.Discard:
+		s.w.logf(s.m, "cibd: saves the discarded version %v", operation.VersionOf(a.Root))
 	case *replica.Notice:
 		s.w.logf(s.m, "cibd: %s %v", a.Name, a.Attrs)
+	default:
+		panic(unmodeled(a))
 	}
 }
 
@@ -145,15 +163,43 @@ func (s *cibServer) saveAfter(d time.Duration) {
 			s.saveAfter(5 * time.Second)
 			return
 		}
-		s.m.disk.stored, s.unsaved = saved.Root, nil
+		s.store()
 		s.step(&replica.Stored{Index: saved.Index})
 	})
+}
+
+func (s *cibServer) store() {
+	s.m.disk.stored, s.m.disk.mark = s.unsaved.Root, s.unsaved.Mark
+	s.unsaved = nil
+}
+
+// keepSnapshot saves the replica's state at intervals.
+func (s *cibServer) keepSnapshot() {
+	if s.core.Changes() != s.changes || s.w.now-s.m.snapshot.at >= replica.MaxSnapshotAge/4 {
+		s.changes = s.core.Changes()
+		s.saveSnapshot(s.core.Snapshot())
+	}
+	s.after(snapshotEvery, s.keepSnapshot)
+}
+
+func (s *cibServer) saveSnapshot(state *replica.Snapshot) {
+	switch {
+	case state == nil:
+	case s.m.journal.fullUntil > s.w.now: // the journal and the snapshot share a file system
+		s.m.snapshot = cibSnapshot{}
+	default:
+		s.m.snapshot = cibSnapshot{state, s.w.now}
+	}
 }
 
 // close stops the daemon in an orderly way.
 func (s *cibServer) close() {
 	if s.unsaved != nil && s.m.disk.fullUntil <= s.w.now {
-		s.m.disk.stored = s.unsaved.Root
+		s.store()
+	}
+	s.saveSnapshot(s.core.Snapshot())
+	if s.core.StackStopping() {
+		s.m.snapshot = cibSnapshot{}
 	}
 	if s.member != nil {
 		s.member.leave(messaging.ReasonLeave)

@@ -75,8 +75,7 @@ func (c *controller) connect(d daemon, attempt int, then func()) {
 func (c *controller) watchQuorum() {
 	c.connect(messagingDaemon, 0, func() {
 		b := c.m.bus
-		b.watcher = func(v messaging.QuorumView) { c.deliver(quorumStream, step.Quorum{View: v}) }
-		b.publishView()
+		b.watch(c.process, func(v messaging.QuorumView) { c.step(step.Quorum{View: v}) })
 		b.onExit(func() { c.retry(0, c.watchQuorum) })
 	})
 }

@@ -49,6 +49,7 @@ type machine struct {
 	remote     *remoteSide // nil for cluster nodes
 
 	disk     cibDisk
+	snapshot cibSnapshot
 	journal  journalFile
 	watchdog int // counts the times that the watchdog was fed or disarmed
 	services map[string]*service
@@ -84,7 +85,7 @@ func (m *machine) powerOn() {
 	m.on, m.bootedAt = true, m.w.now
 	m.boots++
 	m.services, m.holds = map[string]*service{}, map[string]bool{}
-	m.journal = journalFile{}
+	m.journal, m.snapshot = journalFile{}, cibSnapshot{}
 	m.w.booted(m)
 	m.startStack()
 }

@@ -38,12 +38,12 @@ type formation struct{ members []*bus }
 // A bus is a messaging daemon.
 type bus struct {
 	*process
-	ring    *ring    // nil until it has formed its first ring
-	waiting []func() // what it will order when its ring works again
-	groups  [groups]*member
-	sawAll  bool // it has been in a ring with all nodes, which two_node requires for quorum
-	left    bool // it has told the others that it stops
-	watcher func(messaging.QuorumView)
+	ring     *ring    // nil until it has formed its first ring
+	waiting  []func() // what it will order when its ring works again
+	groups   [groups]*member
+	sawAll   bool // it has been in a ring with all nodes, which two_node requires for quorum
+	left     bool // it has told the others that it stops
+	watchers []func(messaging.QuorumView)
 }
 
 func startBus(p *process) *bus {
@@ -226,8 +226,22 @@ func (n *network) install(members []*bus) {
 	}
 }
 
+// watch passes the present quorum view and each later one to a client.
+func (b *bus) watch(client *process, f func(messaging.QuorumView)) {
+	send := func(v messaging.QuorumView) {
+		client.post(quorumStream, func() { f(v) })
+	}
+	b.watchers = append(b.watchers, send)
+	if b.ring != nil {
+		send(b.view())
+	}
+}
+
 func (b *bus) publishView() {
-	if b.watcher != nil && b.ring != nil {
-		b.watcher(b.view())
+	if b.ring == nil {
+		return
+	}
+	for _, send := range b.watchers {
+		send(b.view())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ var (
 	seedCount = flag.Int("seeds", 0, "how many seeds to run; 0 runs the quick share")
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
-	only      = flag.String("only", "", "run only the seeds whose scenario contains all of these comma-separated `words`")
+	only      = flag.String("only", "", "skip the seeds whose scenario does not match this `regexp`, in which . matches newlines too")
 	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace")
 )
 
@@ -47,54 +48,57 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 		count = quickSeeds
 	}
 	began := cpuTime(t)
-	ran, failed := runSeeds(*firstSeed, count)
-	perSeed := (cpuTime(t) - began) / time.Duration(max(ran, 1))
+	failed := runSeeds(chooseSeeds(t, count))
+	perSeed := (cpuTime(t) - began) / time.Duration(count)
 	groups := map[string][]failedSeed{}
 	for _, f := range failed {
 		groups[f.failure.Signature()] = append(groups[f.failure.Signature()], f)
 	}
-	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed", ran, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
+	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed", count, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
 	for _, signature := range slices.Sorted(maps.Keys(groups)) {
 		t.Errorf("%s\n%s", signature, describe(groups[signature]))
 	}
 }
 
-// runSeeds runs seeds on all processors, and returns how many it ran and which of them failed.
-func runSeeds(first uint64, count int) (int, []failedSeed) {
-	var next, ran atomic.Int64
+func chooseSeeds(t *testing.T, count int) []uint64 {
+	t.Helper()
+	const maxSkipped = 1_000_000
+	wanted, err := regexp.Compile("(?s)" + *only)
+	if err != nil {
+		t.Fatalf("-only: %v", err)
+	}
+	var seeds []uint64
+	for seed, skipped := *firstSeed, 0; len(seeds) < count; seed++ {
+		switch {
+		case *only == "" || wanted.MatchString(Generate(seed).String()):
+			seeds, skipped = append(seeds, seed), 0
+		case skipped == maxSkipped:
+			t.Fatalf("-only: %d scenarios in a row do not match %s", maxSkipped, *only)
+		default:
+			skipped++
+		}
+	}
+	return seeds
+}
+
+// runSeeds runs seeds on all processors and returns those that failed.
+func runSeeds(seeds []uint64) []failedSeed {
+	var next atomic.Int64
 	var workers sync.WaitGroup
-	failures := make([]*Failure, count)
+	results := make([]failedSeed, len(seeds))
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(count); i = next.Add(1) - 1 {
-				if s := Generate(first + uint64(i)); wanted(s) {
-					ran.Add(1)
-					failures[i] = Run(s, nil)
-					if failures[i] != nil && testing.Verbose() {
-						fmt.Printf("seed %d: %v\n", first+uint64(i), failures[i])
-					}
+			for i := next.Add(1) - 1; i < int64(len(seeds)); i = next.Add(1) - 1 {
+				f := Run(Generate(seeds[i]), nil)
+				results[i] = failedSeed{seeds[i], f}
+				if f != nil && testing.Verbose() {
+					fmt.Printf("seed %d: %v\n", seeds[i], f)
 				}
 			}
 		})
 	}
 	workers.Wait()
-	var failed []failedSeed
-	for i, f := range failures {
-		if f != nil {
-			failed = append(failed, failedSeed{first + uint64(i), f})
-		}
-	}
-	return int(ran.Load()), failed
-}
-
-func wanted(s Scenario) bool {
-	text := s.String()
-	for word := range strings.SplitSeq(*only, ",") {
-		if !strings.Contains(text, word) {
-			return false
-		}
-	}
-	return true
+	return slices.DeleteFunc(results, func(f failedSeed) bool { return f.failure == nil })
 }
 
 // describe lists the seeds of one signature, and shrinks the first ones.
