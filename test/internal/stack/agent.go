@@ -55,13 +55,14 @@ type agentFault struct {
 
 // An agentRun is one run of a resource agent.
 type agentRun struct {
-	w    *world
-	m    *machine
-	id   queue.Run
-	op   lrmd.Op
-	spec *resource // nil for fence devices and connections
-	over bool
-	done func(lrmd.Result)
+	w          *world
+	m          *machine
+	id         queue.Run
+	op         lrmd.Op
+	spec       *resource // nil for fence devices and connections
+	over       bool
+	unkillable bool // it sleeps in the kernel
+	done       func(lrmd.Result)
 }
 
 func (r *agentRun) begin() {
@@ -85,6 +86,9 @@ func (r *agentRun) begin() {
 	if fault.how == "" && takes > op.Timeout {
 		fault.how = "timeout"
 	}
+	if fault.how == "unkillable" && op.Interval > 0 {
+		fault.how = "timeout"
+	}
 	switch fault.how {
 	case "":
 		r.after(takes, func() { r.end(lrmd.Result{ExitCode: r.act()}) })
@@ -106,13 +110,20 @@ func (r *agentRun) begin() {
 // outlive models an agent that sleeps in the kernel: the executor gives it up, and the agent
 // does its work later.
 func (r *agentRun) outlive(lasts time.Duration) {
-	r.w.suspect(r.m, "an agent could not be killed")
+	r.unkillable = true
 	r.after(r.op.Timeout+killGrace, func() {
-		r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
+		r.done(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
 	})
 	r.w.afterFault(r.op.Timeout+killGrace+lasts, r.m.during(func() {
-		r.prepare()
+		if r.op.Action == "start" && r.m.services[r.op.Resource] == nil {
+			r.prepare()
+		}
 		r.act()
+		r.unkillable = false
+		r.exit()
+		if e := r.m.executor; e.alive() {
+			e.after(time.Second, func() { e.reap(r) })
+		}
 	}))
 }
 
@@ -130,8 +141,13 @@ func (r *agentRun) after(d time.Duration, f func()) {
 }
 
 func (r *agentRun) end(res lrmd.Result) {
-	r.over = true
+	r.exit()
 	r.done(res)
+}
+
+func (r *agentRun) exit() {
+	r.over = true
+	r.m.agents = slices.DeleteFunc(r.m.agents, func(o *agentRun) bool { return o == r })
 }
 
 func (r *agentRun) takeFault() agentFault {
@@ -192,10 +208,10 @@ func (r *agentRun) prepare() {
 
 // interrupt ends an agent halfway, so that its action may or may not have taken effect.
 func (r *agentRun) interrupt() {
-	if r.over {
+	if r.over || r.unkillable {
 		return
 	}
-	r.over = true
+	r.exit()
 	s := r.m.services[r.op.Resource]
 	switch {
 	case r.spec == nil || r.op.Interval > 0:

@@ -259,7 +259,10 @@ func (w *world) fencingRequested(target *machine) func(error) {
 		// A request that failed may have left work behind, such as a watchdog that is not fed.
 		w.suspect(target, "the administrator asked for it")
 		st.requests--
-		if err == nil && target.on && target.boots == boots && st.resets == resets && target.enabled && w.now-target.bootedAt > forgiveAfter && !st.liedAbout {
+		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > forgiveAfter
+		// A watchdog spares a node that runs nothing, and fencing by it promises no more than that.
+		spared := w.cfg.fencing == "watchdog" && len(target.services) == 0
+		if err == nil && untouched && !spared {
 			w.fail("G2", "a fencing succeeded although nothing reset the node", "%s", target.name)
 		}
 	}

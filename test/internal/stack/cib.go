@@ -185,7 +185,7 @@ func (s *cibServer) keepSnapshot() {
 func (s *cibServer) saveSnapshot(state *replica.Snapshot) {
 	switch {
 	case state == nil:
-	case s.m.journal.fullUntil > s.w.now: // the journal and the snapshot share a file system
+	case s.m.journal.full(): // the journal and the snapshot share a file system
 		s.m.snapshot = cibSnapshot{}
 	default:
 		s.m.snapshot = cibSnapshot{state, s.w.now}

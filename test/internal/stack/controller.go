@@ -53,7 +53,11 @@ func startController(p *process) *controller {
 	c.connect(messagingDaemon, 0, func() {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
 		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
+		if !c.m.oldRelease {
+			cfg.BootID = c.m.bootID()
+		}
 		c.core = core.New(cfg, c.time())
+		c.deliver(quorumStream, step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5})
 		c.watchQuorum()
 		c.watchCIB()
 		c.watchExecutor()

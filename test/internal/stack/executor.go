@@ -4,9 +4,11 @@
 package stack
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
-	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/lrmd"
@@ -17,19 +19,50 @@ import (
 // closeGrace is how long an executor that is stopping waits for its agents.
 const closeGrace = 10 * time.Second
 
-// A journalFile is what reached the executor's journal in this boot.
+// A journalFile is the executor's journal on a file system that can be full.
 type journalFile struct {
-	base      journal.State
-	changes   []queue.Change
+	clock     *clock
+	data      []byte
 	fullUntil time.Duration
-	orphans   []*agentRun // the agents that a dead executor left running
 }
+
+func (f *journalFile) full() bool { return f.fullUntil > f.clock.now }
+
+// Append implements [journal.File]. On a full file system it writes half of the data.
+func (f *journalFile) Append(data []byte) error {
+	if f.full() {
+		f.data = append(f.data, data[:len(data)/2]...)
+		return syscall.ENOSPC
+	}
+	f.data = append(f.data, data...)
+	return nil
+}
+
+// Replace implements [journal.File].
+func (f *journalFile) Replace(data []byte) error {
+	if f.full() {
+		return syscall.ENOSPC
+	}
+	f.data = slices.Clone(data)
+	return nil
+}
+
+// Clear implements [journal.File].
+func (f *journalFile) Clear() error {
+	f.data = nil
+	return nil
+}
+
+// Close implements [journal.File].
+func (f *journalFile) Close() error { return nil }
 
 // An executor is the real queue in a model of lrmd/runner.
 type executor struct {
 	*process
 	core    *queue.Core
+	journal *journal.Journal
 	boot    string
+	blocked map[*agentRun][]string // the resources that each unkillable agent blocks
 	runs    []*agentRun
 	tickAt  time.Duration
 	closing bool
@@ -38,37 +71,51 @@ type executor struct {
 
 func startExecutor(p *process) *executor {
 	e := &executor{process: p, core: queue.New(queue.DefaultConfig(p.m.cpus)), boot: p.w.newID()}
+	e.journal, e.blocked = journal.New(&p.m.journal), map[*agentRun][]string{}
 	p.m.executor = e
-	file := &p.m.journal
-	for _, run := range file.orphans {
-		run.interrupt()
+	var old journal.State
+	if data := p.m.journal.data; len(data) > 0 {
+		var err error
+		old, err = journal.Read(bytes.NewReader(data))
+		must(err)
 	}
-	out := e.core.Restore(p.w.now, p.m.wall(), file.read().Saved)
-	*file = journalFile{base: e.state(e.core.Saved()), fullUntil: file.fullUntil}
-	p.onExit(func() { file.orphans = e.runs })
+	for _, run := range slices.Clone(p.m.agents) {
+		run.interrupt()
+		if run.unkillable {
+			e.blocked[run] = old.Unsettled()
+			for _, name := range e.blocked[run] {
+				e.core.Block(p.w.now, name)
+			}
+		}
+	}
+	out := e.core.Restore(p.w.now, p.m.wall(), old.Trusted(p.m.bootID()))
+	e.rewrite()
 	e.apply(out)
 	return e
 }
 
-// read passes what was written through the real journal.
-func (f *journalFile) read() journal.State {
-	if len(f.changes) == 0 {
-		return f.base
+// rewrite replaces the journal. The executor goes on if that fails.
+func (e *executor) rewrite() { _ = e.journal.Rewrite(e.state(e.core.Saved())) }
+
+func (e *executor) save(out []queue.Output) {
+	var failed error
+	saved := false
+	for _, o := range out {
+		if s, ok := o.(queue.Save); ok {
+			failed, saved = errors.Join(failed, e.journal.Save(s.Change)), true
+		}
 	}
-	dir, err := os.MkdirTemp("/dev/shm", "journal")
-	must(err)
-	defer os.RemoveAll(dir)
-	j, _, err := journal.Open(dir)
-	must(err)
-	must(j.Rewrite(f.base))
-	for _, c := range f.changes {
-		must(j.Save(c))
+	if saved && (failed != nil || e.journal.Grown()) {
+		e.rewrite()
 	}
-	must(j.Close())
-	j, state, err := journal.Open(dir)
-	must(err)
-	must(j.Close())
-	return state
+}
+
+// reap unblocks the resources of an unkillable agent that has ended at last.
+func (e *executor) reap(run *agentRun) {
+	for _, name := range e.blocked[run] {
+		e.apply(e.core.Unblock(e.w.now, name))
+	}
+	delete(e.blocked, run)
 }
 
 func (e *executor) state(s queue.Saved) journal.State {
@@ -109,12 +156,9 @@ func (e *executor) forget(resource string) {
 }
 
 func (e *executor) apply(out []queue.Output) {
+	e.save(out)
 	for _, o := range out {
 		switch o := o.(type) {
-		case queue.Save:
-			if file := &e.m.journal; file.fullUntil <= e.w.now {
-				file.changes = append(file.changes, o.Change)
-			}
 		case queue.Start:
 			if !e.closing {
 				e.start(o)
@@ -155,16 +199,25 @@ func (e *executor) start(s queue.Start) {
 		res.Started, res.Ended, res.Ran = wall, e.m.wall(), e.w.now-began
 		e.after(0, func() {
 			e.runs = slices.DeleteFunc(e.runs, func(r *agentRun) bool { return r == run })
-			e.apply(e.core.Finished(e.w.now, s.Run, res))
+			if !run.unkillable {
+				e.apply(e.core.Finished(e.w.now, s.Run, res))
+				return
+			}
+			blocked, out := e.core.Abandon(e.w.now, s.Run, res)
+			if blocked {
+				e.blocked[run] = []string{s.Op.Resource}
+			}
+			e.apply(out)
 		})
 	}
 	e.runs = append(e.runs, run)
+	e.m.agents = append(e.m.agents, run)
 	run.begin()
 }
 
 func (e *executor) killRun(id queue.Run) {
 	for _, run := range e.runs {
-		if run.id == id && !run.over {
+		if run.id == id && !run.over && !run.unkillable {
 			run.interrupt()
 			run.done(lrmd.Result{Status: lrmd.StatusCancelled})
 		}
@@ -190,7 +243,7 @@ func (e *executor) close(done func()) {
 				e.report(r.Result)
 			}
 		}
-		e.m.journal.base, e.m.journal.changes = e.state(e.core.Left()), nil
+		_ = e.journal.End(e.state(e.core.Left())) // a full file system leaves an empty journal
 		e.exit()
 	}
 	wait()

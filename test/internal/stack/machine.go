@@ -51,7 +51,8 @@ type machine struct {
 	disk     cibDisk
 	snapshot cibSnapshot
 	journal  journalFile
-	watchdog int // counts the times that the watchdog was fed or disarmed
+	watchdog int         // counts the times that the watchdog was fed or disarmed
+	agents   []*agentRun // those that are running, also after the death of their executor
 	services map[string]*service
 	holds    map[string]bool // the connections to remote nodes that were started here
 	standing standing
@@ -85,7 +86,7 @@ func (m *machine) powerOn() {
 	m.on, m.bootedAt = true, m.w.now
 	m.boots++
 	m.services, m.holds = map[string]*service{}, map[string]bool{}
-	m.journal, m.snapshot = journalFile{}, cibSnapshot{}
+	m.journal, m.snapshot, m.agents = journalFile{clock: &m.w.clock}, cibSnapshot{}, nil
 	m.w.booted(m)
 	m.startStack()
 }

@@ -8,10 +8,13 @@ import "slices"
 // Shrink returns a scenario that fails with the same signature as s, and from which no single
 // line or argument can be removed without losing that failure.
 func Shrink(s Scenario, signature string) Scenario {
-	fails := func(candidate Scenario) bool {
+	return shrink(s, func(candidate Scenario) bool {
 		f := Run(candidate, nil)
 		return f != nil && f.Signature() == signature
-	}
+	})
+}
+
+func shrink(s Scenario, fails func(Scenario) bool) Scenario {
 	for {
 		before := s.String()
 		s = dropArguments(dropLines(s, fails), fails)

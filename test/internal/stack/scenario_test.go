@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"bytes"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// Each file in testdata is a scenario that broke a guarantee once.
+func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
+	files, err := filepath.Glob("testdata/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no scenarios in testdata: %v", err)
+	}
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			t.Parallel()
+			if f := Run(readScenario(t, file), nil); f != nil {
+				t.Error(f)
+			}
+		})
+	}
+}
+
+func TestAScenarioSurvivesPrintingAndParsing(t *testing.T) {
+	for seed := range uint64(500) {
+		want := Generate(seed)
+		got, err := Parse(want.String())
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Fatalf("seed %d (-generated +parsed):\n%s", seed, diff)
+		}
+	}
+}
+
+func TestParseNamesTheLineThatIsWrong(t *testing.T) {
+	for _, text := range []string{"cluster\nexplode", "cluster\nkill crmd"} {
+		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
+			t.Errorf("Parse(%q) = %v, want an error about line 2", text, err)
+		}
+	}
+}
+
+func TestASeedAlwaysRunsTheSameWay(t *testing.T) {
+	for seed := uint64(1); seed <= 12; seed++ {
+		var first, second bytes.Buffer
+		_ = Run(Generate(seed), &first)
+		_ = Run(Generate(seed), &second)
+		a, b := strings.Split(first.String(), "\n"), strings.Split(second.String(), "\n")
+		for i := range min(len(a), len(b)) {
+			if a[i] != b[i] {
+				t.Fatalf("seed %d: line %d of the traces differs:\n%s\n%s", seed, i+1, a[i], b[i])
+			}
+		}
+	}
+}
+
+func TestShrinkingKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
+	s, err := Parse("cluster nodes=4\nresource name=web\nwrite times=2\nfreeze node=dc for=3s after=1s\nrefresh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := shrink(s, func(s Scenario) bool { return strings.Contains(s.String(), "for=3s") })
+	if want := "cluster\nfreeze node=dc for=3s\n"; got.String() != want {
+		t.Errorf("got\n%vwant\n%s", got, want)
+	}
+}
