@@ -3,12 +3,14 @@
 
 package stack
 
+import "slices"
+
 // This file checks G1 and G2 at the moment when an agent begins an action.
 
 // checkStart checks that an instance may start on a machine.
 func (w *world) checkStart(m *machine, r *resource, instance string) {
 	w.checkRivals(m, instance, r.limit(), "started", func(*service) bool { return true })
-	if r.first == nil || r.first.vanished || w.excusedWithoutFencing(m) {
+	if r.first == nil || r.first.vanished || slices.ContainsFunc(w.machines, w.excusedWithoutFencing) {
 		return
 	}
 	for _, o := range w.machines {

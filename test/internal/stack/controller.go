@@ -5,6 +5,7 @@ package stack
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/agents/fence"
@@ -18,6 +19,13 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
+)
+
+// Times of the controller's shell.
+const (
+	pingEvery    = 2 * time.Second
+	pingTimeout  = 4 * time.Second
+	flushTimeout = 5 * time.Second // for the queued writes of a controller that leaves
 )
 
 // A controller is the real controller core in a model of crmd/engine.
@@ -61,6 +69,9 @@ func startController(p *process) *controller {
 		c.watchQuorum()
 		c.watchCIB()
 		c.watchExecutor()
+		for _, name := range step.Daemons() {
+			c.ping(name, false)
+		}
 	})
 	return c
 }
@@ -113,6 +124,28 @@ func (c *controller) watchExecutor() {
 			c.deliver(resultStream, step.LRMLost{})
 			c.retry(0, c.watchExecutor)
 		})
+	})
+}
+
+// ping tells the core when a local daemon stops or resumes answering.
+func (c *controller) ping(name step.Daemon, lost bool) {
+	d := daemon(slices.Index(daemonNames, string(name)))
+	judge := func() {
+		answers := c.m.procs[d].running()
+		switch {
+		case !answers && !lost:
+			c.step(step.DaemonLost{Daemon: name})
+		case answers && lost:
+			c.step(step.DaemonBack{Daemon: name})
+		}
+		c.ping(name, !answers)
+	}
+	c.after(pingEvery, func() {
+		if p := c.m.procs[d]; p.alive() && !p.running() {
+			c.after(pingTimeout, judge)
+			return
+		}
+		judge()
 	})
 }
 
@@ -170,7 +203,8 @@ func (c *controller) act(a step.Action) {
 	case step.JoinGroup:
 		c.joinGroup()
 	case step.LeaveGroup:
-		c.leave(a)
+		c.leaving = true
+		c.leave(a, c.w.now+flushTimeout)
 	case step.Send:
 		if c.member != nil {
 			body, err := wire.Encode(a.Msg)
@@ -274,9 +308,13 @@ func (c *controller) feed(a step.Feed) {
 	}
 }
 
-// leave has the executor forget its history, leaves the group and ends the process.
-func (c *controller) leave(a step.LeaveGroup) {
-	c.leaving = true
+// leave waits for the queued writes, has the executor forget its history, leaves the group
+// and ends the process.
+func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
+	if c.writer.busy && c.w.now < deadline {
+		c.after(5*time.Millisecond, func() { c.leave(a, deadline) })
+		return
+	}
 	c.after(c.w.between(time.Millisecond, 5*time.Millisecond), func() {
 		if c.m.procs[executorDaemon].running() {
 			if a.Disarm {

@@ -155,7 +155,14 @@ func (g *generator) anyDaemon() string {
 	return oneOf(g, daemonNames...)
 }
 
-func (g *generator) length() string { return oneOf(g, "500ms", "3s", "8s", "20s", "1m", "10m", "10m") }
+// length returns how long a fault lasts. The longest outlasts the deadline of G4.
+func (g *generator) length() string {
+	long := "4m"
+	if len(g.others) > 0 || g.has("token") {
+		long = "10m"
+	}
+	return oneOf(g, "500ms", "3s", "8s", "20s", "1m", long, long)
+}
 
 func (g *generator) drawStep(verb string, atMoment bool) Line {
 	l := Line{Verb: verb}

@@ -1,0 +1,116 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+// An edit replaces a piece of source code, which must occur once in its file. In the
+// replacement, $0 stands for that piece, and MUTANT for a condition that is true only while
+// the mutant is being tested.
+type edit struct{ file, old, replacement string }
+
+// Edits that several mutants need, because the product guards against a fault more than once.
+var (
+	rankByQuorumFlag = edit{"cib/replica/meeting.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
+	inheritNothing   = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}
+	ignoreQueueing   = edit{"crmd/dc/inherit.go", "mayBeQueued(r *run, f *flight) bool {", "$0\nif MUTANT { return false }"}
+	certifyStartOnly = edit{
+		"lrmd/certificate/certificate.go", "func Check(op lrmd.Op) error {",
+		"$0\nif MUTANT && op.Action != \"start\" { return nil }",
+	}
+	overlookArrivals = edit{
+		"crmd/dc/certify.go", "migratedTo(rsc, uuid, name string) *etree.Element {",
+		"$0\nif MUTANT { return nil }",
+	}
+)
+
+// mutants are faults that releases have had. Each has the name of the scenario in testdata
+// that catches it.
+var mutants = map[string][]edit{
+	"stale-cib-boots-first":        {rankByQuorumFlag},
+	"empty-disks-boot-first":       {rankByQuorumFlag},
+	"former-majority-meets-a-node": {rankByQuorumFlag},
+	"own-stop-after-a-refresh": {
+		{"crmd/local/selfstop.go", "runOwn(id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
+	},
+	"watchdog-behind-a-one-way-link": {
+		{"crmd/local/watchdog.go", "starving := timeout > 0", "$0 && !MUTANT"},
+		{"crmd/local/watchdog.go", "leaseLength(l.Timeouts)+feedDelay+timeout)", "$0\nif MUTANT { lasts = 2 * timeout }"},
+	},
+	"fenced-once-and-left-in-maintenance": {
+		{
+			"crmd/dc/fence.go", "isFenced(n *peer.Node) bool {",
+			"$0\nif MUTANT && n != nil && f.Record(n).ExpectedDown() && len(f.Fences.Shown(n.Name)) > 0 { return true }",
+		},
+	},
+	"start-while-the-executor-restarts": {
+		{"crmd/local/lrm.go", "isHanded(key string) bool {", "$0\nif MUTANT { return false }"},
+	},
+	"new-dc-during-a-demotion": {
+		{"pengine/status/result.go", "r.Set(DemotePending)", "if MUTANT && r.Role >= RoleStarted { break }\n$0"},
+		inheritNothing,
+		certifyStartOnly,
+	},
+	"new-dc-during-a-long-start": {inheritNothing, ignoreQueueing},
+	"stops-wait-in-the-queue":    {ignoreQueueing},
+	"refresh-cancels-a-queued-stop": {
+		{"crmd/local/record.go", `"the operation was canceled"`, `map[bool]string{false: $0}[MUTANT]`},
+		{"pengine/sched/unknown.go", "awaitRelatedProbes() {", "$0\nif MUTANT { return }"},
+	},
+	"infinite-priority-and-failed-fencing": {
+		{"pengine/sched/graph.go", "prio = max(prio, min(a.rsc.Priority, infinity-1))", "$0\nif MUTANT { prio = max(prio, a.rsc.Priority) }"},
+		certifyStartOnly,
+	},
+	"scheduler-stays-away": {
+		{"crmd/core/daemons.go", "checkDaemons() {", "$0\nif MUTANT { return }"},
+	},
+	"controller-in-a-crash-loop": {
+		{"crmd/internal/nodes/crashes.go", "if c.unjoined == 0", "$0 || MUTANT"},
+		{"crmd/internal/nodes/crashes.go", "fencing bool) (next Mark) {", "$0\nif MUTANT { return Mark{} }"},
+	},
+	"failure-after-the-clock-was-set-back": {
+		{
+			"pengine/status/sequence.go", "func compareSequence(a, b *etree.Element) (order int, known bool) {",
+			"$0\nif MUTANT { return 0, false }",
+		},
+	},
+	"migration-target-shuts-down": {
+		{"pengine/status/migration.go", "target.MigrationPending = true", "$0 && !MUTANT"},
+		{"pengine/replan/next.go", `if target != "" && a.unseen`, "$0 && !MUTANT"},
+		overlookArrivals,
+	},
+	"journal-misses-a-start": {
+		{"lrmd/journal/journal.go", "j.gap = true", "if MUTANT { return nil }\n$0"},
+	},
+	"cib-of-the-last-node-restarts": {
+		{"cib/replica/start.go", "if cfg.SnapshotAge >= 0", "$0 && !MUTANT"},
+		{"crmd/dc/states.go", "needsState(n *peer.Node) bool {", "$0\nif MUTANT { return n.Ring }"},
+	},
+	"remote-node-lost-with-its-holder": {
+		{"pengine/status/remote.go", "awaitsConnection(connection *Resource) bool {", "$0\nif MUTANT { return false }"},
+	},
+	"remote-node-never-connects": {
+		{
+			"crmd/dc/down.go", "remoteDown(name string, then func(error)) {",
+			"$0\nif MUTANT && s.NodeState(name) == nil { if then != nil { s.writer.eraseHistory(name, then) }; return }",
+		},
+		{"pengine/status/node.go", "neverThere(n *Node) bool {", "$0\nif MUTANT { return false }"},
+	},
+	"remote-node-shuts-down": {
+		{"pengine/status/node.go", "case n.IsRemote() && n.RemoteAbsent", "$0 && !MUTANT"},
+	},
+	"controller-restarts-while-the-device-hangs": {
+		{"crmd/internal/nodes/incarnation.go", "Identify(in Introduction, now time.Duration) {", "$0\nif MUTANT { in.Boot = \"\" }"},
+		{"crmd/fencing/coordinator.go", "c.withdraw(m, o, why)", "if MUTANT && c.rebooted(m, o) { c.finish(m, o, \"\"); return }\n$0"},
+	},
+	"node-returns-without-a-watchdog": {
+		{"crmd/local/watchdog.go", "releaseWatchdog() bool {", "$0\nif MUTANT { return l.watchdog.ticks && !l.watchdog.doomed }"},
+	},
+	"migration-is-interrupted": {
+		{"pengine/status/migration.go", "if from == nil || h.changedAfter(source, h.xml)", "$0 || MUTANT"},
+		overlookArrivals,
+	},
+	"fencing-after-the-history-was-cleared": {
+		{"crmd/fencing/log.go", "func (l *Log) Clear(target string) {", "$0\nif MUTANT { l.inTransit = append(l.inTransit, l.results...) }"},
+		{"crmd/fencing/coordinator.go", "sameBoot := ", "$0MUTANT || "},
+	},
+}

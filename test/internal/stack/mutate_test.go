@@ -1,0 +1,122 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"encoding/json"
+	"fmt"
+	"go/parser"
+	"go/token"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// mutantSwitch is added to each package that has edits. All mutants are compiled into one
+// program, and this variable selects one of them.
+const mutantSwitch = `package %s
+
+import "os"
+
+var activeMutant = os.Getenv("QUORATE_MUTANT")
+`
+
+// mutatedSources returns the files that contain all mutants, by their absolute paths.
+func mutatedSources(t *testing.T) map[string]string {
+	t.Helper()
+	conditions := map[edit][]string{}
+	for _, name := range slices.Sorted(maps.Keys(mutants)) {
+		for _, e := range mutants[name] {
+			conditions[e] = append(conditions[e], fmt.Sprintf("activeMutant == %q", name))
+		}
+	}
+	sources := map[string]string{}
+	for e, names := range conditions {
+		path, err := filepath.Abs(filepath.Join("..", "..", "..", e.file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		original, err := os.ReadFile(path)
+		if n := strings.Count(string(original), e.old); err != nil || n != 1 {
+			t.Errorf("%q occurs %d times in %s (%v); adapt the mutant to the code", e.old, n, e.file, err)
+			continue
+		}
+		if sources[path] == "" {
+			sources[path] = string(original)
+		}
+		replacement := strings.NewReplacer("$0", e.old, "MUTANT", "("+strings.Join(names, " || ")+")").Replace(e.replacement)
+		sources[path] = strings.Replace(sources[path], e.old, replacement, 1)
+		file, err := parser.ParseFile(token.NewFileSet(), path, sources[path], parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sources[filepath.Join(filepath.Dir(path), "mutant.go")] = fmt.Sprintf(mutantSwitch, file.Name.Name)
+	}
+	return sources
+}
+
+func TestMutantsStillApply(t *testing.T) {
+	mutatedSources(t)
+	for name := range mutants {
+		readScenario(t, filepath.Join("testdata", name+".txt"))
+	}
+}
+
+// buildMutants builds this package's tests with all mutants, and returns the program.
+func buildMutants(t *testing.T) string {
+	t.Helper()
+	dir, replace := t.TempDir(), map[string]string{}
+	write := func(name string, data []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	for path, text := range mutatedSources(t) {
+		replace[path] = write(fmt.Sprint(len(replace), ".go"), []byte(text))
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(dir, "mutants.test")
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s",
+		"-overlay", write("overlay.json", overlay), "-o", program)
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("go test -c: %v\n%s", err, out)
+	}
+	return program
+}
+
+func TestMutantsAreCaught(t *testing.T) {
+	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
+		t.Skip("QUORATE_SIM_MUTANTS is not set")
+	}
+	program := buildMutants(t)
+	verdict := regexp.MustCompile(`FAILURE (G\d: .*)`)
+	for _, name := range slices.Sorted(maps.Keys(mutants)) {
+		t.Run(name, func(t *testing.T) {
+			replay := func(mutant string) [][]byte {
+				run := exec.CommandContext(t.Context(), program, "-test.run=Replay", "-replay=testdata/"+name+".txt")
+				run.Env = append(os.Environ(), "QUORATE_MUTANT="+mutant)
+				out, _ := run.CombinedOutput() // the verdict is in the output
+				return verdict.FindSubmatch(out)
+			}
+			if found := replay(""); found != nil {
+				t.Fatalf("the scenario fails without the mutant too: %s", found[1])
+			}
+			found := replay(name)
+			if found == nil {
+				t.Fatal("the scenario does not catch the mutant")
+			}
+			t.Logf("caught by %s", found[1])
+		})
+	}
+}
