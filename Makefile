@@ -79,8 +79,9 @@ suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 suite-simulation:
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
+	$(LONG_TEST) ./test/internal/stack -run Random -seeds 5000
 suite-mutants:
-	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim -run Mutants
+	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
 suite-soak:
 	$(MAKE) --no-print-directory soak PROVE=1
 	$(MAKE) --no-print-directory soak MINUTES=5

@@ -47,7 +47,8 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 			continue
 		}
 		s := o.services[instance]
-		if !o.on {
+		ghost := !o.on || limit == 1 && !(s.active() && inRole(s)) && !sameRing(m, o)
+		if ghost {
 			s = o.standing.ghosts[instance]
 		}
 		if !s.active() || !inRole(s) || s.waived {
@@ -62,6 +63,8 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 		case rivals < limit:
 		case !o.on:
 			w.fail("G2", role+" although the node that went down is not fenced", "%s on %s, after %s", instance, m.name, o.name)
+		case ghost:
+			w.fail("G2", role+" although the lost node is not fenced", "%s on %s, after %s", instance, m.name, o.name)
 		case s.leaked:
 			w.fail("G1", role+" twice after a stop with the wrong parameters", "%s on %s and %s", instance, m.name, o.name)
 		case !together(m, o):
@@ -82,6 +85,11 @@ func (w *world) excusedWithoutFencing(m *machine) bool {
 func together(a, b *machine) bool {
 	a, b = a.manager(), b.manager()
 	return a != nil && b != nil && a.inGroup() && b.inGroup() && a.bus.ring == b.bus.ring
+}
+
+func sameRing(a, b *machine) bool {
+	a, b = a.manager(), b.manager()
+	return a == nil || b == nil || a.bus == nil || b.bus == nil || a.bus.ring == b.bus.ring
 }
 
 // inGroup reports whether the node's controller is a member of its group.

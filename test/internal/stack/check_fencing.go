@@ -33,7 +33,7 @@ type standing struct {
 	// witnesses are the controllers that know that the machine is safely down, and why it is.
 	witnesses []*controller
 	downBy    string
-	// ghosts are the services that it ran when it went down, until it is fenced or boots.
+	// ghosts are the services that it ran when it was lost, until it is fenced or is back.
 	ghosts map[string]*service
 }
 
@@ -76,10 +76,26 @@ func (w *world) ringFormed(r *ring, previous map[*bus]*ring) {
 				w.disturb()
 				w.suspect(o.m, "it left the ring")
 				o.m.standing.lost = true
+				w.rememberServices(o.m)
 			}
 		}
 		if old != previous[r.members[0]] {
 			w.trigger(moment{kind: "merge", node: b.m, peer: r.members[0].m})
+		}
+	}
+}
+
+// rememberServices notes what a node ran when the others lost it. It may stop all of that by
+// itself, but the others cannot know.
+func (w *world) rememberServices(m *machine) {
+	if w.cfg.fencing != "device" || !m.on || m.bootedAt > w.now-2*w.cfg.token || m.standing.liedAbout {
+		return
+	}
+	m.standing.ghosts = map[string]*service{}
+	for name, s := range m.services {
+		if s.spec.limit() == 1 || s.promoted {
+			ghost := *s
+			m.standing.ghosts[name] = &ghost
 		}
 	}
 }
@@ -102,6 +118,7 @@ func controllersOf(b *bus) []*controller {
 func (w *world) leftInOrder(b *bus) {
 	m := b.m
 	w.suspect(m, "its controller has left")
+	m.standing.ghosts = nil
 	if len(m.services) == 0 && m.standing.guilt == "" {
 		w.witness(m, b, "it was shut down in an orderly way")
 	}
@@ -185,6 +202,9 @@ func (m *machine) healthy() bool {
 func (w *world) updateStandings() {
 	for _, m := range w.machines {
 		st := &m.standing
+		if m.healthy() || m.on && !m.enabled {
+			st.ghosts = nil
+		}
 		switch {
 		case !m.healthy() || m.remote == nil && w.cfg.twoNode() && w.nodes[0].side != w.nodes[1].side:
 			st.wellSince = 0

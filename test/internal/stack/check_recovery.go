@@ -16,7 +16,7 @@ import (
 // This file checks G4, and decides when a healthy service has no cause to be stopped.
 
 // recoveryTime is how long the cluster may owe a recovery while nothing new happens. The time
-// in which agents and fence devices are at work does not count, and the ring's timeouts and
+// in which agents and fence devices are at work is left out, and the ring's timeouts and
 // the attempts to reach remote nodes are added.
 const recoveryTime = 3 * time.Minute
 

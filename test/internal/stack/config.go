@@ -16,7 +16,7 @@ type config struct {
 	token       time.Duration // the ring's token timeout
 	fencing     string        // "device", "watchdog" or "none"
 	fenceTime   time.Duration // how long the fence device takes
-	bootTime    time.Duration // how long a machine takes to come back from a reset
+	bootTime    time.Duration // the time from a reset to the next boot
 	startSpread time.Duration // within which the daemons of a node start
 	computeTime time.Duration // the longest that the scheduler takes
 	latency     time.Duration // the longest that a message takes

@@ -127,7 +127,7 @@ func (c *controller) watchExecutor() {
 	})
 }
 
-// ping tells the core when a local daemon stops or resumes answering.
+// ping reports to the core when a local daemon stops or resumes answering.
 func (c *controller) ping(name step.Daemon, lost bool) {
 	d := daemon(slices.Index(daemonNames, string(name)))
 	judge := func() {

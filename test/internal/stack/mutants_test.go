@@ -10,7 +10,11 @@ type edit struct{ file, old, replacement string }
 
 // Edits that several mutants need, because the product guards against a fault more than once.
 var (
-	rankByQuorumFlag = edit{"cib/replica/meeting.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
+	ignoreTerms     = edit{"cib/replica/meeting.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
+	trustQuorumFlag = edit{
+		"cib/replica/meeting.go", "c.claimsQuorum(sameGroup)",
+		`$0 || MUTANT && c.lineage != "" && !c.cut && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
+	}
 	inheritNothing   = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}
 	ignoreQueueing   = edit{"crmd/dc/inherit.go", "mayBeQueued(r *run, f *flight) bool {", "$0\nif MUTANT { return false }"}
 	certifyStartOnly = edit{
@@ -26,9 +30,9 @@ var (
 // mutants are faults that releases have had. Each has the name of the scenario in testdata
 // that catches it.
 var mutants = map[string][]edit{
-	"stale-cib-boots-first":        {rankByQuorumFlag},
-	"empty-disks-boot-first":       {rankByQuorumFlag},
-	"former-majority-meets-a-node": {rankByQuorumFlag},
+	"stale-cib-boots-first":        {ignoreTerms, trustQuorumFlag},
+	"empty-disks-boot-first":       {ignoreTerms, trustQuorumFlag},
+	"former-majority-meets-a-node": {ignoreTerms, trustQuorumFlag},
 	"own-stop-after-a-refresh": {
 		{"crmd/local/selfstop.go", "runOwn(id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
 	},

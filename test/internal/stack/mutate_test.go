@@ -4,7 +4,9 @@
 package stack
 
 import (
+	"cmp"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"go/parser"
 	"go/token"
@@ -17,6 +19,8 @@ import (
 	"strings"
 	"testing"
 )
+
+var keepMutants = flag.String("keep-mutants", "", "keep the program with the mutants in this `file`; QUORATE_MUTANT selects one")
 
 // mutantSwitch is added to each package that has edits. All mutants are compiled into one
 // program, and this variable selects one of them.
@@ -86,7 +90,7 @@ func buildMutants(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program := filepath.Join(dir, "mutants.test")
+	program := cmp.Or(*keepMutants, filepath.Join(dir, "mutants.test"))
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s",
 		"-overlay", write("overlay.json", overlay), "-o", program)
 	if out, err := build.CombinedOutput(); err != nil {
