@@ -68,9 +68,9 @@ func (w *world) killDaemon(l Line) {
 func (w *world) hangDaemon(l Line) {
 	m, d := w.pickDaemon(l)
 	p := m.procs[d]
-	m.pause(d, min(length(l), hangLimit))
-	if length(l) >= hangLimit {
-		w.after(hangLimit-time.Millisecond, func() {
+	m.pause(d, min(length(l), d.hangLimit()))
+	if length(l) >= d.hangLimit() {
+		w.after(d.hangLimit()-time.Millisecond, func() {
 			if p.alive() {
 				m.kill(d)
 			}

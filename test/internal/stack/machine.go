@@ -10,11 +10,20 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Times of the service manager, as the shipped units set them.
-const (
-	restartDelay = 100 * time.Millisecond
-	hangLimit    = 30 * time.Second // a daemon that hangs for this long is killed
-)
+// restartDelay is how long the service manager waits before it restarts a daemon.
+const restartDelay = 100 * time.Millisecond
+
+// hangLimit returns how long a daemon may hang before the service manager kills it, as the
+// shipped units set it.
+func (d daemon) hangLimit() time.Duration {
+	switch d {
+	case messagingDaemon:
+		return 30 * time.Second
+	case controllerDaemon:
+		return 20 * time.Second
+	}
+	return 15 * time.Second
+}
 
 // A machine is a cluster node, a remote node or a guest, with everything that outlives its
 // processes.

@@ -34,11 +34,11 @@ var mutants = map[string][]edit{
 	"empty-disks-boot-first":       {ignoreTerms, trustQuorumFlag},
 	"former-majority-meets-a-node": {ignoreTerms, trustQuorumFlag},
 	"own-stop-after-a-refresh": {
-		{"crmd/local/selfstop.go", "runOwn(id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
+		{"crmd/local/selfstop.go", "id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
 	},
 	"watchdog-behind-a-one-way-link": {
-		{"crmd/local/watchdog.go", "starving := timeout > 0", "$0 && !MUTANT"},
-		{"crmd/local/watchdog.go", "leaseLength(l.Timeouts)+feedDelay+timeout)", "$0\nif MUTANT { lasts = 2 * timeout }"},
+		{"crmd/local/watchdog.go", "unproven := !l.heard()", "$0 && !MUTANT"},
+		{"crmd/local/watchdog.go", "+feedDelay+timeout)", "$0\nif MUTANT { lasts = 2 * timeout }"},
 	},
 	"fenced-once-and-left-in-maintenance": {
 		{
@@ -50,7 +50,7 @@ var mutants = map[string][]edit{
 		{"crmd/local/lrm.go", "isHanded(key string) bool {", "$0\nif MUTANT { return false }"},
 	},
 	"new-dc-during-a-demotion": {
-		{"pengine/status/result.go", "r.Set(DemotePending)", "if MUTANT && r.Role >= RoleStarted { break }\n$0"},
+		{"pengine/status/result.go", "r.Set(DemotePending)", "if MUTANT { r.Role = RoleUnpromoted; break }\n$0"},
 		inheritNothing,
 		certifyStartOnly,
 	},
@@ -108,6 +108,7 @@ var mutants = map[string][]edit{
 	},
 	"node-returns-without-a-watchdog": {
 		{"crmd/local/watchdog.go", "releaseWatchdog() bool {", "$0\nif MUTANT { return l.watchdog.ticks && !l.watchdog.doomed }"},
+		{"crmd/dc/watchdog.go", "whyDisarmed(n *peer.Node) string {", "$0\nif MUTANT { return \"\" }"},
 	},
 	"migration-is-interrupted": {
 		{"pengine/status/migration.go", "if from == nil || h.changedAfter(source, h.xml)", "$0 || MUTANT"},
