@@ -119,7 +119,8 @@ func (w *world) leftInOrder(b *bus) {
 	m := b.m
 	w.suspect(m, "its controller has left")
 	m.standing.ghosts = nil
-	if len(m.services) == 0 && m.standing.guilt == "" {
+	// A node without a CIB daemon cannot report its last stops, so the others cannot know of them.
+	if len(m.services) == 0 && m.standing.guilt == "" && m.procs[cibDaemon].running() {
 		w.witness(m, b, "it was shut down in an orderly way")
 	}
 }

@@ -37,7 +37,6 @@ const (
 // product. The test logs them. A run with -seeds reports them as failures like any other.
 var openFaults = map[uint64]string{
 	129: "a monitor's failure causes no transition after a restart of the node's controller",
-	133: "a watchdog cannot fence an idle node whose controller is in a crash loop",
 	360: "a fencing that ends while the DC or the quorum changes is repeated",
 	436: "a fencing that ends while the DC or the quorum changes is repeated",
 }
