@@ -80,3 +80,35 @@ func TestLostTicketStateStopsWithoutFencing(t *testing.T) {
 		})
 	}
 }
+
+func TestAbandonedMigrationIsStoppedOnRemoteTarget(t *testing.T) {
+	for _, name := range []string{"far", "inner"} {
+		t.Run(name, func(t *testing.T) {
+			c, _ := formedWithRemotes(t, 1, "")
+			c.modify("resources", `<primitive id="r2"><meta_attributes id="r2a">
+				<nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
+			c.runFor(5 * time.Second)
+			source, target := c.nodeRunning("r2"), c.remote(name)
+			c.slow["r2 migrate_to"] = 5 * time.Second
+			c.modify("constraints", `<rsc_location id="to" rsc="r2" node="`+name+`" score="1000"/>`)
+			c.awaitAgent(source, "r2", "migrate_to", 5*time.Second)
+			c.modify("constraints", `<rsc_location id="to" rsc="r2" node="`+name+`" score="-INFINITY"/>`)
+			// Like a virtual machine, r2 runs on the target as soon as it has left the source.
+			var arrive func()
+			arrive = func() {
+				if source.lrm.active["r2"] {
+					c.after(time.Millisecond, arrive)
+					return
+				}
+				target.lrm.active["r2"] = true
+				c.check.start("r2", name)
+			}
+			arrive()
+			c.runUnfenced(time.Minute)
+			if target.lrm.active["r2"] || !c.allRunning() {
+				c.fatalf("r2 runs on %q", c.runningOn("r2"))
+			}
+			c.nothingIsLeftToDo()
+		})
+	}
+}

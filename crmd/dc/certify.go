@@ -143,7 +143,7 @@ func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
 // migratedTo returns the record of a migration of a resource to an online node if that node has
 // run nothing of the resource since. The resource may have arrived there.
 func (ce *certifier) migratedTo(rsc, uuid, name string) *etree.Element {
-	if n := ce.Peers.ByUUID(uuid); n == nil || !n.Online() {
+	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
 		return nil
 	}
 	last, err := graph.ParseKey(document.Get(history.Last(ce.HistoryOf(uuid, rsc)), "transition-key"))

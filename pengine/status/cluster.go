@@ -52,6 +52,7 @@ type Cluster struct {
 	rscDefaults, opDefaults *etree.Element
 	resourcesXML            *etree.Element
 	statusXML               *etree.Element
+	arrivals                []arrival
 	stopNeeded              []*Resource
 	histories               map[string]map[string]*etree.Element // lrm_resource by node name and id
 	digests                 map[digestKey]*Digest

@@ -139,11 +139,33 @@ func changesState(op *etree.Element) bool {
 	return false
 }
 
+// An arrival is an unfinished migration to a remote or guest node. Whether such a node is online
+// is known only after the history of the source has been read.
+type arrival struct {
+	resource *Resource
+	target   *Node
+}
+
+func (h *entry) isUnreadRemote(target *Node) bool {
+	return target != nil && target.Remote && !target.unpacked && h.recordedByUs()
+}
+
+// stopArrivals stops resources on the remote nodes that they may have reached.
+func (c *Cluster) stopArrivals() {
+	for _, a := range c.arrivals {
+		if a.target.Online || a.target.Unclean && !a.target.RemoteAbsent {
+			c.intendStop(a.resource, a.target)
+		}
+	}
+}
+
 // migrateToPending notes that the resource may arrive at the target at any moment.
 func (h *entry) migrateToPending() {
 	target := h.c.FindNode(document.Get(h.xml, "migrate_target"))
 	switch {
 	case target == nil:
+	case h.n.Unclean && h.isUnreadRemote(target):
+		h.c.arrivals = append(h.c.arrivals, arrival{h.r, target})
 	case h.n.Unclean:
 		h.c.intendStop(h.r, target)
 	case h.n.Online:
@@ -178,6 +200,9 @@ func (h *entry) migrateToSuccess() {
 	}
 	r.Role = RoleStarted
 	t := c.FindNode(target)
+	if !targetNewer && h.isUnreadRemote(t) {
+		c.arrivals = append(c.arrivals, arrival{r, t})
+	}
 	activeOnTarget := !targetNewer && t != nil && t.Online
 	if status != ExecPending {
 		if activeOnTarget {
@@ -214,6 +239,8 @@ func (h *entry) migrateToFailure() {
 	if !h.unknownOn(target) && !h.targetActed(source, target, from) {
 		if t := h.c.FindNode(target); t != nil && t.Online {
 			h.c.addRunning(r, t, false)
+		} else if h.isUnreadRemote(t) {
+			h.c.arrivals = append(h.c.arrivals, arrival{r, t})
 		}
 	} else if !h.changedAfter(source, h.xml) {
 		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)

@@ -48,6 +48,7 @@ func (c *Cluster) unpackStatus() {
 			n.Unclean = false // it is unseen only because it was never connected
 		}
 	}
+	c.stopArrivals()
 }
 
 // Ticket gives the ticket with the id, making one that is not granted.
