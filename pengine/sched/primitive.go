@@ -72,7 +72,7 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	case n == nil:
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
 		n.Online = n.Online || !n.AwaitsConnection()
-		if !n.Seen {
+		if !n.Seen && (n.Online || !n.HistoryLost(s.c)) {
 			n.Unclean = false
 		}
 	default:

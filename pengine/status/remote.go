@@ -21,6 +21,25 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
 }
 
+// HistoryLost reports whether a remote node may run resources although the status section says nothing
+// about them: the node was connected once, and neither its history nor its fencing or shutdown is recorded.
+//
+// Pacemaker has no such rule, and its own histories get its own graphs.
+func (n *Node) HistoryLost(c *Cluster) bool {
+	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.neverThere(n) {
+		return false
+	}
+	if document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") != nil {
+		return false
+	}
+	for op := range document.All(c.statusXML, "lrm_rsc_op") {
+		if document.Get(op, SequenceAttr) != "" {
+			return true
+		}
+	}
+	return false
+}
+
 // hasActiveHistory reports whether a resource may be active on a remote node whose history
 // has not been unpacked yet.
 func (n *Node) hasActiveHistory(c *Cluster) bool {

@@ -274,7 +274,7 @@ func (c *Cluster) remoteOnline(n *Node) {
 func (c *Cluster) remoteAttrs(n *Node, e *etree.Element) {
 	n.RemoteMaintenance = minInt(document.Get(e, "node_in_maintenance"), 0, 0) != 0
 	r := n.Connection
-	if !n.RemoteReset {
+	if !n.RemoteReset && (n.Online || !n.HistoryLost(c)) {
 		n.Unclean = false
 		n.Seen = true
 	}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+func TestUnreachableRemoteNodeIsFencedAfterItsHistoryWasLost(t *testing.T) {
+	for seed := range uint64(3) {
+		for _, params := range []string{"", reconnects} {
+			for _, lostAfter := range []time.Duration{0, 15 * time.Second, time.Minute} {
+				c, far := formedWithRemotes(t, seed, params)
+				works := false
+				c.fenceOK = func(string) bool { return works }
+				c.cutRemote(far, time.Hour)
+				c.runFor(lostAfter)
+				c.loseStatusSection()
+				c.runFor(5 * time.Minute)
+				works = true
+				c.dc().do(step.Cleanup{Token: 1 << 41})
+				c.waitFor("r0 elsewhere", 20*time.Minute, func() bool { return !far.up && c.allRunning() })
+			}
+		}
+	}
+}
