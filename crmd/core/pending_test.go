@@ -202,3 +202,18 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 	c.crash(2)
 	c.waitFor("recovery of r0", time.Minute, c.runsOnce("r0"))
 }
+
+// A new controller rebuilds its history from the executor, which knows fewer records than the CIB has seen.
+func TestMonitorFailureCountsAfterControllerRestart(t *testing.T) {
+	c := formed(t, 9, preferNode(fencing3(), "node3", "r0"))
+	c.runFor(time.Minute)
+	n := c.nodes[2]
+	c.killCRM(n.i, time.Hour)
+	c.runFor(100 * time.Millisecond)
+	n.startCRM()
+	// The executor's snapshot may arrive before the CIB.
+	n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	c.runUnfenced(time.Minute)
+	c.dies("r0")
+	c.waitFor("recovery", time.Minute, c.runsOnce("r0"))
+}

@@ -14,10 +14,19 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
+// ContinueAfter makes the sequence numbers of new records exceed those in an <lrm_resource>
+// element, which may be nil. The CIB keeps the numbers that a former controller gave.
+func (r *Resource) ContinueAfter(recorded *etree.Element) {
+	for e := range document.Children(recorded, "lrm_rsc_op") {
+		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
+		r.sequenceFloor = max(r.sequenceFloor, n)
+	}
+}
+
 // annotate adds to new records what the scheduler needs to know about the records that they
 // follow or replace. It must be called before the new records are stored.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
-	sequence := 0
+	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
 		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
 		sequence = max(sequence, n)

@@ -36,6 +36,8 @@ type Resource struct {
 	// unproven: the last probe could not find out whether it is active, and since
 	// then nothing was tried here but to stop it.
 	unproven bool
+	// sequenceFloor is the highest sequence number that was seen in the CIB.
+	sequenceFloor int
 	// replaced holds, by ID and oldest first, the records that pending records have replaced.
 	replaced map[string][]*etree.Element
 }

@@ -145,6 +145,7 @@ func (l *machine) tell(res lrmd.Result) {
 
 // writeResult adds a result to the history, here and in the CIB.
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
+	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	l.emitWrite(step.Write{
 		Req:     update(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
