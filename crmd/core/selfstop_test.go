@@ -23,7 +23,7 @@ func preferNode(config, node string, ids ...string) string {
 	return config
 }
 
-// withAddress gives r0 the parameter ip.
+// withAddress adds the parameter ip to r0.
 func withAddress(config string) string {
 	const params = `<instance_attributes id="p"><nvpair id="p1" name="ip" value="192.0.2.7"/></instance_attributes>`
 	return strings.Replace(config, `<operations><op id="r0m"`, params+`<operations><op id="r0m"`, 1)
