@@ -35,7 +35,7 @@ func (w *world) configure(l Line, options, sections string) {
 	data := fmt.Sprintf(`<configuration><crm_config>%s<cluster_property_set id="notes">`+
 		`<nvpair id="%s" name="%[2]s" value="1"/></cluster_property_set></crm_config>%s</configuration>`,
 		options, note, sections)
-	req := cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: []byte(data), Client: "cibadmin"}
+	req := cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: []byte(data)}
 	w.submit(m.cib, req, func() { w.acknowledged(m, note) })
 }
 
@@ -151,7 +151,8 @@ func (w *world) locate(l Line, r *resource, id string, m *machine, score string)
 		if !on {
 			score = "0"
 		}
-		return "", fmt.Sprintf(`<constraints><rsc_location id="%s-%s" rsc="%s" role="%s" node="%s" score="%s"/></constraints>`,
+		return "", fmt.Sprintf(
+			`<constraints><rsc_location id="%s-%s" rsc="%s" role="%s" node="%s" score="%s"/></constraints>`,
 			id, r.name, r.top(), role, m.name, score)
 	})
 }
@@ -207,7 +208,8 @@ func (w *world) setTicket(l Line) {
 	if l.has("revoke") {
 		w.ledger.revoked = true
 	}
-	data := fmt.Sprintf(`<status><tickets><ticket_state id="site" granted="%t" last-granted="%d" serial="%d"/></tickets></status>`,
+	data := fmt.Sprintf(
+		`<status><tickets><ticket_state id="site" granted="%t" last-granted="%d" serial="%d"/></tickets></status>`,
 		!l.has("revoke"), m.wall().Unix(), serial)
 	req := cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(data), Client: "crm_ticket"}
 	w.submit(m.cib, req, func() { w.ticketAcknowledged(m, serial) })

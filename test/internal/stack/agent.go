@@ -62,11 +62,13 @@ type agentRun struct {
 	spec       *resource // nil for fence devices and connections
 	over       bool
 	unkillable bool // it sleeps in the kernel
+	began      time.Duration
 	done       func(lrmd.Result)
 }
 
 func (r *agentRun) begin() {
 	w, op := r.w, r.op
+	r.began = w.now
 	if err := certificate.Check(op); err != nil {
 		r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusError, ExitReason: err.Error()})
 		return
@@ -311,7 +313,10 @@ func (r *agentRun) monitor(s *service) lrmd.ExitCode {
 // only the target machine, not the cluster software there.
 func (r *agentRun) handOver(s *service) lrmd.ExitCode {
 	target := r.w.machine(r.op.Params["CRM_meta_migrate_target"])
-	if target == nil || !target.on || target.frozen > 0 || target.side != r.m.side || target.services[s.name].active() {
+	if target == nil || !target.on || target.bootedAt > r.began {
+		return outcome.GenericError
+	}
+	if target.frozen > 0 || target.side != r.m.side || target.services[s.name].active() {
 		return outcome.GenericError
 	}
 	delete(r.m.services, s.name)

@@ -54,7 +54,8 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 		if !s.active() || !inRole(s) || s.waived {
 			continue
 		}
-		if !s.leaked && (o.standing.liedAbout && !together(m, o) || w.excusedWithoutFencing(o) || w.excusedWithoutFencing(m)) {
+		deceived := o.standing.liedAbout && !together(m, o)
+		if !s.leaked && (deceived || w.excusedWithoutFencing(o) || w.excusedWithoutFencing(m)) {
 			s.waived = true
 			continue
 		}
@@ -62,7 +63,8 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 		switch {
 		case rivals < limit:
 		case !o.on:
-			w.fail("G2", role+" although the node that went down is not fenced", "%s on %s, after %s", instance, m.name, o.name)
+			w.fail("G2", role+" although the node that went down is not fenced",
+				"%s on %s, after %s", instance, m.name, o.name)
 		case ghost:
 			w.fail("G2", role+" although the lost node is not fenced", "%s on %s, after %s", instance, m.name, o.name)
 		case s.leaked:
@@ -124,7 +126,8 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived
 			// An order after a clone binds only the instance that the resource is colocated with.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
-			if inTheWay && (o == m || !then.spec.beside && w.undisturbed() && together(m, o) && !m.stopping && !m.standing.liedAbout) {
+			canWait := w.undisturbed() && together(m, o) && !m.stopping && !m.standing.liedAbout
+			if inTheWay && (o == m || !then.spec.beside && canWait) {
 				w.fail("G1", "a resource was stopped under one that depends on it",
 					"%s of %s on %s, under %s on %s", action, s.name, m.name, then.name, o.name)
 			}

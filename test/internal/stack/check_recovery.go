@@ -129,9 +129,10 @@ func (w *world) blocked(able []*machine) bool {
 	canFence := w.cfg.fencing != "none" && w.device.faultAt(w.now) == ""
 	for _, m := range w.machines {
 		troubled := m.standing.guilt != "" || !m.healthy() && (m.configured || m.remote != nil)
+		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
 		switch {
 		case !troubled:
-		case w.cfg.fencing == "none" && m.standing.guilt == "" && m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side):
+		case w.cfg.fencing == "none" && m.standing.guilt == "" && gone:
 			// Without fencing, the cluster takes a node that is gone for stopped.
 		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil):
 			w.recovery.settled = false

@@ -109,7 +109,8 @@ func (w *world) published(m *machine, p *replica.Publish) {
 			w.fail("G5", "a merge lost an acknowledged write", "%s on %s", n.id, m.name)
 		}
 	}
-	if old, now := ticketSerial(p.Old), ticketSerial(p.New); old == w.ledger.ticket && 0 < now && now < old && !w.ledger.wiped {
+	old, now := ticketSerial(p.Old), ticketSerial(p.New)
+	if old == w.ledger.ticket && 0 < now && now < old && !w.ledger.wiped {
 		w.fail("G5", "a merge rolled back a ticket", "on %s", m.name)
 	}
 }

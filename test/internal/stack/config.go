@@ -212,7 +212,8 @@ func (r *resource) write(x *xmlText) {
 		x.add(`</meta_attributes>`)
 		defer x.add(`</clone>`)
 	}
-	x.add(`<primitive id="%s" class="ocf" provider="test" type="Service"><instance_attributes id="%[1]s-params">`, r.name)
+	x.add(`<primitive id="%s" class="ocf" provider="test" type="Service">`, r.name)
+	x.add(`<instance_attributes id="%s-params">`, r.name)
 	x.pair(r.name, "name", r.name)
 	x.pair(r.name, "size", "0")
 	x.add(`</instance_attributes><meta_attributes id="%s-meta">`, r.name)
@@ -239,7 +240,8 @@ func (r *resource) writeOperations(x *xmlText) {
 	}
 	for _, action := range []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"} {
 		if d := r.duration(action); d > 0 {
-			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"/>`, r.name, action, (d + 20*time.Second).Milliseconds())
+			timeout := d + 20*time.Second
+			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"/>`, r.name, action, timeout.Milliseconds())
 		}
 	}
 }

@@ -270,7 +270,8 @@ func (c *controller) delegate(a step.Action) {
 	case step.RunFence:
 		c.runFence(a)
 	case step.DescribeFence:
-		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: fence.Info{Actions: []string{"on", "off", "reboot"}}})
+		info := fence.Info{Actions: []string{"on", "off", "reboot"}}
+		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: info})
 	case step.CheckFence:
 		c.deliver(answerStream, step.FenceChecked{Err: c.w.device.check(c.w.now)})
 	case step.Vouch:

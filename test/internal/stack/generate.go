@@ -126,7 +126,8 @@ func (g *generator) drawResources() {
 		g.addResource("web", Line{})
 	}
 	if g.has("order") {
-		g.addResource("ip", Line{}.with("after", oneOf(g, g.resources...).text("name", "")).with("beside", g.maybe(60, "yes")))
+		first := oneOf(g, g.resources...).text("name", "")
+		g.addResource("ip", Line{}.with("after", first).with("beside", g.maybe(60, "yes")))
 	}
 	g.scenario = append(g.scenario, g.resources...)
 }

@@ -13,7 +13,9 @@ var (
 		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",
 		"fail-action", "break-device", "break-device", "kill", "kill", "crash-loop", "hang",
 	}
-	changes = []string{"move", "move", "ban", "ban", "standby", "standby", "crash-service", "crash-service", "disable", "set"}
+	changes = []string{
+		"move", "move", "ban", "ban", "standby", "standby", "crash-service", "crash-service", "disable", "set",
+	}
 	outages = []string{
 		"power-off", "power-off", "power-off", "partition", "partition", "partition", "partition", "shutdown", "shutdown",
 		"shutdown", "shutdown", "fence", "fence", "freeze", "cold-start", "cold-start", "add-node", "remove-node",
@@ -58,7 +60,8 @@ func (g *generator) drawSteps() {
 	if g.percent(30) {
 		g.resource = oneOf(g, g.resources...).text("name", "")
 	}
-	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "crmd", "lrmd", "lrmd", "cibd", "cibd", "messagingd", "pengined", "transitiond")
+	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "crmd", "lrmd", "lrmd",
+		"cibd", "cibd", "messagingd", "pengined", "transitiond")
 	for episode := range oneOf(g, 1, 2, 2, 3, 3) {
 		g.drawEpisode(g.maybe(65, first...), oneOf(g, second...), third, episode > 0 && g.percent(50))
 	}
@@ -170,7 +173,8 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 	case "kill":
 		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).with("for", g.maybe(25, g.length()))
 	case "hang":
-		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).with("for", oneOf(g, "500ms", "3s", "10s", "30s"))
+		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).
+			with("for", oneOf(g, "500ms", "3s", "10s", "30s"))
 	case "crash-loop":
 		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).
 			with("lives", g.maybe(50, "20ms", "1s", "10s")).with("down", g.maybe(20, "0s", "5s")).
@@ -188,12 +192,14 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 	case "step-clock":
 		return l.with("node", g.maybe(50, g.target(atMoment))).with("by", oneOf(g, "-1h", "-1h", "-30s", "30s", "1h"))
 	case "fill-disk":
-		return l.with("node", g.maybe(50, g.target(atMoment))).with("of", g.maybe(35, "cib")).with("for", oneOf(g, "3s", "20s", "1m"))
+		return l.with("node", g.maybe(50, g.target(atMoment))).with("of", g.maybe(35, "cib")).
+			with("for", oneOf(g, "3s", "20s", "1m"))
 	case "crash-service":
 		return l.with("resource", g.anyResource()).with("sick", g.maybe(30, "yes"))
 	case "fail-action":
 		return l.with("resource", g.anyResource()).with("action", g.action()).
-			with("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).with("times", g.maybe(20, "2", "3"))
+			with("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).
+			with("times", g.maybe(20, "2", "3"))
 	case "break-device":
 		return l.with("how", oneOf(g, "fails", "fails", "hangs", "hangs", "lies")).with("for", oneOf(g, "20s", "1m", "3m"))
 	}
@@ -230,7 +236,8 @@ func (g *generator) drawCommand(l Line, atMoment bool) Line {
 	case "move":
 		return l.with("resource", resource).with("to", oneOf(g, g.node(), g.node(), g.target(atMoment)))
 	case "ban":
-		return l.with("resource", resource).with("node", g.maybe(30, g.target(atMoment))).with("for", g.maybe(30, g.length()))
+		return l.with("resource", resource).with("node", g.maybe(30, g.target(atMoment))).
+			with("for", g.maybe(30, g.length()))
 	case "disable":
 		return l.with("resource", resource).with("for", g.maybe(80, g.length()))
 	case "set":

@@ -287,8 +287,8 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 }
 
 func (w *world) addNode() *machine {
-	id := len(w.nodes) + 1
-	m := &machine{w: w, name: fmt.Sprintf("node%d", id), id: messaging.NodeID(id), cpus: 4, configured: true} //nolint:gosec // at most 6
+	id := messaging.NodeID(len(w.nodes) + 1) //nolint:gosec // at most 6
+	m := &machine{w: w, name: fmt.Sprintf("node%d", id), id: id, cpus: 4, configured: true}
 	if m.name == w.cfg.line.text("small", "") {
 		m.cpus = 1
 	}

@@ -15,8 +15,11 @@ var (
 		"cib/replica/meeting.go", "c.claimsQuorum(sameGroup)",
 		`$0 || MUTANT && c.lineage != "" && !c.cut && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
 	}
-	inheritNothing   = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}
-	ignoreQueueing   = edit{"crmd/dc/inherit.go", "mayBeQueued(r *run, f *flight) bool {", "$0\nif MUTANT { return false }"}
+	inheritNothing = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}
+	ignoreQueueing = edit{
+		"crmd/dc/inherit.go", "mayBeQueued(r *run, f *flight) bool {",
+		"$0\nif MUTANT { return false }",
+	}
 	certifyStartOnly = edit{
 		"lrmd/certificate/certificate.go", "func Check(op lrmd.Op) error {",
 		"$0\nif MUTANT && op.Action != \"start\" { return nil }",
@@ -61,7 +64,10 @@ var mutants = map[string][]edit{
 		{"pengine/sched/unknown.go", "awaitRelatedProbes() {", "$0\nif MUTANT { return }"},
 	},
 	"infinite-priority-and-failed-fencing": {
-		{"pengine/sched/graph.go", "prio = max(prio, min(a.rsc.Priority, infinity-1))", "$0\nif MUTANT { prio = max(prio, a.rsc.Priority) }"},
+		{
+			"pengine/sched/graph.go", "prio = max(prio, min(a.rsc.Priority, infinity-1))",
+			"$0\nif MUTANT { prio = max(prio, a.rsc.Priority) }",
+		},
 		certifyStartOnly,
 	},
 	"scheduler-stays-away": {
@@ -90,7 +96,10 @@ var mutants = map[string][]edit{
 		{"crmd/dc/states.go", "needsState(n *peer.Node) bool {", "$0\nif MUTANT { return n.Ring }"},
 	},
 	"remote-node-lost-with-its-holder": {
-		{"pengine/status/remote.go", "awaitsConnection(connection *Resource) bool {", "$0\nif MUTANT { return false }"},
+		{
+			"pengine/status/remote.go", "awaitsConnection(connection *Resource) bool {",
+			"$0\nif MUTANT { return false }",
+		},
 	},
 	"remote-node-never-connects": {
 		{
@@ -103,11 +112,20 @@ var mutants = map[string][]edit{
 		{"pengine/status/node.go", "case n.IsRemote() && n.RemoteAbsent", "$0 && !MUTANT"},
 	},
 	"controller-restarts-while-the-device-hangs": {
-		{"crmd/internal/nodes/incarnation.go", "Identify(in Introduction, now time.Duration) {", "$0\nif MUTANT { in.Boot = \"\" }"},
-		{"crmd/fencing/coordinator.go", "c.withdraw(m, o, why)", "if MUTANT && c.rebooted(m, o) { c.finish(m, o, \"\"); return }\n$0"},
+		{
+			"crmd/internal/nodes/incarnation.go", "Identify(in Introduction, now time.Duration) {",
+			"$0\nif MUTANT { in.Boot = \"\" }",
+		},
+		{
+			"crmd/fencing/coordinator.go", "c.withdraw(m, o, why)",
+			"if MUTANT && c.rebooted(m, o) { c.finish(m, o, \"\"); return }\n$0",
+		},
 	},
 	"node-returns-without-a-watchdog": {
-		{"crmd/local/watchdog.go", "releaseWatchdog() bool {", "$0\nif MUTANT { return l.watchdog.ticks && !l.watchdog.doomed }"},
+		{
+			"crmd/local/watchdog.go", "releaseWatchdog() bool {",
+			"$0\nif MUTANT { return l.watchdog.ticks && !l.watchdog.doomed }",
+		},
 		{"crmd/dc/watchdog.go", "whyDisarmed(n *peer.Node) string {", "$0\nif MUTANT { return \"\" }"},
 	},
 	"migration-is-interrupted": {
@@ -115,7 +133,10 @@ var mutants = map[string][]edit{
 		overlookArrivals,
 	},
 	"fencing-after-the-history-was-cleared": {
-		{"crmd/fencing/log.go", "func (l *Log) Clear(target string) {", "$0\nif MUTANT { l.inTransit = append(l.inTransit, l.results...) }"},
+		{
+			"crmd/fencing/log.go", "func (l *Log) Clear(target string) {",
+			"$0\nif MUTANT { l.inTransit = append(l.inTransit, l.results...) }",
+		},
 		{"crmd/fencing/coordinator.go", "sameBoot := ", "$0MUTANT || "},
 	},
 }

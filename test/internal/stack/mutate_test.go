@@ -20,7 +20,8 @@ import (
 	"testing"
 )
 
-var keepMutants = flag.String("keep-mutants", "", "keep the program with the mutants in this `file`; QUORATE_MUTANT selects one")
+var keepMutants = flag.String("keep-mutants", "",
+	"keep the program with the mutants in this `file`; QUORATE_MUTANT selects one")
 
 // mutantSwitch is added to each package that has edits. All mutants are compiled into one
 // program, and this variable selects one of them.
@@ -54,7 +55,8 @@ func mutatedSources(t *testing.T) map[string]string {
 		if sources[path] == "" {
 			sources[path] = string(original)
 		}
-		replacement := strings.NewReplacer("$0", e.old, "MUTANT", "("+strings.Join(names, " || ")+")").Replace(e.replacement)
+		condition := "(" + strings.Join(names, " || ") + ")"
+		replacement := strings.NewReplacer("$0", e.old, "MUTANT", condition).Replace(e.replacement)
 		sources[path] = strings.Replace(sources[path], e.old, replacement, 1)
 		file, err := parser.ParseFile(token.NewFileSet(), path, sources[path], parser.SkipObjectResolution)
 		if err != nil {

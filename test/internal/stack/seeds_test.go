@@ -23,7 +23,7 @@ var (
 	seedCount = flag.Int("seeds", 0, "how many seeds to run; 0 runs the quick share")
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
-	only      = flag.String("only", "", "skip the seeds whose scenario does not match this `regexp`, in which . matches newlines too")
+	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
 	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace")
 )
 
@@ -36,7 +36,6 @@ const (
 // openFaults are the seeds of the quick share that fail because of a known fault of the
 // product. The test logs them. A run with -seeds reports them as failures like any other.
 var openFaults = map[uint64]string{
-	129: "a monitor's failure causes no transition after a restart of the node's controller",
 	360: "a fencing that ends while the DC or the quorum changes is repeated",
 	436: "a fencing that ends while the DC or the quorum changes is repeated",
 }
@@ -66,7 +65,8 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 		}
 		groups[f.failure.Signature()] = append(groups[f.failure.Signature()], f)
 	}
-	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed", count, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
+	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed",
+		count, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
 	for _, signature := range slices.Sorted(maps.Keys(groups)) {
 		t.Errorf("%s\n%s", signature, describe(groups[signature]))
 	}
