@@ -161,10 +161,8 @@ func (rc *recovery) setting(id string) string { return document.Get(rc.settings[
 // owed returns the first thing that the cluster ought to do and has not done.
 func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
-	for _, r := range w.cfg.resources {
-		if w.leftAlone(r) {
-			return "", "" // what is blocked can hold up anything that is ordered with it
-		}
+	if slices.ContainsFunc(w.cfg.resources, w.leftAlone) {
+		return "", "" // what is blocked can hold up anything that is ordered with it
 	}
 	for _, r := range w.cfg.resources {
 		if kind := w.owedFor(r, root, able); kind != "" {

@@ -110,11 +110,6 @@ func (b *bus) quorate() bool {
 	return b.w.isMajority(len(b.ring.members))
 }
 
-// operational reports whether the daemon still believes that its ring works.
-func (b *bus) operational() bool {
-	return b.ring != nil && (!b.ring.stalled || b.w.now < b.ring.since+b.w.cfg.token)
-}
-
 // changed stalls, resumes and replaces rings after a change of processes or connectivity.
 func (n *network) changed() {
 	var sides [][]*bus

@@ -25,7 +25,7 @@ func shrink(s Scenario, fails func(Scenario) bool) Scenario {
 }
 
 func dropLines(s Scenario, fails func(Scenario) bool) Scenario {
-	for i := len(s) - 1; i >= 0; i-- {
+	for i := range slices.Backward(s) {
 		if s[i].Verb == "cluster" {
 			continue
 		}
@@ -38,7 +38,7 @@ func dropLines(s Scenario, fails func(Scenario) bool) Scenario {
 
 func dropArguments(s Scenario, fails func(Scenario) bool) Scenario {
 	for i := range s {
-		for j := len(s[i].Args) - 1; j >= 0; j-- {
+		for j := range slices.Backward(s[i].Args) {
 			// A step reads better with its subject than with the default for it.
 			if slices.Contains([]string{"name", "node", "daemon", "action"}, s[i].Args[j].Name) {
 				continue
