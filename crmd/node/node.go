@@ -82,7 +82,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		return nil // stopped before there was a ring: nothing to leave
 	}
 	cfg.Core = coreConfig(st, host)
-	cfg.Core.BootID = bootID(env.Paths.Root)
+	cfg.Core.BootID = bootID(env.Paths)
 	devices := &lrmdclient.Devices{
 		Client: below.executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
@@ -190,19 +190,6 @@ func coreConfig(st messaging.Status, host string) view.Config {
 	cfg.Cluster = st.ClusterName
 	cfg.NodeLimit = 2 * runtime.NumCPU()
 	return cfg
-}
-
-// bootID returns the kernel's ID for the current boot, or "" if it is unavailable. A node under --root reports
-// none: it shares the kernel with other nodes, so the ID stays the same when the node is reset.
-func bootID(root string) string {
-	if root != "" && root != "/" {
-		return ""
-	}
-	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return ""
-	}
-	return strings.TrimSpace(string(b))
 }
 
 func newUUID() string {

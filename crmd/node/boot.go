@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/daemon"
+)
+
+// bootID returns an ID for the current boot of this node, or "" if none is available.
+//
+// A node under --root shares its kernel with other nodes, so the kernel's ID stays the same when
+// the node is reset. Such a node also counts as rebooted when its /run directory was emptied.
+func bootID(paths daemon.Paths) string {
+	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return ""
+	}
+	kernel := strings.TrimSpace(string(text))
+	if paths.Root == "" || paths.Root == "/" {
+		return kernel
+	}
+	file := filepath.Join(paths.RunDir(), "boot-id")
+	if id, err := os.ReadFile(file); err == nil && strings.HasPrefix(string(id), kernel) {
+		return string(id)
+	}
+	id := kernel + "/" + newUUID()
+	if err := atomicfile.WriteFile(file, []byte(id), 0o600); err != nil {
+		return ""
+	}
+	return id
+}
