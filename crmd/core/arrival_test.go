@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// migrating returns a cluster in which r0 is migrating from node3 to the target. Like a virtual
+// machine, it already runs on the target, although its migrate_to takes another two seconds.
+func migrating(t *testing.T, target string) *cluster {
+	t.Helper()
+	const meta = `<meta_attributes id="r0a"><nvpair id="r0a1" name="allow-migrate" value="true"/></meta_attributes>`
+	config := strings.Replace(fencing3(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
+	c := newCluster(t, 1, 3, config).withRemotes("")
+	for i := range c.nodes {
+		c.boot(i)
+	}
+	c.waitFor("start", 5*time.Second, c.atHome)
+	c.placeR0("node3")
+	c.runFor(3 * time.Second)
+	c.slow["r0 migrate_to"] = 3 * time.Second
+	c.placeR0(target)
+	c.awaitAgent(c.nodes[2], "r0", "migrate_to", time.Second)
+	c.runFor(time.Second)
+	clear(c.slow)
+	c.nodes[2].lrm.end("r0")
+	for _, n := range slices.Concat(c.nodes, c.remotes) {
+		if n.name == target {
+			n.lrm.active["r0"] = true
+			c.check.start("r0", target)
+		}
+	}
+	return c
+}
+
+func (c *cluster) placeR0(node string) {
+	c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="`+node+`" score="1000"/>`)
+}
+
+// wantR0On checks that the cluster comes to rest with r0 on one node, and knows it.
+func (c *cluster) wantR0On(node string) {
+	c.runFor(30 * time.Second)
+	if !c.idle() || c.runningOn("r0") != node {
+		c.fatalf("r0 runs on %q, want %s", c.runningOn("r0"), node)
+	}
+	c.cibIsTrue()
+}
+
+func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
+	for _, target := range []string{"node2", "far", "inner"} {
+		t.Run(target, func(t *testing.T) {
+			c := migrating(t, target)
+			c.placeR0("node1")
+			c.wantR0On("node1")
+		})
+	}
+}
+
+func TestMigrationIsRecoveredWhenItsSourceCrashes(t *testing.T) {
+	for _, target := range []string{"node2", "far", "inner"} {
+		t.Run(target, func(t *testing.T) {
+			c := migrating(t, target)
+			c.crash(2)
+			c.wantR0On(target)
+		})
+	}
+}
