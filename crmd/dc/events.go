@@ -20,6 +20,7 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 		d.transitions.invalidate("the configuration was replaced")
 	}
 	d.transitions.statusChanged(diffs)
+	d.states.noteMigrations(diffs)
 	d.writer.runCallbacks(true)
 	d.transitions.invalidate("the CIB was replaced")
 	d.states.forgetWritten()
@@ -42,6 +43,7 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 		d.transitions.invalidate("ticket change")
 	}
 	d.transitions.statusChanged(diffs)
+	d.states.noteMigrations(diffs)
 	if !s.Routine {
 		d.states.markDirty()
 	}

@@ -4,7 +4,10 @@
 package dc
 
 import (
+	"cmp"
 	"slices"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -14,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // If the source of a live migration is lost, the resource can arrive on the target at any time until
@@ -26,7 +30,7 @@ type migration struct {
 	resource string
 	source   string // node UUID
 	target   string // node name
-	fenced   bool   // the source has been fenced
+	fenced   bool   // the source has been fenced, or has lost its record of the migration
 }
 
 // migrationInterrupted records that a node was lost while it ran a migrate_to. The CIB may hold no
@@ -54,8 +58,72 @@ func (s *nodeStates) migrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
+// noteMigrations remembers the migrations that a change of the CIB records.
+func (s *nodeStates) noteMigrations(diffs []view.Difference) {
+	for _, diff := range diffs {
+		for i, record := range diff.Ops {
+			s.noteMigration(diff.UUID, diff.Resources[i], record)
+		}
+	}
+}
+
+func (s *nodeStates) noteMigration(source, resource string, record *etree.Element) {
+	if document.Get(record, "operation") != "migrate_to" {
+		return
+	}
+	m := migration{resource: resource, source: source, target: document.Get(record, "migrate_target")}
+	if !slices.Contains(s.unfinished, m) {
+		s.unfinished = append(s.unfinished, m)
+	}
+}
+
+// findErasedMigrations treats a source that has lost the record of an unfinished migration like a
+// fenced one. That happens when its executor is stopped and started, or its history is refreshed.
+func (s *nodeStates) findErasedMigrations() {
+	if s.Root == nil {
+		return
+	}
+	if !s.scanned {
+		s.scanned = true
+		for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
+			for rsc := range document.All(state, "lrm_resource") {
+				s.noteMigration(document.ID(state), document.ID(rsc), migrateTo(rsc))
+			}
+		}
+	}
+	var unfinished []migration
+	for _, m := range s.unfinished {
+		records, n := s.HistoryOf(m.source, m.resource), s.Peers.ByUUID(m.source)
+		// A joining node deletes its history before it writes it again.
+		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
+		switch {
+		case joining, document.Get(history.Last(records), "operation") == "migrate_to":
+			unfinished = append(unfinished, m)
+		case migrateTo(records) == nil:
+			m.fenced = true
+			s.migrations = append(s.migrations, m)
+		case !s.targetKnows(m, migrateTo(records)):
+			unfinished = append(unfinished, m) // a stop on the source says nothing about the target
+		}
+	}
+	s.unfinished = unfinished
+}
+
+// migrateTo returns the migrate_to record of an <lrm_resource> element, or nil.
+func migrateTo(records *etree.Element) *etree.Element {
+	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")
+}
+
+// targetKnows reports whether the target's own history accounts for a migration.
+func (s *nodeStates) targetKnows(m migration, record *etree.Element) bool {
+	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
+	last := history.Last(s.HistoryOf(uuid, m.resource))
+	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
+}
+
 // reprobeTargets has the target of each migration probed again once the source has been fenced.
 func (s *nodeStates) reprobeTargets() {
+	s.findErasedMigrations()
 	var waiting []migration
 	for _, m := range s.migrations {
 		if !m.fenced || s.Root == nil {
@@ -89,7 +157,7 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	case node == nil || !node.Online() || s.joins.phase(node.Member) != join.Confirmed:
 		return false
 	}
-	s.Log(step.Warn, "the source of a migration was fenced; probing the target", "resource", m.resource, "target", m.target)
+	s.Log(step.Warn, "the source of a migration has lost its history; probing the target", "resource", m.resource, "target", m.target)
 	s.writer.deleteStatus(uuid, view.HistoryPath(uuid, m.resource), nil)
 	// The target must forget the history too, or it would restore it when it next joins.
 	s.Send(&wire.Message{Forget: &wire.Forget{ID: s.Cfg.NewID(), To: node.ID, Resource: m.resource, Remote: remote}})

@@ -25,6 +25,8 @@ type nodeStates struct {
 	removing   map[string]bool             // names of removed nodes that may still be in the CIB
 	disarmed   map[messaging.NodeID]bool   // nodes whose watchdog record has been cleared
 	migrations []migration                 // migrations whose target may need a probe
+	unfinished []migration                 // migrations that only their source has recorded
+	scanned    bool                        // the CIB has been searched for unfinished migrations
 }
 
 // stateJoins is what [nodeStates] needs from the join protocol.

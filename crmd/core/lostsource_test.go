@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// An executor that was stopped in good order remembers nothing, so the source's record of the
+// migration disappears although the source is not fenced.
+func TestMigrationTargetIsProbedAfterSourceLosesItsHistory(t *testing.T) {
+	for _, target := range []string{"node2", "far"} {
+		t.Run(target, func(t *testing.T) {
+			c := migrating(t, target)
+			c.placeR0("node1")
+			c.killCRM(2, 500*time.Millisecond)
+			c.nodes[2].lrm.forgetAll()
+			c.wantR0On("node1")
+		})
+	}
+}
+
+// The source is the DC. It has stopped r0 on itself, and dies before its order reaches the target.
+func TestMigrationTargetIsProbedAfterStoppedSourceLosesItsHistory(t *testing.T) {
+	c := migrating(t, "node2")
+	c.lose = func(_, _ *simNode, m *wire.Message) bool {
+		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"
+	}
+	c.placeR0("node1")
+	c.runFor(3 * time.Second)
+	if c.dc() != c.nodes[2] || c.nodes[2].lrm.last["r0"] != "stop" {
+		c.fatalf("node3 is not the DC, or has not stopped r0")
+	}
+	c.lose = nil
+	c.killCRM(2, 500*time.Millisecond)
+	c.nodes[2].lrm.forgetAll()
+	c.wantR0On("node1")
+}
