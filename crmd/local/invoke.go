@@ -100,8 +100,24 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 		delete(l.asked, rsc)
 		delete(l.heard, rsc)
 		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}, then)
+		l.recordRunning(rsc)
 	}
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
+}
+
+// recordRunning restores the pending records of a forgotten resource. An agent that is running
+// goes on, and a new DC can learn of it only from its record.
+func (l *machine) recordRunning(rsc string) {
+	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
+		op, oneShot := l.ahead[key]
+		if !oneShot || op.Resource != rsc {
+			continue
+		}
+		if r, again := l.repeated[key]; again {
+			op.UserData = r.key
+		}
+		l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
+	}
 }
 
 func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error, int)) {

@@ -91,20 +91,18 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	l.record(res)
 }
 
-// dropPending removes the record that a recurring operation is about to run for the
-// first time, where it was cut short before.
+// dropPending removes the pending record of a canceled operation.
 func (l *machine) dropPending(op lrmd.Op) {
-	id := history.OpKey(op.Resource, op.Action, op.Interval)
 	r := l.history.Resource(op.Resource)
-	if op.Interval == 0 || r == nil {
+	if r == nil {
 		return
 	}
-	rec := r.Records[id]
-	if rec == nil || document.Get(rec, "op-status") != "-1" || document.Get(rec, "transition-key") != op.UserData {
-		return
+	for id, rec := range r.Records { // at most one matches
+		if history.IsPending(rec) && document.Get(rec, "transition-key") == op.UserData {
+			l.history.ForgetRecord(op.Resource, id)
+			l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, op.Resource, id)}, nil)
+		}
 	}
-	l.history.ForgetRecord(op.Resource, id)
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, op.Resource, id)}, nil)
 }
 
 // record writes a result into the CIB, where the DC sees it.
