@@ -82,8 +82,12 @@ func (l *machine) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.
 	for _, r := range sortedResults(snap) {
 		_, waited := l.accepted[r.Op.UserData]
 		_, handed := l.handed[r.Op.UserData]
+		_, again := l.repeated[r.Op.UserData]
 		switch {
 		case r.Lost && handed:
+		case again && waited:
+			// The DC waits for the original key, which only LRMResult restores.
+			lost = append(lost, r)
 		case r.Lost && (waited || !l.ready && l.mayRepeat(r.Op, r.Op.UserData)):
 			lost = append(lost, r)
 		default:
