@@ -131,6 +131,11 @@ func (t *transitions) timedOut(r *run, a *graph.Action) {
 	if a.Kind != graph.RscOp || a.Operation == history.Cancel || f == nil || n == nil || a.Primitive == nil {
 		return
 	}
+	if history.Millis(a.Attr("CRM_meta_interval")) > 0 {
+		// The monitor may be queued behind other recurring monitors, which the DC cannot see. The
+		// executor reports a real timeout itself, and the next plan requests the monitor again.
+		return
+	}
 	res := lrmd.Result{
 		Op: history.Operation(a, f.key.String()), CallID: -1, ExitCode: 1, Status: lrmd.StatusTimeout,
 		ExitReason: "no result within the time allowed", Started: t.Now.Wall, Ended: t.Now.Wall,
