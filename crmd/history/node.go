@@ -205,11 +205,25 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 		r.Recurring[key] = op
 	case (op.Action == "start" || op.Action == "reload" || op.Action == "reload-agent" || op.Action == "migrate_from") && ok:
 		r.Started = InstanceParams(op.Params)
+	case r.Started == nil && findsActive(res):
+		r.Started = InstanceParams(op.Params)
 	case op.Action == "stop" && ok:
 		r.Started = nil
 		clear(r.Recurring)
 	}
 	return records
+}
+
+// findsActive reports whether a resource may be active with the parameters of an operation other
+// than a successful start: a probe found it running, or a start failed or timed out halfway.
+func findsActive(res lrmd.Result) bool {
+	switch res.Op.Action {
+	case "monitor":
+		return res.Status == lrmd.StatusDone && res.ExitCode != outcome.NotRunning && slices.Contains(tells, res.ExitCode)
+	case "start", "migrate_from":
+		return res.ExitCode == outcome.GenericError
+	}
+	return false
 }
 
 // prove keeps what a result says of whether the resource was ever active here, and
