@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -104,9 +105,9 @@ func Runs(last *etree.Element) bool {
 // agent said so, or there is none on this node. One that has not ended says nothing yet,
 // and nothing was found before it.
 func absent(probe *etree.Element) bool {
-	status, _ := strconv.Atoi(document.Get(probe, "op-status"))
+	opStatus, _ := strconv.Atoi(document.Get(probe, "op-status"))
 	rc, _ := strconv.Atoi(document.Get(probe, "rc-code"))
-	switch outcome.Status(status) {
+	switch outcome.Status(opStatus) {
 	case outcome.Pending, outcome.NoAgent:
 		return true
 	case outcome.Done:
@@ -264,6 +265,9 @@ func IsPending(record *etree.Element) bool { return document.Get(record, "op-sta
 // MayBePromoted reports whether the last operation that does not recur may have left its
 // resource promoted.
 func MayBePromoted(last *etree.Element) bool {
+	if document.Get(last, status.RoleAttr) == status.RolePromoted.String() {
+		return true // a reload keeps the role
+	}
 	rc := document.Get(last, "rc-code")
 	switch document.Get(last, "operation") {
 	case "promote":
