@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -53,7 +54,8 @@ func Millis(v string) time.Duration {
 }
 
 // Same reports whether two <lrm> elements tell of the same runs: what was asked
-// for, and what came of it.
+// for, and what came of it. The sequence numbers must agree too: a restarted controller
+// numbers its records anew, and its next result must not look older than those in the CIB.
 func Same(a, b *etree.Element) bool { return slices.Equal(Lines(a), Lines(b)) }
 
 // Lines lists the runs that an <lrm> element tells of, a line each.
@@ -63,7 +65,7 @@ func Lines(lrm *etree.Element) []string {
 		for o := range document.Children(r, "lrm_rsc_op") {
 			list = append(list, strings.Join([]string{
 				document.ID(r), document.ID(o), document.Get(o, "transition-magic"), document.Get(o, "call-id"),
-				document.Get(o, "last-rc-change"), document.Get(o, "op-digest"),
+				document.Get(o, "last-rc-change"), document.Get(o, "op-digest"), document.Get(o, status.SequenceAttr),
 			}, " "))
 		}
 	}
