@@ -81,7 +81,8 @@ func (s *scheduler) orderRemoteConnections() {
 		if conn.attach != nil {
 			order(conn.attach, a, relOrdered)
 		}
-		if a.task == taskStart {
+		// If the resource also stops on the remote node, a moving connection waits for its stops.
+		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
 					s.addOrdering(ordering{first: conn, firstKey: conn.key(taskStart), then: a.rsc, thenAction: b, rel: relOrdered})
