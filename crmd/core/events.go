@@ -128,6 +128,9 @@ func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
 	c.watchTrial(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	c.reconcile(true)
+	if !first {
+		c.node.CIBReplaced()
+	}
 	if !first && c.dc != nil {
 		c.dc.CIBReplaced(configured, diffs)
 	}

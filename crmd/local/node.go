@@ -91,6 +91,12 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	}
 }
 
+// CIBReplaced has this node's history compared with the new CIB, which may lack its latest writes.
+// The DC asks for that only if its own copy was replaced too.
+func (l *Node) CIBReplaced() {
+	l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+}
+
 // Configured takes in that the configuration may be another one.
 func (l *Node) Configured() {
 	l.runEarly()
