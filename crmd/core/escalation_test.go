@@ -35,7 +35,7 @@ func TestWithdrawalCompletesBesideResourcesThatUsuallyStay(t *testing.T) {
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
 		c := formed(t, 43, strings.Replace(plain(), "<constraints/>", location, 1))
 		c.configure("resources", `<primitive id="r1"><meta_attributes id="m"><nvpair id="m1" `+meta+`/></meta_attributes></primitive>`)
-		n := c.hostOf("r0")
+		n := c.nodeRunning("r0")
 		c.uncertain = func(o *simNode, _ cib.Request) bool { return o == n }
 		n.do(step.CIBLost{})
 		c.waitFor("recovery", 40*time.Second, func() bool { return c.runningOn("r0") != n.name && c.allRunning() })
@@ -44,7 +44,7 @@ func TestWithdrawalCompletesBesideResourcesThatUsuallyStay(t *testing.T) {
 
 func TestNodeWithACrashLoopIsFencedAlthoughItsControllerRestarts(t *testing.T) {
 	c := formed(t, 44, fencing3())
-	n := c.hostOf("r0")
+	n := c.nodeRunning("r0")
 	for i := range 150 {
 		if n.up && !n.crm {
 			n.startCRM()

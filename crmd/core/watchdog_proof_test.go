@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// hostOf returns the node on which a resource runs.
-func (c *cluster) hostOf(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
+// nodeRunning returns the node on which a resource runs.
+func (c *cluster) nodeRunning(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
 
 // changeOption sets a cluster option in the partition of a node.
 func (n *simNode) changeOption(name, value string) {
@@ -42,7 +42,7 @@ func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
 
 func TestWatchdogResetsANodeThatIsCutOffDuringARefresh(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
-	n := c.hostOf("r0")
+	n := c.nodeRunning("r0")
 	c.isolateSilently(n, time.Hour)
 	n.do(step.Message{From: n.core.view.DC, Msg: &wire.Message{Forget: &wire.Forget{ID: "refresh", To: n.id, Resource: "r0"}}})
 	c.waitFor("recovery", 30*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
@@ -72,7 +72,7 @@ func TestStartThatIsDeliveredAfterTheWatchdogWaitDoesNotRun(t *testing.T) {
 
 func TestWatchdogWaitCoversTheLongerLeaseOfTheTarget(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
-	n := c.hostOf("r0")
+	n := c.nodeRunning("r0")
 	n.do(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
 	c.runFor(5 * time.Second)
 	c.isolateSilently(n, time.Hour)
@@ -82,7 +82,7 @@ func TestWatchdogWaitCoversTheLongerLeaseOfTheTarget(t *testing.T) {
 func TestOptionChangedWithoutQuorumDoesNotDisarmTheWatchdog(t *testing.T) {
 	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
 		c := armedCluster(t, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
-		n := c.hostOf("r0")
+		n := c.nodeRunning("r0")
 		c.split(map[int]int{n.i: 1})
 		c.runFor(2 * time.Second)
 		n.changeOption(option[0], option[1])

@@ -55,7 +55,7 @@ func Millis(v string) time.Duration {
 
 // Same reports whether two <lrm> elements tell of the same runs: what was asked
 // for, and what came of it. The sequence numbers must agree too: a restarted controller
-// numbers its records anew, and its next result must not look older than those in the CIB.
+// may number its records differently, and its next result must not look older than those in the CIB.
 func Same(a, b *etree.Element) bool { return slices.Equal(Lines(a), Lines(b)) }
 
 // Lines lists the runs that an <lrm> element tells of, a line each.
