@@ -15,9 +15,6 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// nodeRunning returns the node on which a resource runs.
-func (c *cluster) nodeRunning(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
-
 // changeOption sets a cluster option in the partition of a node.
 func (n *simNode) changeOption(name, value string) {
 	xml := fmt.Sprintf(`<cluster_property_set id="o"><nvpair id=%q name=%q value=%q/></cluster_property_set>`, name, name, value)
