@@ -6,6 +6,7 @@ package fencing
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -45,7 +46,39 @@ func (c *Coordinator) Adopt(
 		req.IfAbsent = tries[0].IfAbsent
 		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
 	}
+	for _, e := range c.log.abandoned() {
+		c.await(m, e, levels)
+	}
 	return out
+}
+
+// await waits for a device that is still running for an abandoned operation, so that its success counts and
+// the target is not fenced twice. An operation is abandoned when its partition merges with one that has another DC.
+//
+// Only an answer that is still to come counts, because the target may have shown signs of life since an earlier
+// one. The device must be a whole level, and it must end a known boot: the other DC may have undone the effect of
+// a device that only cuts the target off. Requests of clients are left out, because clients repeat them.
+func (c *Coordinator) await(m moment, e Event, levels func(action, target string) [][]Device) {
+	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
+	tries := c.log.tries(e.ID)
+	if len(tries) == 0 || !req.own() || req.Action == "on" || c.Busy(req.Target) {
+		return
+	}
+	run := tries[len(tries)-1]
+	running := run.answer == nil && m.now < run.overdue &&
+		slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, run.Node) })
+	sameBoot := req.BootID != "" && req.BootID == c.target(m, req.Target).BootID
+	if !running || !sameBoot || run.Action != req.Action {
+		return
+	}
+	for _, level := range levels(req.Action, req.Target) {
+		if len(level) == 1 && level[0].ID == run.Device && !level[0].Unfences {
+			o := c.begin(m, req, [][]Device{level})
+			o.abandoned = true
+			c.resume(m, o, []attempt{run})
+			return
+		}
+	}
 }
 
 // resume repeats for an operation what is known to have happened.

@@ -159,10 +159,11 @@ func (c *Coordinator) carries(id string) bool {
 
 // same finds the operation that does what a request asks for. To the cluster
 // itself a node that is switched off or rebooted is fenced either way. An operation
-// against an earlier incarnation of the target does not qualify.
+// against an earlier incarnation of the target does not qualify, and only the cluster
+// itself, which asks again after a failure, joins an abandoned one.
 func (c *Coordinator) same(m moment, req Request) *op {
 	for _, o := range c.sorted() {
-		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) &&
+		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) && (!o.abandoned || req.own()) &&
 			(o.req.Action == req.Action || (req.own() && o.req.Action != "on" && req.Action != "on")) {
 			return o
 		}

@@ -254,6 +254,11 @@ func (l *Log) open() []Event {
 	return list
 }
 
+// abandoned lists the operations that [Log.Merge] has closed and whose result is unknown, the oldest first.
+func (l *Log) abandoned() []Event {
+	return slices.DeleteFunc(slices.Clone(l.history), func(e Event) bool { return !l.assumed[e.ID] })
+}
+
 // Merge takes in the history of the DC, which is the word on what is under way:
 // what this node alone holds to be pending was left by another DC.
 func (l *Log) Merge(wall time.Time, history []Event) {

@@ -38,16 +38,18 @@ type op struct {
 	aimedAt time.Duration // when req.BootID was last set
 	// conditional is set if the run under way may be withdrawn when the target returns.
 	conditional bool
-	req         Request
-	joined      []Request // which share its outcome
-	levels      []*level  // the first is the present one
-	runID       string    // of the run under way
-	device      string    // that is run
-	node        string    // that runs it, or ran the last one
-	waits       bool      // for the device, which has enough to do
-	deadline    time.Duration
-	lastWhy     string
-	cause       Cause // of that failure
+	// abandoned is set if the operation only waits for the run under way, and starts no other.
+	abandoned bool
+	req       Request
+	joined    []Request // which share its outcome
+	levels    []*level  // the first is the present one
+	runID     string    // of the run under way
+	device    string    // that is run
+	node      string    // that runs it, or ran the last one
+	waits     bool      // for the device, which has enough to do
+	deadline  time.Duration
+	lastWhy   string
+	cause     Cause // of that failure
 }
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {

@@ -85,6 +85,8 @@ func (c *Coordinator) rebooted(m moment, o *op) bool {
 func (c *Coordinator) obsolete(m moment, o *op) string {
 	l := o.levels[0]
 	switch {
+	case o.abandoned:
+		return abandonedWhy
 	case l.present().lenient:
 		return "" // The step only restores power.
 	case c.rebooted(m, o) && !o.keepsOff():

@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// abandonFencing returns a cluster in which the DC was cut off, came back as the DC while a device was fencing
+// it, and has just been switched off by that device. The device answers 20 s later.
+func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
+	t.Helper()
+	c = formed(t, 2, fencing3())
+	target = c.dc()
+	c.fenceLate = 20 * time.Second
+	c.split(map[int]int{target.i: 1})
+	c.waitFor("the agent", time.Minute, func() bool { return len(c.fenceRuns) > 0 })
+	c.heal()
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[target.name] > 0 })
+	if history := c.nodes[(target.i+1)%3].core.view.Fences.History(target.name); len(history) != 1 || !history[0].Abandoned {
+		c.fatalf("the operation was not abandoned: %+v", history)
+	}
+	return c, target
+}
+
+func TestSuccessOfAnAbandonedFencingCounts(t *testing.T) {
+	c, target := abandonFencing(t)
+	c.runFor(time.Minute)
+	c.awaitRecovery(time.Minute)
+	c.wantFencings(target.name, 1)
+	c.noPending()
+}
+
+func TestSuccessOfAnAbandonedFencingDoesNotCoverTheNextBoot(t *testing.T) {
+	c, target := abandonFencing(t)
+	c.runFor(3 * time.Second)
+	c.boot(target.i)
+	c.runFor(10 * time.Second)
+	c.split(map[int]int{target.i: 1})
+	c.runFor(2 * time.Minute)
+	c.wantFencings(target.name, 2)
+}
