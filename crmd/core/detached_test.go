@@ -1,3 +1,4 @@
+// SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 package core
