@@ -69,7 +69,7 @@ linters:
             - "!**/server/**/*.go"
             - "!**/server/*.go"
             - "!**/client/*.go"
-            - "!**/internal/ipc/*.go"
+            - "!**/internal/ipc/**"
             - "!**/proto/**/*.go"
           deny:
             - pkg: google.golang.org/grpc

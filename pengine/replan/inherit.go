@@ -3,7 +3,11 @@
 
 package replan
 
-import "github.com/quorate/quorate/transition/graph"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/transition/graph"
+)
 
 // Inherit adds an action that is running although this transition did not fire it, and
 // returns the ID that it gives the action. The next plan leaves the related resources
@@ -15,7 +19,7 @@ func (l *Ledger) Inherit(a *graph.Action) int {
 	}
 	s := &graph.Synapse{Actions: []*graph.Action{a}}
 	g := *l.graph // the transition engine may still read the original
-	g.Synapses = append(g.Synapses[:len(g.Synapses):len(g.Synapses)], s)
+	g.Synapses = append(slices.Clip(g.Synapses), s)
 	l.graph = &g
 	l.acts[a.ID] = &act{src: a, syn: s, state: Running, unseen: true, key: graph.Key{ActionID: a.ID, UUID: "inherited"}}
 	return a.ID
