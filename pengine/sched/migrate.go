@@ -11,7 +11,18 @@ import (
 // canMigrate tells whether the resource can move without being stopped.
 func (r *rsc) canMigrate(current *node) bool {
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
-		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean
+		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.guestRestarts(r.node())
+}
+
+// guestRestarts reports whether the node is a running guest that will be stopped and started
+// on another host. A resource that migrated into it would be lost when it stops.
+func (s *scheduler) guestRestarts(n *node) bool {
+	if !n.IsGuest() {
+		return false
+	}
+	l := s.of[n.Connection.Launcher]
+	host := l.CurrentNode()
+	return host != nil && host != l.node() && !l.Is(status.Migratable)
 }
 
 // migrate makes the actions of a live migration.

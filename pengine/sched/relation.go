@@ -98,6 +98,7 @@ func (s *scheduler) applyOrderings() {
 		s.update(v)
 	}
 	s.dropInvalid()
+	s.releaseStops()
 }
 
 // findByTask finds actions by a key that may name another resource.

@@ -97,6 +97,49 @@ func (s *scheduler) orderRemoteConnections() {
 	}
 }
 
+// releaseStops breaks cycles between stops and the starts of connections. A resource that moves
+// to a remote node stops only after the connection has started, so that it keeps running if the
+// connection fails. That order is only a precaution, and it is dropped if the connection cannot
+// start until the resource has stopped.
+func (s *scheduler) releaseStops() {
+	if !s.c.HaveRemoteNodes {
+		return
+	}
+	for _, a := range s.actions {
+		if a.task != taskStop || !a.wanted() {
+			continue
+		}
+		for _, in := range a.before {
+			start := in.action
+			if in.rel != relOrdered || start.task != taskStart || start.rsc == nil || !start.rsc.Is(status.IsConnection) {
+				continue
+			}
+			if s.waitsFor(start, a, map[*action]bool{}) {
+				in.rel = 0
+			}
+		}
+	}
+}
+
+// waitsFor reports whether an action waits for another in the graph, directly or not. It does
+// not follow migrations, because their target may be the node that is about to stop.
+func (s *scheduler) waitsFor(a, other *action, seen map[*action]bool) bool {
+	if a == other {
+		return true
+	}
+	if seen[a] || !a.wanted() || a.task == taskMigrateTo || a.task == taskMigrateFrom {
+		return false
+	}
+	seen[a] = true
+	for _, in := range a.before {
+		input := *in // wantedInput may clear the relation
+		if s.wantedInput(a, &input) && s.waitsFor(in.action, other, seen) {
+			return true
+		}
+	}
+	return false
+}
+
 // migrationAsStop treats migrations like stops.
 func migrationAsStop(task string) string {
 	if task == taskMigrateTo || task == taskMigrateFrom {
