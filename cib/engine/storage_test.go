@@ -104,6 +104,7 @@ func TestAnUnsavedDocumentGoesToTheNextProcess(t *testing.T) {
 	if err := create(t.Context(), e, "a"); err != nil {
 		t.Fatal(err)
 	}
+	_ = e.Close() // Only the storing goroutine may call handOver while it runs.
 	if err := e.handOver(); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +113,6 @@ func TestAnUnsavedDocumentGoesToTheNextProcess(t *testing.T) {
 	default:
 		t.Error("no restart is asked for")
 	}
-	_ = e.Close()
 	if err := os.Remove(filepath.Join(dir, "cib.xml")); err != nil {
 		t.Fatal(err)
 	}
@@ -195,6 +195,7 @@ func TestAHangingDiskEndsTheWriteAndIsReported(t *testing.T) {
 			t.Errorf("the others see %q", got)
 		}
 		e.saves.more = wake
+		e.size.Add(0) // This publishes the change: the storing goroutine loads size before it reads the field.
 		wake <- struct{}{}
 		if got := reported(); got != "" {
 			t.Errorf("after the disk has answered the others see %q", got)
