@@ -138,14 +138,22 @@ func incompatible(featureSet string) string {
 // refuses the writes, the join is retried later.
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
+	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
+		// The DC has written an earlier report for this member, perhaps over the member's own write.
+		j.round.Remove(from)
+		j.offerNewcomers()
+		return
+	}
 	if !joins() || j.registering[from] == msg.JoinID {
 		return
 	}
 	if !msg.Written && !j.hasHistory(n, msg.LRM) {
 		j.Log(step.Info, "member is to write its history", "node", n.Name, "join_id", msg.JoinID)
 		j.Send(&wire.Message{JoinAck: &wire.JoinAck{JoinID: msg.JoinID, To: from, OK: true, Write: true}})
+		j.unwritten[from] = msg
 		return
 	}
+	delete(j.unwritten, from)
 	if v, ok := parseVersion(msg.Version); ok {
 		j.writer.requireVersion(v)
 	}
@@ -220,6 +228,9 @@ func (j *joins) joinTimedOut() {
 	for _, m := range j.pendingJoins(join.Welcomed, join.Integrated, join.Finalized) {
 		name := ""
 		if n := j.Peers.ByMember(m); n != nil {
+			if j.admitByReport(m, n) {
+				continue
+			}
 			name = n.Name
 			j.Record(n).Missing = nodes.MarkAt(j.Now.Mono)
 		}
@@ -228,6 +239,21 @@ func (j *joins) joinTimedOut() {
 	}
 	j.states.syncNodeStates()
 	j.advance()
+}
+
+// admitByReport admits a member that has reported its history but has not written it in time.
+// It does nothing and returns false if the member runs nothing, since it is safe to go on without it.
+func (j *joins) admitByReport(m messaging.MemberID, n *peer.Node) bool {
+	report := j.takeReport(m)
+	if report == nil || j.round.Phase(m) != join.Finalized || !showsActivity(report) {
+		return false
+	}
+	j.writeReportedHistory(n, report)
+	written := *report
+	written.Written = true
+	j.onJoinConfirm(m, n, &written)
+	j.unwritten[m] = report // The member's own confirmation may still come.
+	return true
 }
 
 // rejoin makes all members join again after the CIB was replaced, because the new CIB may hold an

@@ -6,6 +6,8 @@ package dc
 import (
 	"slices"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
@@ -23,11 +25,12 @@ type joins struct {
 	writer      joinWriter
 
 	round       *join.Round
-	waived      map[messaging.MemberID]bool        // members that the DC no longer waits for
-	features    map[messaging.MemberID]string      // the feature set of each member
-	speaks      map[messaging.MemberID]wire.Speaks // the wire versions of each member
-	registering map[messaging.MemberID]int         // the join IDs of members that are being written to the CIB
-	onOffer     func()                             // called after new members were invited
+	waived      map[messaging.MemberID]bool              // members that the DC no longer waits for
+	features    map[messaging.MemberID]string            // the feature set of each member
+	speaks      map[messaging.MemberID]wire.Speaks       // the wire versions of each member
+	registering map[messaging.MemberID]int               // the join IDs of members that are being written to the CIB
+	unwritten   map[messaging.MemberID]*wire.JoinConfirm // the histories that members were asked to write
+	onOffer     func()                                   // called after new members were invited
 }
 
 // joinStates is what [joins] needs from the node states.
@@ -51,6 +54,7 @@ type joinWriter interface {
 	deleteStatus(uuid, xpath string, then func(error))
 	requireVersion(v cib.Version)
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
+	writeStatus(what string, nodeState *etree.Element)
 	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
 }
 
@@ -62,6 +66,7 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 		features:    map[messaging.MemberID]string{},
 		speaks:      map[messaging.MemberID]wire.Speaks{},
 		registering: map[messaging.MemberID]int{},
+		unwritten:   map[messaging.MemberID]*wire.JoinConfirm{},
 		onOffer:     onOffer,
 	}
 }
@@ -124,4 +129,5 @@ func (j *joins) forgetMember(m messaging.MemberID) {
 	delete(j.features, m)
 	delete(j.speaks, m)
 	delete(j.registering, m)
+	delete(j.unwritten, m)
 }

@@ -44,6 +44,8 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 		}
 	} else if s.expectedDown(n) {
 		attrs = append(attrs, [2]string{"expected", "down"})
+	} else if s.wasLost(n) {
+		attrs = append(attrs, [2]string{"expected", "member"})
 	}
 	return attrs
 }
@@ -55,10 +57,17 @@ func (s *nodeStates) expectedDown(n *peer.Node) bool {
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
 }
 
+// wasLost reports whether a node left the ring unexpectedly and the CIB does not show it as down since. The
+// CIB must then say that the node is expected, even if the status section was lost: the scheduler takes an
+// absent node without that attribute for one that was shut down cleanly.
+func (s *nodeStates) wasLost(n *peer.Node) bool {
+	return s.Record(n).Is(nodes.Lost) && document.Get(s.NodeState(n.UUID()), "expected") != "down"
+}
+
 // needsState reports whether a node must have an entry in the status section. Without an entry, the scheduler
 // takes a node that is known to be down for one that was never seen, and fences it.
 func (s *nodeStates) needsState(n *peer.Node) bool {
-	return n.Ring || s.expectedDown(n) && s.listed(n.UUID())
+	return n.Ring || (s.expectedDown(n) || s.wasLost(n)) && s.listed(n.UUID())
 }
 
 func (s *nodeStates) listed(uuid string) bool {

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A member normally writes its own history when it joins. It cannot do so while its CIB daemon is
+// down. If the DC went on without that member, it would not know of the operations that the CIB
+// lacks, and could start a resource a second time. The DC therefore writes the history that the
+// member has reported.
+
+// writeReportedHistory writes the history that a member reported but has not written itself.
+func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {
+	j.Log(step.Warn, "writing the history of a member that does not write it itself", "node", n.Name)
+	state := document.New("node_state", "id", n.UUID(), "uname", n.Name)
+	document.Add(state, "lrm", "id", n.UUID())
+	j.writer.writeStatus("state of "+n.Name, state)
+	replace := cib.Request{Op: cib.OpReplace, XPath: view.StatePath(n.UUID(), "lrm"), Data: report.LRM}
+	j.writer.writeThen("history of "+n.Name, replace, nil)
+}
+
+// showsActivity reports whether a reported history has a resource that may be active.
+func showsActivity(report *wire.JoinConfirm) bool {
+	lrm, err := document.Parse(report.LRM)
+	if err != nil {
+		return false
+	}
+	for r := range document.All(lrm, "lrm_resource") {
+		if history.Runs(history.Last(r)) {
+			return true
+		}
+	}
+	return false
+}
+
+// takeReport returns and forgets the unwritten report of a member's current join, or nil.
+func (j *joins) takeReport(m messaging.MemberID) *wire.JoinConfirm {
+	report := j.unwritten[m]
+	delete(j.unwritten, m)
+	if report == nil || report.JoinID != j.round.JoinID(m) {
+		return nil
+	}
+	return report
+}
