@@ -36,8 +36,8 @@ const (
 // openFaults are the seeds of the quick share that fail because of a known fault of the
 // product. The test logs them. A run with -seeds reports them as failures like any other.
 var openFaults = map[uint64]string{
-	360: "a fencing that ends while the DC or the quorum changes is repeated",
-	436: "a fencing that ends while the DC or the quorum changes is repeated",
+	360: "a fencing is repeated if the target reports a new boot while the fence agent runs",
+	436: "a fencing is repeated if the target reports a new boot while the fence agent runs",
 }
 
 type failedSeed struct {
