@@ -30,7 +30,7 @@ type Core struct {
 	unfit    bool // this DC is unfit, and has asked the others to take over
 	dcSays   wire.DCState
 	trial    trialWatch
-	daemons  daemons
+	daemons  *daemons
 }
 
 // New begins the life of a controller.

@@ -64,8 +64,8 @@ type peerOutage struct {
 	at      time.Duration
 }
 
-func newDaemons() daemons {
-	d := daemons{outages: map[step.Daemon]*outage.Tracker{}, peers: map[messaging.NodeID]peerOutage{}}
+func newDaemons() *daemons {
+	d := &daemons{outages: map[step.Daemon]*outage.Tracker{}, peers: map[messaging.NodeID]peerOutage{}}
 	for _, name := range step.Daemons() {
 		d.outages[name] = &outage.Tracker{}
 	}
@@ -134,7 +134,7 @@ func (d *daemons) observeRun(now time.Duration, err error) {
 
 // armDaemons sets the timer while there is an outage or the status shows one.
 func (c *Core) armDaemons() {
-	v, d := c.view, &c.daemons
+	v, d := c.view, c.daemons
 	ongoing := slices.ContainsFunc(step.Daemons(), func(name step.Daemon) bool {
 		return d.outages[name].Ongoing(v.Now.Mono)
 	})
@@ -151,7 +151,7 @@ func (c *Core) shownDaemons() string {
 
 // checkDaemons takes the next step of the escalation if it is due.
 func (c *Core) checkDaemons() {
-	v, d := c.view, &c.daemons
+	v, d := c.view, c.daemons
 	d.ticking = false
 	names := d.unusable(v.Now.Mono, reportAfter, step.Daemons()...)
 	c.reportDaemons(names)
@@ -183,7 +183,7 @@ func (c *Core) checkDaemons() {
 // is not enough: if a daemon works between its crashes, the next controller joins again before
 // the node counts as lost.
 func (c *Core) seekFencing(names string) {
-	v, d := c.view, &c.daemons
+	v, d := c.view, c.daemons
 	switch {
 	case d.dropOutAt == 0:
 		d.dropOutAt = v.Now.Mono + dropOutAfter
@@ -203,7 +203,7 @@ func (c *Core) seekFencing(names string) {
 // reportDaemons logs a change in the set of unusable daemons, and asks the DC to show the set
 // in the status. The node cannot write that itself, because its own CIB daemon may be among them.
 func (c *Core) reportDaemons(names string) {
-	v, d := c.view, &c.daemons
+	v, d := c.view, c.daemons
 	switch {
 	case names == d.reported:
 	case names == "":
