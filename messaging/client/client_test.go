@@ -220,6 +220,9 @@ func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 		}
 		break
 	}
+	if t.Failed() {
+		return // A reader gave up, so the sleeper may never be cut off.
+	}
 	// The sleeper first reads the events that the daemon had already sent, and then
 	// gets the error.
 	var err error
