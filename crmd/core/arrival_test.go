@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// migrating returns a cluster in which r0 is migrating from node3 to the target. Like a virtual
+// midMigration returns a cluster in which r0 is migrating from node3 to the target. Like a virtual
 // machine, it already runs on the target, although its migrate_to takes another two seconds.
-func migrating(t *testing.T, target string) *cluster {
+func midMigration(t *testing.T, target string) *cluster {
 	t.Helper()
 	const meta = `<meta_attributes id="r0a"><nvpair id="r0a1" name="allow-migrate" value="true"/></meta_attributes>`
 	config := strings.Replace(fencing3(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
@@ -54,7 +54,7 @@ func (c *cluster) wantR0On(node string) {
 func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
-			c := migrating(t, target)
+			c := midMigration(t, target)
 			c.placeR0("node1")
 			c.wantR0On("node1")
 		})
@@ -64,7 +64,7 @@ func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
 func TestMigrationIsRecoveredWhenItsSourceCrashes(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
-			c := migrating(t, target)
+			c := midMigration(t, target)
 			c.crash(2)
 			c.wantR0On(target)
 		})

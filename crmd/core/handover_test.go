@@ -11,7 +11,7 @@ import (
 // The migration is abandoned, so r0 must stop on both nodes and start on far again, while the
 // connection to far must leave the node that shuts down.
 func TestHolderShutsDownDuringMigrationFromItsRemoteNode(t *testing.T) {
-	c := migrating(t, "far")
+	c := midMigration(t, "far")
 	c.wantR0On("far")
 	holder := c.nodes[c.holderOf(c.remote("far"))]
 	c.slow["r0 migrate_to"] = 3 * time.Second

@@ -15,7 +15,7 @@ import (
 func TestMigrationTargetIsProbedAfterSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
-			c := migrating(t, target)
+			c := midMigration(t, target)
 			c.placeR0("node1")
 			c.killCRM(2, 500*time.Millisecond)
 			c.nodes[2].lrm.forgetAll()
@@ -26,7 +26,7 @@ func TestMigrationTargetIsProbedAfterSourceLosesItsHistory(t *testing.T) {
 
 // The source is the DC. It has stopped r0 on itself, and dies before its order reaches the target.
 func TestMigrationTargetIsProbedAfterStoppedSourceLosesItsHistory(t *testing.T) {
-	c := migrating(t, "node2")
+	c := midMigration(t, "node2")
 	c.lose = func(_, _ *simNode, m *wire.Message) bool {
 		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"
 	}
