@@ -14,17 +14,14 @@ import (
 
 // bootID returns an ID for the current boot of this node, or "" if none is available.
 //
-// A node under --root shares its kernel with other nodes, so the kernel's ID stays the same when
-// the node is reset. Such a node also counts as rebooted when its /run directory was emptied.
+// A node in a container or under --root shares its kernel with others, so the kernel's ID stays
+// the same when the node is reset. The ID therefore also changes when /run has been emptied.
 func bootID(paths daemon.Paths) string {
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return ""
 	}
 	kernel := strings.TrimSpace(string(text))
-	if paths.Root == "" || paths.Root == "/" {
-		return kernel
-	}
 	file := filepath.Join(paths.RunDir(), "boot-id")
 	if id, err := os.ReadFile(file); err == nil && strings.HasPrefix(string(id), kernel) {
 		return string(id)
