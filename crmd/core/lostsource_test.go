@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// An executor that was stopped in good order remembers nothing, so the source's record of the
+// An executor that was stopped cleanly remembers nothing, so the source's record of the
 // migration disappears although the source is not fenced.
 func TestMigrationTargetIsProbedAfterSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {

@@ -22,7 +22,7 @@ type JoinConfirm struct {
 	Version string
 }
 
-// An Invoke has a node carry an action out.
+// An Invoke asks a node to execute an action.
 type Invoke struct {
 	To     messaging.NodeID
 	Key    string // transition key
