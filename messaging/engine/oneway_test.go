@@ -81,3 +81,33 @@ func TestANodeThatGoesDeafBitByBitCostsTheOthersNoQuorum(t *testing.T) {
 		})
 	}
 }
+
+// When a cable is plugged in again, the kernel resolves each neighbor's address separately
+// and retries once a second. The returning node therefore reaches some members later than
+// others, and must not displace the member that it reaches last.
+func TestReturningNodeEvictsNoMemberWhileItsLinksComeUp(t *testing.T) {
+	for _, delay := range []time.Duration{1500 * time.Millisecond, 2500 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			l := conformance.NewLab(t, 3)
+			l.StartAll()
+			defer l.StopAll()
+			l.AwaitWhole()
+			returning, late := conformance.AddrOf(1), conformance.AddrOf(2)
+			l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src == returning || dst == returning })
+			<-time.After(5 * time.Second)
+			l.Await(2, true, 2, 3)
+
+			l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src == returning && dst == late })
+			healed := time.AfterFunc(delay, func() { l.Hub.SetDrop(nil) })
+			defer healed.Stop()
+			for range 1000 {
+				<-time.After(5 * time.Millisecond)
+				s, err := l.Nodes[3].Bus.Status(t.Context())
+				if err != nil || !s.View.Nodes[1].Member {
+					t.Fatalf("node 1 reached node 2 after %v, and node 2 was evicted: %v, %v", delay, s.View, err)
+				}
+			}
+			l.Await(1, true, 1, 2, 3)
+		})
+	}
+}

@@ -21,9 +21,16 @@ import (
 // connectivity always produces the same rings.
 //
 // A report can be slightly out of date. For example, node 2 reports that node 1 is
-// dead, then node 1 restarts and node 3 hears it first. A newcomer therefore waits for
-// one token timeout before a member is evicted in its favor. That gives node 2 time to
-// hear node 1 and withdraw its report.
+// dead, then node 1 restarts and node 3 hears it first. A newcomer therefore waits
+// before a member is evicted in its favor. That gives node 2 time to hear node 1 and
+// withdraw its report.
+
+// minAdmissionWait is the shortest time for which a newcomer must lack connectivity
+// before a member is evicted in its favor; a longer token timeout takes precedence. The
+// paths of a node that was just plugged in do not all start working at once, because the
+// kernel retries address resolution for each neighbor only once a second. The evicted
+// member would be fenced, so the wait allows for several of those retries.
+const minAdmissionWait = 3 * time.Second
 
 // A report is another node's latest list of the nodes that it cannot hear.
 type report struct {
@@ -38,7 +45,7 @@ type doubt struct {
 }
 
 // doubted records that newcomer n lacks full connectivity, and reports whether that has
-// been true for at least a token timeout.
+// been true for long enough to evict a member.
 func (c *Core) doubted(n messaging.NodeID) bool {
 	for i := range c.doubts {
 		d := &c.doubts[i]
@@ -49,7 +56,7 @@ func (c *Core) doubted(n messaging.NodeID) bool {
 			d.since = c.now
 		}
 		d.last = c.now
-		return c.now-d.since >= c.cfg.Token
+		return c.now-d.since >= max(c.cfg.Token, minAdmissionWait)
 	}
 	if len(c.doubts) < MaxNodes {
 		c.doubts = append(c.doubts, doubt{n, c.now, c.now})
