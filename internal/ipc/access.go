@@ -43,6 +43,10 @@ const (
 // ("/cib.v1.Store/Do"). What is not in it is refused.
 type MethodTable map[string]Access
 
+// PingMethod is the method that the controller calls to check that a daemon is alive. No daemon
+// implements it, and any answer will do. The guard does not log these calls as refused.
+const PingMethod = "/quorate.Ping/Ping"
+
 // A guard decides on calls. Ids are looked up once: no name service is asked
 // while a daemon serves.
 type guard struct {
@@ -72,6 +76,9 @@ func newGuard(methods MethodTable, log *slog.Logger) *guard {
 
 // check returns nil where the caller of ctx may call the method.
 func (g *guard) check(ctx context.Context, method string) error {
+	if method == PingMethod {
+		return status.Error(codes.Unimplemented, "ipc: alive")
+	}
 	need := g.methods[method]
 	cred, ok := PeerCred(ctx)
 	if !ok {

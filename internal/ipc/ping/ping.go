@@ -19,8 +19,6 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-const method = "/quorate.Ping/Ping"
-
 // A Pinger pings one daemon. It is safe for concurrent use.
 type Pinger struct {
 	conn *grpc.ClientConn
@@ -37,7 +35,7 @@ func New(path string) (*Pinger, error) {
 
 // Ping returns nil if the daemon answers before ctx ends.
 func (p *Pinger) Ping(ctx context.Context) error {
-	err := p.conn.Invoke(ctx, method, &emptypb.Empty{}, &emptypb.Empty{})
+	err := p.conn.Invoke(ctx, ipc.PingMethod, &emptypb.Empty{}, &emptypb.Empty{})
 	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded || code == codes.Canceled {
 		return fmt.Errorf("ping: %w", err)
 	}
