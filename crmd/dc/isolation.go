@@ -32,44 +32,47 @@ func isolationLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// stopTime returns the time that an isolated node is given to stop its resources in sequence. The
-// stops have not been timed, so the estimate uses the duration of each resource's last operation.
+// stopTime returns the time that an isolated node is given to stop its resources in sequence.
 func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
-	ran := lastRunTime(state)
+	wait := estimateStops(state)
 	for r := range document.All(state, "lrm_resource") {
 		// The node empties its guests before it stops them.
 		if history.AgentOf(r).IsConnection() && document.Get(r, "container") != "" && history.Runs(history.Last(r)) {
-			ran += lastRunTime(v.NodeState(document.ID(r)))
+			wait += estimateStops(v.NodeState(document.ID(r)))
 		}
 	}
-	wait := max(2*ran, oldIsolation)
+	least := oldIsolation
 	if n != nil && n.Sheds {
-		wait = max(ran*5/4+isolationSlack, v.Cfg.Isolation)
+		least = v.Cfg.Isolation
 	}
+	wait = max(wait, least)
 	return min(wait, v.Cfg.IsolationLimit)
 }
 
-// lastRunTime adds up the durations of the last operations of the resources that are active on a node.
-func lastRunTime(state *etree.Element) time.Duration {
-	var ran time.Duration
+// estimateStops estimates how long a node needs to stop its active resources. The stops have not been
+// timed, so the estimate is twice the duration of each resource's last operation. A stop is often slower
+// than the start: the Filesystem agent, for example, first looks for processes that use the mount.
+func estimateStops(state *etree.Element) time.Duration {
+	var total time.Duration
 	for r := range document.All(state, "lrm_resource") {
 		o := history.Last(r)
 		if !history.Runs(o) {
 			continue
 		}
+		total += stopOverhead
 		if ms, err := strconv.ParseUint(document.Get(o, "exec-time"), 10, 31); err == nil {
-			ran += time.Duration(ms) * time.Millisecond
+			total += 2 * time.Duration(ms) * time.Millisecond
 		}
 	}
-	return ran
+	return total
 }
 
 const (
 	// oldIsolation is the minimum for a node of the first release, which elects its own DC and runs
 	// the scheduler before it stops anything.
 	oldIsolation = 500 * time.Millisecond
-	// isolationSlack allows for the two sides noticing the partition at different times.
-	isolationSlack = 40 * time.Millisecond
+	// stopOverhead allows for recording a stop and starting its agent.
+	stopOverhead = 40 * time.Millisecond
 )
 
 // graceLeft returns how much longer the DC waits for controllers to return to nodes that are still in

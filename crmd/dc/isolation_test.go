@@ -25,10 +25,10 @@ func TestAnIsolatedNodeGetsTheTimeThatItsAgentsTake(t *testing.T) {
 		old, sheds time.Duration // of a node of the first release, of one that stops at once
 	}{
 		{"", 500 * time.Millisecond, 120 * time.Millisecond},
-		{op("ip", "start", 0, 100), 500 * time.Millisecond, 165 * time.Millisecond},
-		{op("ip", "start", 0, 300) + op("fs", "start", 0, 500), 1600 * time.Millisecond, 1040 * time.Millisecond},
-		{op("ip", "start", 0, 300) + op("fs", "stop", 0, 500) + op("db", "monitor", 7, 500), 600 * time.Millisecond, 415 * time.Millisecond},
-		{guest, 1600 * time.Millisecond, 1040 * time.Millisecond},
+		{op("ip", "start", 0, 100), 500 * time.Millisecond, 240 * time.Millisecond},
+		{op("ip", "start", 0, 300) + op("fs", "start", 0, 500), 1680 * time.Millisecond, 1680 * time.Millisecond},
+		{op("ip", "start", 0, 300) + op("fs", "stop", 0, 500) + op("db", "monitor", 7, 500), 640 * time.Millisecond, 640 * time.Millisecond},
+		{guest, 1680 * time.Millisecond, 1680 * time.Millisecond},
 		{op("db", "start", 0, 20000), 3 * time.Second, 3 * time.Second},
 	} {
 		v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }))
