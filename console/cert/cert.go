@@ -66,9 +66,9 @@ func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	case err != nil && k.current == nil:
 		return nil, err
 	case err != nil:
-		k.Log.Warn("keeping the certificate in use", "error", err)
+		k.Log.Warn("cannot reload the TLS certificate; keeping the current one", "error", err)
 	case k.current == nil || !k.current.Leaf.Equal(c.Leaf):
-		k.Log.Info("certificate in use", "sha256", Fingerprint(c.Leaf), "until", c.Leaf.NotAfter)
+		k.Log.Info("using TLS certificate", "sha256", Fingerprint(c.Leaf), "until", c.Leaf.NotAfter)
 		k.current = &c
 	}
 	return k.current, nil
@@ -82,7 +82,7 @@ func (k *Keeper) Read() (tls.Certificate, error) {
 	}
 	c, err := tls.LoadX509KeyPair(public, private)
 	if err != nil {
-		err = fmt.Errorf("cert: read %s and its key: %w", public, err)
+		err = fmt.Errorf("cert: cannot read %s and its key: %w", public, err)
 	}
 	return c, err
 }
@@ -131,7 +131,7 @@ func (k *Keeper) sign(old tls.Certificate) (_ tls.Certificate, err error) {
 	public, errPublic := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	private, errPrivate := x509.MarshalPKCS8PrivateKey(key)
 	if err := errors.Join(errPublic, errPrivate); err != nil {
-		return old, fmt.Errorf("cert: sign for %q: %w", k.Names, err)
+		return old, fmt.Errorf("cert: cannot create a certificate for %q: %w", k.Names, err)
 	}
 	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
 	if err := atomicfile.WriteFile(k.own(), text, 0o600); err != nil {

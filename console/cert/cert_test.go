@@ -28,10 +28,10 @@ func TestRenewalKeepsTheKeyAndAdministratorFilesTakePrecedence(t *testing.T) {
 	}
 	first := after(0)
 	if !after(lifetime - 2*renewal).Equal(first) {
-		t.Error("renewed early")
+		t.Error("the certificate was renewed too early")
 	}
 	if next := after(renewal); next.Equal(first) || Pin(next) != Pin(first) {
-		t.Error("not renewed with the same key")
+		t.Error("the certificate was not renewed with the same key")
 	}
 	k.Names = append(k.Names, "192.0.2.7")
 	if err := after(recheck).VerifyHostname("192.0.2.7"); err != nil {
@@ -42,7 +42,7 @@ func TestRenewalKeepsTheKeyAndAdministratorFilesTakePrecedence(t *testing.T) {
 	for _, step := range [][2]string{{"cert.pem", "node1"}, {"key.pem", "given"}} {
 		os.Link(other.own(), filepath.Join(k.Given, step[0]))
 		if got := after(recheck).Subject.CommonName; got != step[1] {
-			t.Errorf("with %s it is that of %s", step[0], got)
+			t.Errorf("after adding %s, the certificate in use is for %s", step[0], got)
 		}
 	}
 }

@@ -44,7 +44,7 @@ type inquiry struct {
 // earlier answer is reused as long as the configuration and the service's state are unchanged.
 func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node string, deadline time.Time) (*view.Why, error) {
 	if s.Access.Blind {
-		return nil, errors.New("Your role hides parts of the configuration, so the cause cannot be worked out.")
+		return nil, errors.New("Your role hides parts of the configuration, so the console cannot determine the cause.")
 	}
 	q, version := question{Question: v.Question(node), state: v.Word + v.Where()}, operation.VersionOf(s.Root)
 	if s.Paper {
@@ -87,7 +87,7 @@ func (f *Feed) explain(ctx context.Context) {
 			limited, cancel := context.WithTimeout(ctx, whyTimeout)
 			found, err := explain.Explain(sched.Input{CIB: in.scene.Decidable(), Now: in.scene.At, Canceled: limited.Err}, in.Question)
 			if limited.Err() != nil && (found == nil || len(found.Changes) == 0) {
-				found, err = nil, fmt.Errorf("The search took too long. Try crm_resource --explain --resource %s", in.Resource)
+				found, err = nil, fmt.Errorf("The search for the cause timed out. Run crm_resource --explain --resource %s instead.", in.Resource)
 			}
 			cancel()
 			if found != nil {

@@ -34,9 +34,9 @@ func parses[T any](parse func(string) (T, bool)) func(string) bool {
 }
 
 var typeWords = map[options.Type]string{
-	options.Boolean: "true or false", options.Duration: "a time such as 30s or 5min", options.Timeout: "a time such as 30s or 5min",
+	options.Boolean: "true or false", options.Duration: "a duration such as 30s or 5min", options.Timeout: "a duration such as 30s or 5min",
 	options.Integer: "a whole number in the option's range", options.Score: "a number, INFINITY or -INFINITY",
-	options.Percentage: "a percentage such as 80%", options.Port: "a port number", options.Select: "one from the list",
+	options.Percentage: "a percentage such as 80%", options.Port: "a port number", options.Select: "one of the listed values",
 }
 
 func optionField(prefix string, o *options.Option) *Field {
@@ -48,7 +48,7 @@ func optionField(prefix string, o *options.Option) *Field {
 		f.Choices = append([]string{""}, o.Values...)
 	}
 	if o.Idle != "" {
-		f.Help += ". No effect: " + o.Idle
+		f.Help += ". This option has no effect: " + o.Idle
 	}
 	return f
 }
@@ -76,7 +76,7 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 func addressCheck(name string) func(string) error {
 	switch name {
 	case "ip":
-		return expect("an IP address without a prefix, such as 192.0.2.10", func(v string) bool { _, err := netip.ParseAddr(v); return err == nil })
+		return expect("an IP address without a prefix length, such as 192.0.2.10", func(v string) bool { _, err := netip.ParseAddr(v); return err == nil })
 	case "cidr_netmask":
 		return expect("a prefix length such as 24", func(v string) bool {
 			n, err := strconv.Atoi(v)
@@ -84,7 +84,7 @@ func addressCheck(name string) func(string) error {
 			return err == nil && n > 0 && n <= 128 || mask.Is4()
 		})
 	case "nic":
-		return expect("the name of an interface, such as eth0", func(v string) bool { return len(v) < 16 && !strings.ContainsAny(v, " /") })
+		return expect("a network interface name, such as eth0", func(v string) bool { return len(v) < 16 && !strings.ContainsAny(v, " /") })
 	}
 	return nil
 }
@@ -92,9 +92,9 @@ func addressCheck(name string) func(string) error {
 func (f *Form) checkID(id string) error {
 	switch {
 	case !schema.NCName(id):
-		return errors.New("A name begins with a letter and has only letters, digits, '.', '-' and '_'.")
+		return errors.New("A name must begin with a letter and contain only letters, digits, '.', '-' and '_'.")
 	case document.ByID(f.root, "", id) != nil:
-		return errors.New("This name is taken.")
+		return errors.New("This name is already in use.")
 	}
 	return nil
 }

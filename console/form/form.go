@@ -67,7 +67,7 @@ func Open(src Source, q url.Values) (*Form, error) {
 		"node": (*Form).node, "text": (*Form).text, "xml": (*Form).xml, "object": (*Form).object,
 	}[q.Get("form")]
 	if build == nil {
-		return nil, fmt.Errorf("there is no form %q", q.Get("form"))
+		return nil, fmt.Errorf("unknown form %q", q.Get("form"))
 	}
 	f := &Form{Section: "resources", root: view.Configuration(src.Picture.Root)}
 	if err := build(f, src, q); err != nil {
@@ -133,14 +133,14 @@ func (f *Field) fill(q url.Values, creates bool) {
 	var err error
 	switch {
 	case f.Value == "" && f.Required:
-		err = errors.New("This is required.")
+		err = errors.New("This field is required.")
 	case f.Value == "":
 	case f.Secret && strings.Contains(f.Value, records.Hidden):
 		err = errors.New("Clear the field, then type the new secret.")
 	case f.check != nil:
 		err = f.check(f.Value)
 	case f.Choices != nil && !slices.Contains(f.Choices, f.Value):
-		err = errors.New("Choose one from the list.")
+		err = errors.New("Choose a value from the list.")
 	}
 	if err != nil {
 		f.Problem = err.Error()

@@ -25,7 +25,7 @@ func (f *Form) recipe(_ Source, q url.Values) error {
 	if err != nil {
 		return err
 	}
-	f.Title, f.Intro, f.Creates = "Add "+r.Short, "The nodes need "+r.Needs+".", true
+	f.Title, f.Intro, f.Creates = "Add "+r.Short, "Requirements: "+r.Needs+".", true
 	var fields []*Field
 	for _, p := range r.Params() {
 		short := p.Name[strings.LastIndex(p.Name, ":")+1:]
@@ -99,29 +99,29 @@ func outlines(p *view.Picture) map[string]outline {
 		return &Field{Label: label, Choices: append([]string{}, of...)}
 	}
 	score := func(v string) *Field {
-		return &Field{Label: "Score", Value: v, Help: "INFINITY is always, -INFINITY is never; numbers are weighed against each other", check: expect(typeWords[options.Score], schema.Score)}
+		return &Field{Label: "Score", Value: v, Help: "INFINITY means always and -INFINITY means never. Other scores are preferences that are weighed against each other.", check: expect(typeWords[options.Score], schema.Score)}
 	}
-	sets := &Field{Label: "Resources", Lines: true, Help: "Names with blanks between them. Those in ( ) do not depend on each other, as in: disk ( web mail ) address"}
+	sets := &Field{Label: "Resources", Lines: true, Help: "Resource names separated by spaces. Resources in parentheses do not depend on each other, for example: disk ( web mail ) address"}
 	kind := one("Kind", "Mandatory", "Optional", "Serialize")
 	kind.Value = kind.Choices[0]
 	return map[string]outline{
-		"location":       {"a location", "constraints", "location %s %s %[4]s: %[3]s", []*Field{one("Service", services...), one("Node", nodes...), score("100")}},
-		"colocation":     {"a colocation", "constraints", "colocation %s %[4]s: %[2]s %[3]s", []*Field{one("Service", inRoles...), one("Runs with", inRoles...), score("INFINITY")}},
-		"order":          {"an order", "constraints", "order %s %[4]s: %[2]s %[3]s", []*Field{one("First", inActions...), one("Then", inActions...), kind}},
-		"colocation-set": {"a colocation of sets", "constraints", "colocation %s %s: %s", []*Field{score("INFINITY"), sets}},
-		"order-set":      {"an order of sets", "constraints", "order %s %s: %s", []*Field{kind, sets}},
-		"ticket":         {"a dependency on a ticket", "constraints", "rsc_ticket %s %s: %s loss-policy=%s", []*Field{{Label: "Ticket"}, one("Service", inRoles...), one("Without the ticket", "stop", "demote", "freeze", "fence")}},
-		"group":          {"a group", "resources", "group %s %s", []*Field{{Label: "Members", Lines: true, Help: "Resources in the order in which they start, with blanks between them"}}},
+		"location":       {"a location constraint", "constraints", "location %s %s %[4]s: %[3]s", []*Field{one("Service", services...), one("Node", nodes...), score("100")}},
+		"colocation":     {"a colocation constraint", "constraints", "colocation %s %[4]s: %[2]s %[3]s", []*Field{one("Service", inRoles...), one("Runs with", inRoles...), score("INFINITY")}},
+		"order":          {"an order constraint", "constraints", "order %s %[4]s: %[2]s %[3]s", []*Field{one("First", inActions...), one("Then", inActions...), kind}},
+		"colocation-set": {"a colocation constraint with resource sets", "constraints", "colocation %s %s: %s", []*Field{score("INFINITY"), sets}},
+		"order-set":      {"an order constraint with resource sets", "constraints", "order %s %s: %s", []*Field{kind, sets}},
+		"ticket":         {"a ticket constraint", "constraints", "rsc_ticket %s %s: %s loss-policy=%s", []*Field{{Label: "Ticket"}, one("Service", inRoles...), one("Without the ticket", "stop", "demote", "freeze", "fence")}},
+		"group":          {"a group", "resources", "group %s %s", []*Field{{Label: "Members", Lines: true, Help: "Resource names in start order, separated by spaces"}}},
 		"role":           {"a role", "acls", "role %s %s", []*Field{{Label: "Permissions", Lines: true, Value: "read xpath:/cib", Help: "read, write or deny, each followed by xpath:PATH, ref:ID or type:ELEMENT"}}},
 		"user":           {"a user", "acls", "acl_target %s %s", []*Field{one("Role", roles...)}},
-		"user-group":     {"a group of users", "acls", "acl_group %s %s", []*Field{one("Role", roles...)}},
+		"user-group":     {"a user group", "acls", "acl_group %s %s", []*Field{one("Role", roles...)}},
 	}
 }
 
 func (f *Form) object(src Source, q url.Values) error {
 	o, ok := outlines(src.Picture)[q.Get("kind")]
 	if !ok {
-		return fmt.Errorf("there is no form for %q", q.Get("kind"))
+		return fmt.Errorf("there is no form for objects of type %q", q.Get("kind"))
 	}
 	f.Title, f.Section, f.Creates = "Add "+o.title, o.section, true
 	fields := append([]*Field{{Label: "Name", check: f.checkID}}, o.fields...)

@@ -26,7 +26,7 @@ func (f *Form) resource(src Source, q url.Values) error {
 	id := q.Get("id")
 	e := document.ByID(document.Section(f.root, "resources"), "", id)
 	if e == nil || !grammar.IsResource(e) {
-		return fmt.Errorf("there is no resource %q", id)
+		return fmt.Errorf("resource %q does not exist", id)
 	}
 	f.Title = "Edit " + id
 	var agent string
@@ -36,7 +36,7 @@ func (f *Form) resource(src Source, q url.Values) error {
 		agent = s.Kind
 		about, err = src.Describe(agent)
 		if f.Intro = agent + ": " + about.Short; err != nil {
-			f.Intro = fmt.Sprintf("Parameters are not checked, as %s gives no description on this node: %v", agent, err)
+			f.Intro = fmt.Sprintf("Parameters are not validated, because the metadata of %s is not available on this node: %v", agent, err)
 		}
 	}
 	f.resourceFields(e, agent, about)
@@ -48,11 +48,11 @@ func (f *Form) newResource(src Source, q url.Values) error {
 	about, err := src.Describe(agent)
 	parts := strings.SplitN(agent, ":", 3)
 	if err != nil || len(parts) < 2 {
-		return fmt.Errorf("the agent %q is not installed on this node; resource-agents and fence-agents have most of them", agent)
+		return fmt.Errorf("agent %q is not installed on this node; the packages resource-agents and fence-agents provide most agents", agent)
 	}
 	resources := document.Section(f.root, "resources")
 	if resources == nil {
-		return errors.New("you may not read the resources")
+		return errors.New("your role does not allow reading the resources")
 	}
 	f.Title, f.Intro, f.Creates = "Add "+parts[len(parts)-1], agent+": "+about.Short, true
 	e := document.Add(resources, "primitive", "id", "", "class", parts[0], "type", parts[len(parts)-1])
@@ -203,16 +203,16 @@ func (f *Form) options(Source, url.Values) error {
 	f.Title, f.Section = "Edit options", "crm_config"
 	properties := document.Section(f.root, f.Section)
 	if properties == nil {
-		return errors.New("you may not read the options")
+		return errors.New("your role does not allow reading the cluster options")
 	}
 	defaults := cmp.Or(document.Section(f.root, "rsc_defaults"), document.New("rsc_defaults"))
 	set, unset := split(f.optionFields("o:", properties, "cluster_property_set", options.OfCluster))
 	setDefaults, unsetDefaults := split(f.optionFields("d:", defaults, "meta_attributes", options.OfPrimitive))
 	f.Groups = []Group{
 		{Title: "Changed options", Fields: set},
-		{Title: "Changed defaults of resources", Fields: setDefaults},
+		{Title: "Changed resource defaults", Fields: setDefaults},
 		{Title: "Other options", Fields: unset, Folded: true},
-		{Title: "Other defaults of resources", Fields: unsetDefaults, Folded: true},
+		{Title: "Other resource defaults", Fields: unsetDefaults, Folded: true},
 	}
 	f.finish = func() error {
 		if defaults.Parent() == nil && len(defaults.Child) > 0 {
@@ -227,7 +227,7 @@ func (f *Form) node(_ Source, q url.Values) error {
 	f.Title, f.Section = "Edit attributes of "+q.Get("id"), "nodes"
 	e := document.ChildWith(document.Section(f.root, f.Section), "node", "uname", q.Get("id"))
 	if e == nil {
-		return fmt.Errorf("there is no node %q in the configuration", q.Get("id"))
+		return fmt.Errorf("node %q is not in the configuration", q.Get("id"))
 	}
 	name, v := &Field{Name: "name", Label: "Name"}, &Field{Name: "value", Label: "Value"}
 	name.set = func(n string) { f.pair(&Field{Label: n}, e, "instance_attributes", n).set(v.Value) }

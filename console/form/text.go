@@ -35,7 +35,7 @@ func (f *Form) text(src Source, q url.Values) error {
 	}
 	config.Sort(objects)
 	f.Title = "Edit " + cmp.Or(id, "the configuration")
-	f.editor(q, shown, "Text, as in crm configure", conf.Text(objects, grammar.Style{IDs: true}), func(text string) (*etree.Element, error) {
+	f.editor(q, shown, "Configuration in crm shell syntax", conf.Text(objects, grammar.Style{IDs: true}), func(text string) (*etree.Element, error) {
 		list, err := conf.ReadText(strings.NewReader(text))
 		if err == nil {
 			err = conf.Exchange(objects, list)
@@ -49,7 +49,7 @@ func (f *Form) xml(src Source, q url.Values) error {
 	shown := view.Shown(src.Picture.Root)
 	whole := document.Child(shown, "configuration")
 	if whole == nil {
-		return errors.New("you may not read the configuration")
+		return errors.New("your role does not allow reading the configuration")
 	}
 	f.Title = "Edit the configuration as XML"
 	f.editor(q, shown, "XML", string(document.Format(whole)), func(text string) (*etree.Element, error) {
@@ -70,12 +70,12 @@ func (f *Form) xml(src Source, q url.Values) error {
 // editor makes f a form with a single text field. The difference between the displayed and the
 // edited document is merged into the real document, so masked secrets are preserved.
 func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
-	f.Intro += "What you remove is deleted. Secrets show as " + records.Hidden + " and stay unless you replace them."
+	f.Intro += "Objects that you remove from the text are deleted. Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace
 	edited := shown
 	field := &Field{Name: "text", Label: label, Value: text, Lines: true, Required: true, check: func(v string) (err error) {
 		if q.Has("was:text") && unix(q.Get("was:text")) != text {
-			return errors.New("Somebody changed this since the page was loaded. Copy your edits and reload.")
+			return errors.New("Someone else changed this configuration after the page was loaded. Copy your edits and reload the page.")
 		}
 		edited, err = read(unix(v))
 		return err
@@ -85,7 +85,7 @@ func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, re
 		f.root, _ = merge.Diff(shown, edited).Apply(f.root) // conflicts are expected, because the secrets were masked
 		for nv := range document.All(f.root, "nvpair") {
 			if document.Get(nv, "value") == records.Hidden {
-				return fmt.Errorf("%s was renamed or copied, so type its secret again", document.ID(nv))
+				return fmt.Errorf("%s was renamed or copied; enter its secret again", document.ID(nv))
 			}
 		}
 		return nil

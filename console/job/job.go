@@ -90,7 +90,7 @@ func (j *Job) Run(ctx context.Context) {
 				err = j.follow(ctx, i)
 			}
 		case err != nil:
-			skipped = " The remaining steps were not made, and the earlier ones stay."
+			skipped = " The remaining steps were skipped. The earlier steps were not rolled back."
 		default:
 			err = j.run(ctx, i, step)
 		}
@@ -98,9 +98,9 @@ func (j *Job) Run(ctx context.Context) {
 	end := view.Mark{Tone: view.Good, Word: "Done."}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled):
-		end = view.Mark{Tone: view.Warn, Word: "Still running; the console has stopped waiting." + skipped}
+		end = view.Mark{Tone: view.Warn, Word: "The action is still running, but the console has stopped waiting for it." + skipped}
 	case errors.Is(err, ErrOvertaken):
-		end = view.Mark{Tone: view.Bad, Word: "Stopped halfway: somebody else changed the configuration. The earlier steps stay."}
+		end = view.Mark{Tone: view.Bad, Word: "Aborted because someone else changed the configuration. The earlier steps were not rolled back."}
 	case err != nil:
 		end = view.Mark{Tone: view.Bad, Word: "Failed: " + err.Error() + "." + skipped}
 	}
@@ -146,7 +146,7 @@ func (j *Job) follow(ctx context.Context, step int) error {
 		if !s.Controller.Idle || len(s.Silent) > 0 || s.Epoch() < j.epoch || awaited {
 			busy = time.Now()
 		}
-		waitsFor := cmp.Or(view.List(s.Silent), view.List(open), "the cluster to come to rest")
+		waitsFor := cmp.Or(view.List(s.Silent), view.List(open), "the cluster to become idle")
 		j.publish(view.Mark{Tone: view.Busy, Word: "Running: waiting for " + waitsFor + ".", Since: began}, false)
 		switch rest := time.Since(busy); {
 		case rest < 2*tick:
@@ -154,7 +154,7 @@ func (j *Job) follow(ctx context.Context, step int) error {
 			j.before = s
 			return failure
 		case rest > grace:
-			return fmt.Errorf("the cluster did not do as planned with %s; see its page for why", view.List(open))
+			return fmt.Errorf("the cluster did not perform the planned actions for %s; see the service's page for the reason", view.List(open))
 		}
 	}
 	return ctx.Err()

@@ -55,7 +55,7 @@ func Keep(ctx context.Context, store cib.Store, id string) error {
 		return err
 	}
 	if t, ok := trial.Pending(root); !ok || t.ID != id {
-		return errors.New("This change has been kept or undone already; see the history.")
+		return errors.New("This change has already been confirmed or rolled back. See the History page.")
 	}
 	diff, err := trial.Confirm(root)
 	if err == nil {
@@ -85,7 +85,7 @@ func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, 
 			break
 		}
 	}
-	return res, fmt.Errorf("it is not known whether the change was made; see the history: %w", err)
+	return res, fmt.Errorf("the change may or may not have been applied; check the History page: %w", err)
 }
 
 // swap changes the configuration from that of root to that of next, unless it was changed
@@ -114,7 +114,7 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 		}
 		document.SetVersions(document.Child(version, "source"), now.AdminEpoch, now.Epoch, now.NumUpdates)
 	}
-	return 0, errors.New("the cluster is too busy; nothing was written, try again")
+	return 0, errors.New("the change was not applied because the cluster status keeps changing; try again")
 }
 
 // write applies a step's change. If the configuration was changed concurrently, it fails unless the
@@ -133,7 +133,7 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	}
 	next, conflicts := step.Change.Apply(base)
 	if len(conflicts) > 0 {
-		return fmt.Errorf("somebody has changed %s meanwhile", conflicts[0])
+		return fmt.Errorf("someone else changed %s in the meantime", conflicts[0])
 	}
 	if span > 0 {
 		if next, err = trial.Begin(root, next, time.Now(), span); err != nil {

@@ -75,7 +75,7 @@ func Saslauthd(socket string) func(context.Context, string, []byte) error {
 			return fmt.Errorf("saslauthd: %w", err)
 		}
 		if string(head[2:]) != "OK" {
-			return errors.New("saslauthd does not accept the password")
+			return errors.New("saslauthd rejected the password")
 		}
 		return nil
 	}
@@ -91,12 +91,12 @@ func Become(ctx context.Context, name string) (string, error) {
 	case err != nil:
 		return "", err
 	case uid[0] == 0:
-		return "", errors.New("root may not log in")
+		return "", errors.New("root is not allowed to log in")
 	case !slices.ContainsFunc(groups, func(g int) bool { return strconv.Itoa(g) == operators.Gid }):
-		return "", errors.New("not a member of group " + operatorGroup)
+		return "", errors.New("the user is not a member of group " + operatorGroup)
 	}
 	if err := errors.Join(syscall.Setgroups(groups), syscall.Setgid(gid[0]), syscall.Setuid(uid[0])); err != nil {
-		return "", fmt.Errorf("give up root: %w", err)
+		return "", fmt.Errorf("cannot drop root privileges: %w", err)
 	}
 	return fmt.Sprint(name, uid, groups), nil
 }

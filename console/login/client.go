@@ -103,13 +103,13 @@ func (s *Session) call(q request) (r reply, file *os.File, err error) {
 	switch {
 	case err != nil:
 		_ = s.Close() // a late reply would be mistaken for the reply to the next request
-		err = fmt.Errorf("login: the helper does not answer: %w", err)
+		err = fmt.Errorf("login: the login helper is not responding: %w", err)
 	case r.Refused:
 		err = ErrRefused
 	case r.Error != "":
 		err = errors.New("login: " + r.Error)
 	case file == nil && q.Op != opLogin:
-		err = errors.New("login: the helper passed no descriptor")
+		err = errors.New("login: the login helper did not return a file descriptor")
 	}
 	return r, file, err
 }

@@ -70,11 +70,11 @@ func (h Helper) admit(ctx context.Context, q request) (string, error) {
 	case q.Op == opSummary:
 		return h.Become(ctx, daemonUser)
 	case q.Op != opLogin:
-		return "", errors.New("the first request is no login")
+		return "", errors.New("the first request is not a login request")
 	case !plainName(q.User):
-		return "", errors.New("no account has such a name")
+		return "", errors.New("invalid user name")
 	case len(q.Password) == 0 || len(q.Password) > maxPassword || bytes.IndexByte(q.Password, 0) >= 0:
-		return "", errors.New("the password is empty, too long or has a NUL")
+		return "", errors.New("the password is empty, is too long or contains a NUL byte")
 	}
 	if err := h.Verify(ctx, q.User, q.Password); err != nil {
 		return "", err

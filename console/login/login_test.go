@@ -83,10 +83,10 @@ func TestNoSocketsWithoutAValidLogin(t *testing.T) {
 	for _, first := range []string{opConnect, opSummary, opLogin} {
 		s, _ := dial(socket)
 		if _, file, _ := s.call(request{Op: first, Daemon: "cibd"}); file != nil && first != opSummary {
-			t.Errorf("%s gets a descriptor", first)
+			t.Errorf("request %s returned a file descriptor without a login", first)
 		}
 		if _, err := s.Connect(t.Context(), "cibd"); err == nil {
-			t.Errorf("connected after %s", first)
+			t.Errorf("Connect succeeded without a login after request %s", first)
 		}
 		s.Close()
 	}

@@ -74,7 +74,7 @@ func Fetch(ctx context.Context, file string) ([]Peer, error) {
 		switch f := strings.Fields(line); {
 		case len(f) == 0 || strings.HasPrefix(f[0], "#"):
 		case len(f) != 4 || !strings.HasPrefix(f[1], "https://") || len(lines) == maxPeers:
-			return nil, fmt.Errorf("%s:%d: expected NAME https://HOST:PORT PIN TOKEN as quorate console share prints it, at most %d times", file, i+1, maxPeers)
+			return nil, fmt.Errorf("%s:%d: expected NAME https://HOST:PORT PIN TOKEN, as printed by quorate console share (at most %d entries)", file, i+1, maxPeers)
 		default:
 			lines = append(lines, f)
 		}
@@ -85,7 +85,7 @@ func Fetch(ctx context.Context, file string) ([]Peer, error) {
 		wg.Go(func() {
 			s, err := ask(ctx, f[1], f[2], f[3])
 			if err != nil {
-				s = Summary{Tone: view.Bad, Verdict: "No answer: " + err.Error()}
+				s = Summary{Tone: view.Bad, Verdict: "No response: " + err.Error()}
 			}
 			s.Cluster = f[0]
 			all[i] = Peer{s, f[1]}
@@ -116,7 +116,7 @@ func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
 		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pin replaces chain verification
 		VerifyConnection: func(c tls.ConnectionState) error {
 			if cert.Pin(c.PeerCertificates[0]) != pin {
-				return errors.New("its key is not the pinned one; if it was replaced, run quorate console share there again")
+				return errors.New("the server's key does not match the pinned key; if the key was replaced, run quorate console share on that cluster again")
 			}
 			return nil
 		},

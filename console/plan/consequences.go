@@ -160,13 +160,13 @@ func (b *builder) compare() {
 			b.Afterwards = append(b.Afterwards, text)
 		}
 	}
-	say(b.Scene.Quorate && !b.After.Quorate, "The cluster has no quorum.")
+	say(b.Scene.Quorate && !b.After.Quorate, "The cluster will not have quorum.")
 	say(len(down) > 0, "Down: "+view.List(down)+".")
-	say(len(unelected) > 0, "The agent decides where "+view.List(unelected)+" is promoted, once it runs.")
-	say(len(unmanaged) > 0, "Failures of "+view.List(unmanaged)+" are not repaired.")
-	say(b.Scene.Options.FencingEnabled && !b.After.Options.FencingEnabled, "Fencing is off: a node failure can damage data.")
-	say(b.After.Options.NoQuorum == status.NoQuorumIgnore && b.Scene.Options.NoQuorum != status.NoQuorumIgnore, "Both sides of a broken network may run the same service.")
-	say(acl.Enabled(b.conf) && !acl.Enabled(b.first), "Users without a role lose all access. hacluster keeps it.")
+	say(len(unelected) > 0, "The resource agent decides where "+view.List(unelected)+" is promoted after it has started.")
+	say(len(unmanaged) > 0, "The cluster will not recover "+view.List(unmanaged)+" from failures.")
+	say(b.Scene.Options.FencingEnabled && !b.After.Options.FencingEnabled, "Fencing will be disabled, so a node failure can corrupt data.")
+	say(b.After.Options.NoQuorum == status.NoQuorumIgnore && b.Scene.Options.NoQuorum != status.NoQuorumIgnore, "After a network partition, both sides may run the same service.")
+	say(acl.Enabled(b.conf) && !acl.Enabled(b.first), "Users without a role will lose all access, except for hacluster.")
 	if b.After.Quorate && len(b.Steps) > 0 && b.Off == "" {
 		b.regressions()
 	}
@@ -176,11 +176,11 @@ func (b *builder) compare() {
 func (b *builder) regressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.paper)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {
-		b.Afterwards = append(b.Afterwards, "There was no time to work out what the next failure would do; ask quorate survives.")
+		b.Afterwards = append(b.Afterwards, "The analysis of later failures timed out. Run quorate survives to see it.")
 	}
 	for i, r := range list {
 		if i == maxRegressions {
-			b.Afterwards = append(b.Afterwards, fmt.Sprintf("The same goes for %d more failures; see quorate survives.", len(list)-i))
+			b.Afterwards = append(b.Afterwards, fmt.Sprintf("%d more failures would also cause an outage. Run quorate survives to list them.", len(list)-i))
 			break
 		}
 		tops := slices.DeleteFunc(slices.Clone(b.After.Services), func(s *view.Service) bool {
@@ -217,11 +217,11 @@ func (b *builder) outage(s *view.Service, moves []Move) string {
 	case !interrupted || moves[len(moves)-1].Verb == "Stop" && !s.Cloned || !s.Promotable && len(left) > 0:
 		return ""
 	case !known:
-		return "outage not known yet"
+		return "downtime unknown"
 	}
-	text := fmt.Sprintf("about %.0f s without %s", max(1, total.Seconds()), s.ID)
+	text := fmt.Sprintf("about %.0f s of downtime for %s", max(1, total.Seconds()), s.ID)
 	if slices.ContainsFunc(home(s), func(name string) bool { n := b.After.Node(name); return n != nil && !n.Online }) {
-		text += ", plus the time to detect and fence"
+		text += ", plus the time to detect the failure and fence the node"
 	}
 	return text
 }

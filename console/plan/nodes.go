@@ -51,12 +51,12 @@ func (b *builder) next(n *view.Node) error {
 	i := slices.IndexFunc(rest, func(o *view.Node) bool { return o.Tone == view.Good })
 	switch {
 	case !n.Online:
-		return fmt.Errorf("%s is not back yet", n.Name)
+		return fmt.Errorf("%s is not back online yet", n.Name)
 	case i < 0:
 		return b.mode(n, "standby", "off")
 	}
 	err := cmp.Or(b.mode(n, "standby", "off"), b.mode(rest[i], "standby", "on"))
-	b.Title = fmt.Sprintf("End standby of %s, then put %s in standby", n.Name, rest[i].Name)
+	b.Title = fmt.Sprintf("Take %s out of standby, then put %s in standby", n.Name, rest[i].Name)
 	return err
 }
 
@@ -64,19 +64,19 @@ func (b *builder) fence(n *view.Node) error {
 	b.Title = "Fence " + n.Name
 	b.command("stonith_admin", cmp.Or(map[string]string{"reboot": "--reboot"}[b.Scene.Options.FencingAction], "--fence"), n.Name)
 	if n.Name == b.Scene.Self {
-		b.warn(n.Name + " serves this page. Follow the rest on another node's console.")
+		b.warn(n.Name + " serves this page. Use another node's console to follow the progress.")
 	}
-	return b.powerOff(Fence, n, "is fenced ("+b.Scene.Options.FencingAction+"); what still runs there ends without a stop")
+	return b.powerOff(Fence, n, "is fenced ("+b.Scene.Options.FencingAction+"); any resources still running there are not stopped cleanly")
 }
 
 func (b *builder) confirmOff(n *view.Node) error {
 	b.Title = "Confirm that " + n.Name + " is off"
 	b.command("stonith_admin", "--confirm", n.Name)
-	b.warn("The cluster takes your word. If " + n.Name + " still runs, services run twice and can destroy their data. Look at its power first.")
+	b.warn("The cluster does not verify this. If " + n.Name + " is still running, services will run twice and can destroy their data. Check that the node is powered off first.")
 	if n.Online || b.votesOf(n.Name) > 0 {
-		b.Off = n.Name + " is not off: " + b.Scene.Self + " still hears it."
+		b.Off = n.Name + " is not off: " + b.Scene.Self + " can still communicate with it."
 	}
-	return b.powerOff(ConfirmOff, n, "counts as fenced")
+	return b.powerOff(ConfirmOff, n, "is treated as fenced")
 }
 
 func (b *builder) powerOff(kind Kind, n *view.Node, text string) error {
@@ -100,13 +100,13 @@ func (b *builder) drill(n *view.Node) (err error) {
 		return err
 	}
 	if left := drained.Node(n.Name).Runs; len(left) > 0 {
-		b.Off = cmp.Or(b.Off, n.Name+" cannot be drained of "+view.List(left)+".")
+		b.Off = cmp.Or(b.Off, n.Name+" cannot be drained: "+view.List(left)+" would remain there.")
 	}
 	err = b.fence(n)
 	if !value.True(document.Get(b.paper, "have-quorum")) {
 		b.Off = cmp.Or(b.Off, "The cluster would lose quorum without "+n.Name+".")
 	}
-	b.add(n.Name, Move{sched.Change{Verb: "Join", Node: n.Name}, len(b.Steps), "joins again, once it has booted and started the cluster"})
+	b.add(n.Name, Move{sched.Change{Verb: "Join", Node: n.Name}, len(b.Steps), "rejoins after it has booted and started the cluster services"})
 	explain.Edit{Kind: explain.BringUp, Node: n.Name}.Apply(b.paper)
 	b.Title = "Run a fencing drill on " + n.Name
 	return cmp.Or(err, b.step(Step{Kind: AwaitNode, Name: n.Name}), b.write(Write, b.first))

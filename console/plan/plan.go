@@ -96,7 +96,7 @@ type Input struct {
 func Make(in Input, q url.Values) (*Plan, error) {
 	do := verbs()[q.Get("do")]
 	if do == nil {
-		return nil, fmt.Errorf("there is no action %q", q.Get("do"))
+		return nil, fmt.Errorf("unknown action %q", q.Get("do"))
 	}
 	b, err := begin(in, q)
 	if err == nil {
@@ -125,7 +125,7 @@ type builder struct {
 func begin(in Input, q url.Values) (*builder, error) {
 	s := in.Scene
 	if s.Access.Blind || s.Denied {
-		return nil, errors.New("Your role hides parts of the configuration, so the consequences cannot be worked out. Use the command line.")
+		return nil, errors.New("Your role hides parts of the configuration, so the console cannot predict the consequences. Use the command line.")
 	}
 	b := &builder{Plan: &Plan{Epoch: s.Epoch()}, Input: in, q: q, first: view.Configuration(s.Root), start: s.Decidable(), votes: s.Ring.View.TotalVotes}
 	b.conf, b.paper = b.first, document.Clone(b.start)
@@ -209,9 +209,9 @@ func (b *builder) timer() {
 	switch a := b.Scene.Access; {
 	case len(b.Steps) != 1 || b.Steps[0].Kind != Write:
 	case !MayTry(a):
-		b.NoTimer = "A timer takes the right to change the whole configuration."
+		b.NoTimer = "Automatic rollback requires permission to change the whole configuration."
 	case b.Scene.Trial() != nil:
-		b.NoTimer = "No timer: another change still waits to be kept."
+		b.NoTimer = "Automatic rollback is unavailable while another change is waiting for confirmation."
 	default:
 		b.Timed = true
 		return

@@ -141,6 +141,6 @@ func TestEveryInputOfTheCorpusCanBeShownAndPlanned(t *testing.T) {
 		})
 	}
 	if shown == 0 {
-		t.Error("no input")
+		t.Error("no input files were found")
 	}
 }

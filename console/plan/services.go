@@ -44,7 +44,7 @@ func (b *builder) restart(s *view.Service) error {
 	b.needs("resources")
 	b.command("crm", "resource", "restart", s.ID)
 	if len(s.On) == 0 || s.Unmanaged {
-		return fmt.Errorf("%s cannot be restarted: it does not run, or the cluster does not manage it", s.ID)
+		return fmt.Errorf("%s cannot be restarted, because it is not running or is unmanaged", s.ID)
 	}
 	return cmp.Or(b.edit(Borrow, setMeta(s.ID, "target-role", "Stopped")), b.write(Return, b.first))
 }
@@ -64,7 +64,7 @@ func (b *builder) choose(name, label string, choices ...string) (string, error) 
 	answer := cmp.Or(b.q.Get(name), choices[0])
 	b.Choices = append(b.Choices, form.Field{Name: name, Label: label, Choices: choices, Value: answer})
 	if !slices.Contains(choices, answer) {
-		return "", fmt.Errorf("%s: %q is none of %s", label, answer, view.List(choices))
+		return "", fmt.Errorf("%s: %q is not one of %s", label, answer, view.List(choices))
 	}
 	return answer, nil
 }
@@ -110,8 +110,8 @@ func locate(id string, s *view.Service, node, score string) func(*config.Config)
 
 const (
 	leaveNothing   = "leave no constraint"
-	makeSticky     = "make it stay: stickiness 100"
-	keepPreference = "keep a preference"
+	makeSticky     = "keep it there by setting stickiness to 100"
+	keepPreference = "keep the location constraint"
 )
 
 func (b *builder) move(s *view.Service) error {
@@ -135,7 +135,7 @@ func (b *builder) move(s *view.Service) error {
 		return err
 	}
 	if !b.servesOn(s, node) {
-		b.Off = cmp.Or(b.Off, fmt.Sprintf("%s cannot run on %s. Its page tells why.", s.ID, node))
+		b.Off = cmp.Or(b.Off, fmt.Sprintf("%s cannot run on %s. See the service's page for the reason.", s.ID, node))
 	}
 	if then == keepPreference {
 		return nil
@@ -154,9 +154,9 @@ func (b *builder) move(s *view.Service) error {
 	}
 	switch {
 	case slices.Contains(home(s), node):
-		b.Off = cmp.Or(b.Off, s.ID+" is on "+node+" already.")
+		b.Off = cmp.Or(b.Off, s.ID+" is already on "+node+".")
 	case !b.servesOn(s, node):
-		b.Off = cmp.Or(b.Off, fmt.Sprintf("Without a constraint %s would not stay on %s. Choose what holds it there after the move.", s.ID, node))
+		b.Off = cmp.Or(b.Off, fmt.Sprintf("Without a constraint, %s would not stay on %s. Choose how to keep it there after the move.", s.ID, node))
 	case len(home(s)) > 0 && merge.Diff(b.conf, b.first).Empty():
 		b.Back = view.Query("do", "move", "id", s.ID, "node", home(s)[0])
 	}
@@ -192,7 +192,7 @@ func (b *builder) prefer(s *view.Service) error {
 		return nil
 	})
 	if err == nil && s.Up && !b.servesOn(s, node) {
-		b.Afterwards = append(b.Afterwards, fmt.Sprintf("%s does not go to %s now: stickiness or something else outweighs the preference.", s.ID, node))
+		b.Afterwards = append(b.Afterwards, fmt.Sprintf("%s will not move to %s now, because stickiness or another score outweighs the preference.", s.ID, node))
 	}
 	return err
 }

@@ -62,7 +62,7 @@ func onService(do func(*builder, *view.Service) error) func(*builder) error {
 		if s := b.Scene.Service(b.q.Get("id")); s != nil {
 			return do(b, s)
 		}
-		return fmt.Errorf("there is no service %q", b.q.Get("id"))
+		return fmt.Errorf("service %q does not exist", b.q.Get("id"))
 	}
 }
 
@@ -71,14 +71,14 @@ func onNode(do func(*builder, *view.Node) error) func(*builder) error {
 		if n := b.Scene.Node(b.q.Get("node")); n != nil {
 			return do(b, n)
 		}
-		return fmt.Errorf("there is no node %q", b.q.Get("node"))
+		return fmt.Errorf("node %q does not exist", b.q.Get("node"))
 	}
 }
 
 func (b *builder) remedy() error {
 	var edits []explain.Edit
 	if json.Unmarshal([]byte(b.q.Get("edits")), &edits) != nil || len(edits) == 0 || slices.ContainsFunc(edits, view.Unsafe) {
-		return errors.New("this is no remedy that the console offers")
+		return errors.New("the console does not offer this remedy")
 	}
 	return b.edits(edits...)
 }
@@ -93,7 +93,7 @@ func (b *builder) edits(edits ...explain.Edit) error {
 		section := view.SectionOf(e)
 		switch section {
 		case "":
-			return fmt.Errorf("the console cannot do this: %s", view.Label(e))
+			return fmt.Errorf("the console does not support this action: %s", view.Label(e))
 		case "status":
 			later = append(later, e)
 		default:
@@ -116,13 +116,13 @@ func (b *builder) edits(edits ...explain.Edit) error {
 func (b *builder) status(e explain.Edit) error {
 	switch e.Apply(b.paper); e.Kind {
 	case explain.GrantTicket:
-		b.warn("Other sites are not asked. If one of them holds " + e.ID + ", its services run twice.")
+		b.warn("The console does not check the other sites. If one of them holds " + e.ID + ", the services that depend on the ticket will run twice.")
 		b.Back = view.Query("do", "revoke", "id", e.ID)
 		if err := b.ticket(e.ID); err != nil {
 			return err
 		}
 	case explain.CleanUp, explain.Forget:
-		b.Afterwards = append(b.Afterwards, e.Resource+" is probed again. This plan assumes that the fault is gone.")
+		b.Afterwards = append(b.Afterwards, e.Resource+" will be probed again. This plan assumes that the fault has been fixed.")
 		b.Final = true
 	default:
 		b.Final = true
@@ -132,7 +132,7 @@ func (b *builder) status(e explain.Edit) error {
 
 func (b *builder) ticket(id string) error {
 	if b.Confirm = id; !slices.ContainsFunc(b.Scene.Tickets, func(t *status.Ticket) bool { return t.ID == id }) {
-		return fmt.Errorf("there is no ticket %q", id)
+		return fmt.Errorf("ticket %q does not exist", id)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func (b *builder) form() error {
 			continue
 		}
 		if _, err := b.Describe(agent); err != nil {
-			b.warn(agent + " is not installed on " + b.Scene.Self + ". " + document.ID(e) + " cannot start where it is missing.")
+			b.warn(agent + " is not installed on " + b.Scene.Self + ". " + document.ID(e) + " cannot start on nodes that lack the agent.")
 		}
 	}
 	return b.write(Write, next)
@@ -212,7 +212,7 @@ func (b *builder) undo() error {
 		names = append(names, c.String())
 	}
 	if len(names) > 0 {
-		return fmt.Errorf("Nothing is undone: somebody has changed %s since.", view.List(names))
+		return fmt.Errorf("The change cannot be undone, because %s changed afterwards.", view.List(names))
 	}
 	b.Title = "Undo: " + title
 	b.needs("resources")
@@ -222,7 +222,7 @@ func (b *builder) undo() error {
 func (b *builder) takeBack() error {
 	diff, lost, err := trial.TakeBack(b.Scene.Root)
 	if errors.Is(err, trial.ErrNone) {
-		return errors.New("No change waits to be kept any more.")
+		return errors.New("No change is waiting for confirmation.")
 	} else if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (b *builder) takeBack() error {
 		return err
 	}
 	if len(lost) > 0 {
-		b.warn("Later changes of " + view.List(lost) + " are lost too.")
+		b.warn("Later changes to " + view.List(lost) + " will also be rolled back.")
 	}
 	b.Title = "Undo the change"
 	b.needs("acls")

@@ -33,8 +33,8 @@ func Events(p *view.Picture) []Event {
 		}
 	}
 	for _, n := range p.Nodes {
-		add(n.Online, "dies", n.Name, "dies")
-		add(!n.Online, "joins", n.Name, "comes back")
+		add(n.Online, "dies", n.Name, "fails")
+		add(!n.Online, "joins", n.Name, "comes back online")
 		add(!n.Standby, "standby", n.Name, "is put in standby")
 		add(n.Standby, "online", n.Name, "leaves standby")
 	}
@@ -56,7 +56,7 @@ func Events(p *view.Picture) []Event {
 func (b *builder) whatIf() error {
 	asked, known := b.q["e"], Events(b.Scene.Picture)
 	if len(asked) > maxEvents {
-		return fmt.Errorf("at most %d events can be tried at once", maxEvents)
+		return fmt.Errorf("at most %d events can be simulated at once", maxEvents)
 	}
 	err := b.edit(Write, func(c *config.Config) error {
 		list, err := c.ReadText(strings.NewReader(strings.ReplaceAll(b.q.Get("edit"), "\r", "")))
@@ -72,7 +72,7 @@ func (b *builder) whatIf() error {
 		switch kind, name, _ := strings.Cut(e, ":"); {
 		case err != nil || slices.Contains(asked[:i], e):
 		case !slices.ContainsFunc(known, func(k Event) bool { return k.Value == e }):
-			err = fmt.Errorf("%q cannot happen in this state; remove it", e)
+			err = fmt.Errorf("event %q is not possible in the current state; remove it", e)
 		case verbs()[kind] == nil:
 			accidents = append(accidents, e)
 		default:
@@ -84,7 +84,7 @@ func (b *builder) whatIf() error {
 		b.Title, b.Back, b.Final = "Make these changes", "", b.Back != ""
 	}
 	for _, e := range accidents {
-		b.Off = "Failures can only be tried on paper."
+		b.Off = "Failures can only be simulated."
 		err = cmp.Or(err, b.accident(e))
 	}
 	if err != nil || len(accidents) == 0 {
@@ -119,7 +119,7 @@ func (b *builder) accident(event string) error {
 			}
 		}
 	}
-	b.warn(name + " has no monitor for its role, so the cluster would not notice.")
+	b.warn(name + " has no monitor operation for its role, so the cluster would not detect the failure.")
 	return nil
 }
 

@@ -57,7 +57,7 @@ func Command(ctx context.Context, tree paths.Tree, out io.Writer, args []string)
 func (c command) certificate() (*x509.Certificate, error) {
 	pair, err := certificates(c.tree).Read()
 	if err != nil {
-		return nil, fmt.Errorf("%w; run this as root, after systemctl start quorate-console", err)
+		return nil, fmt.Errorf("%w; start the console with systemctl start quorate-console, then run this command as root", err)
 	}
 	return pair.Leaf, nil
 }
@@ -78,7 +78,7 @@ func (c command) share(ctx context.Context) error {
 	host, _ := os.Hostname()
 	address := cmp.Or(c.operand, "https://"+net.JoinHostPort(host, defaultPort))
 	if !strings.HasPrefix(address, "https://") {
-		return fmt.Errorf("%q is no address such as https://node1:%s", address, defaultPort)
+		return fmt.Errorf("%q is not a valid address; expected a URL such as https://node1:%s", address, defaultPort)
 	}
 	ring, _ := c.Bus.Status(ctx) // the name is only a label, so ignore errors
 	token, err := peers.Share(filepath.Join(c.tree.Abs(settingsDir), "tokens"))
@@ -114,7 +114,7 @@ func (c command) inputs(ctx context.Context) error {
 func (c command) input(ctx context.Context) error {
 	node, name, ok := strings.Cut(c.operand, "/")
 	if !ok {
-		return errors.New("name an input as NODE/NAME; quorate console inputs lists them")
+		return errors.New("specify the input as NODE/NAME; run quorate console inputs to list them")
 	}
 	data, err := c.Records.Read(ctx, node, name)
 	if err == nil {
@@ -131,7 +131,7 @@ func (c command) checkDevice(ctx context.Context) error {
 	for _, check := range list {
 		fmt.Fprintf(c.out, "%s: %s (%.1f s)\n", check.Node, quote.Line(cmp.Or(check.Failure, "answers")), check.Took.Seconds())
 		if check.Failure != "" {
-			err = errors.New("not every node reaches " + c.operand)
+			err = errors.New("some nodes cannot reach fence device " + c.operand)
 		}
 	}
 	return err

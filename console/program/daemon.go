@@ -42,8 +42,8 @@ const (
 
 // Setup defines the daemon's own flags and returns its main function.
 func Setup(flags *flag.FlagSet) func(context.Context, *daemon.Env) error {
-	listen := flags.String("listen", ":"+defaultPort, "`address` that serves the console")
-	names := flags.String("names", "", "more host `names` and addresses for the self-signed certificate, with commas between them")
+	listen := flags.String("listen", ":"+defaultPort, "`address` to listen on")
+	names := flags.String("names", "", "comma-separated list of additional host `names` and addresses for the self-signed certificate")
 	return func(ctx context.Context, env *daemon.Env) error {
 		debug.SetGCPercent(gcPercent)
 		host, err := os.Hostname()
@@ -61,7 +61,7 @@ func Setup(flags *flag.FlagSet) func(context.Context, *daemon.Env) error {
 		}
 		lis, err := net.Listen("tcp", cmp.Or(*listen, ":"+defaultPort))
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return daemon.Final(fmt.Errorf("%w: %s; end it, or set CONSOLE_LISTEN in /etc/default/quorate", err, holder(*listen)))
+			return daemon.Final(fmt.Errorf("%w: %s; stop that program, or set CONSOLE_LISTEN in /etc/default/quorate", err, holder(*listen)))
 		} else if err != nil {
 			return err
 		}
@@ -129,10 +129,10 @@ func holder(address string) string {
 			const local, state, uid, listening = 1, 3, 7, "0A"
 			if f := strings.Fields(line); len(f) > uid && f[state] == listening && strings.HasSuffix(f[local], fmt.Sprintf(":%04X", number)) {
 				if u, err := user.LookupId(f[uid]); err == nil {
-					who = "a program of user " + u.Username
+					who = "a program run by user " + u.Username
 				}
 			}
 		}
 	}
-	return fmt.Sprintf("%s holds the port (ss -ltnp sport = :%s names it)", who, port)
+	return fmt.Sprintf("%s is using the port (run ss -ltnp sport = :%s to identify it)", who, port)
 }

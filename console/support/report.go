@@ -41,9 +41,9 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	}
 	z := gzip.NewWriter(to)
 	t := tar.NewWriter(z)
-	progress("collecting on " + s.Self)
+	progress("collecting data on " + s.Self)
 	if journal, err := local(ctx, t, f, s.Self, from); err != nil {
-		return nil, fmt.Errorf("collect on %s: %w", s.Self, err)
+		return nil, fmt.Errorf("cannot collect data on %s: %w", s.Self, err)
 	} else if !journal {
 		gaps = append(gaps, "the journal")
 	}
@@ -53,7 +53,7 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	}
 	for _, n := range s.Nodes {
 		if err == nil && !n.Remote && !slices.Contains(nodes, n.Name) {
-			gaps = append(gaps, "saved inputs of "+n.Name+", which does not answer")
+			gaps = append(gaps, "saved inputs of "+n.Name+", which is not responding")
 		}
 	}
 	inputs = slices.DeleteFunc(inputs, func(in records.Input) bool { return in.Saved.Before(from) })
@@ -114,7 +114,7 @@ func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from t
 		head, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF) && files == 0:
-			return false, errors.New("crm_report wrote nothing; see journalctl -u 'quorate-console-login@*'")
+			return false, errors.New("crm_report produced no output; see journalctl -u 'quorate-console-login@*'")
 		case errors.Is(err, io.EOF):
 			return journal, nil
 		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // the inputs are added later, with the other nodes'

@@ -41,7 +41,7 @@ func (p *Picture) Constraints(of *Service) []Constraint {
 func sentence(e *etree.Element) string {
 	get := func(name string) string { return document.Get(e, name) }
 	sets := setsOf(e)
-	who := cmp.Or(inRole(get("rsc"), cmp.Or(get("rsc-role"), get("role"))), List(sets), "whatever matches "+get("rsc-pattern"))
+	who := cmp.Or(inRole(get("rsc"), cmp.Or(get("rsc-role"), get("role"))), List(sets), "any resource that matches "+get("rsc-pattern"))
 	switch e.Tag {
 	case "rsc_location":
 		if rule := document.Child(e, "rule"); rule != nil {
@@ -57,7 +57,7 @@ func sentence(e *etree.Element) string {
 	case "rsc_order":
 		return order(e, sets)
 	}
-	return who + " needs ticket " + get("ticket") + "; without it: " + cmp.Or(get("loss-policy"), "stop")
+	return who + " needs ticket " + get("ticket") + "; if the ticket is lost: " + cmp.Or(get("loss-policy"), "stop")
 }
 
 func order(e *etree.Element, sets []string) string {
@@ -69,7 +69,7 @@ func order(e *etree.Element, sets []string) string {
 	}
 	switch kind := document.Get(e, "kind"); {
 	case kind == "Optional" || kind == "" && document.Get(e, "score") == "0":
-		return text + ", if both are due"
+		return text + ", if both happen in the same transition"
 	case kind == "Serialize":
 		return text + ", never at the same time"
 	}

@@ -17,7 +17,7 @@ type Proof struct {
 	Level          int
 }
 
-const proven = "proven"
+const proven = "worked"
 
 func (p *Picture) findLevels() {
 	p.levels = map[string][][]fencing.Device{}
@@ -59,13 +59,13 @@ func (s *Scene) Proofs(node string) []Proof {
 func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 	for _, r := range s.ready {
 		if r.Node == node && r.Fault != "" {
-			return Proof{Mark: Mark{Tone: Bad, Word: "fails its check"}, Detail: r.Fault}
+			return Proof{Mark: Mark{Tone: Bad, Word: "check failed"}, Detail: r.Fault}
 		}
 	}
 	v := s.Service(device)
 	for _, f := range s.Failures {
 		if f.Resource == device && v != nil && !v.Up {
-			return Proof{Mark: Mark{Bad, "fails", f.At}, Detail: cmp.Or(f.Reason, f.Result)}
+			return Proof{Mark: Mark{Bad, "failing", f.At}, Detail: cmp.Or(f.Reason, f.Result)}
 		}
 	}
 	for _, e := range s.Fences {
@@ -76,13 +76,13 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):
 			return Proof{Mark: Mark{Good, proven, e.Completed}, Detail: e.Action + " from " + e.Dlg}
 		case e.State == fencing.StateFailed:
-			return Proof{Mark: Mark{Bad, "fails", e.Completed}, Detail: e.Reason}
+			return Proof{Mark: Mark{Bad, "failing", e.Completed}, Detail: e.Reason}
 		}
 	}
 	if v != nil && v.Up {
-		return Proof{Mark: Mark{Tone: Warn, Word: "answers, never proven"}}
+		return Proof{Mark: Mark{Tone: Warn, Word: "responding, but untested"}}
 	}
-	return Proof{Mark: Mark{Tone: Warn, Word: "never proven"}}
+	return Proof{Mark: Mark{Tone: Warn, Word: "untested"}}
 }
 
 // Drill returns the button for a fencing drill.
@@ -91,7 +91,7 @@ func (s *Scene) Drill(n *Node) Action {
 	switch {
 	case a.Off != "":
 	case n.Name == s.Self:
-		a.Off = n.Name + " serves this page; use another node's console."
+		a.Off = n.Name + " serves this page. Use another node's console."
 	case !n.Online:
 		a.Off = n.Name + " is not online."
 	}

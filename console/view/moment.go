@@ -111,9 +111,9 @@ func (m *Moment) Outcome(later *Picture) Mark {
 		}
 	}
 	if len(missed) > 0 {
-		return Mark{Tone: Warn, Word: "in the next state, " + List(missed) + agree(len(missed), " was", " were") + " not as decided"}
+		return Mark{Tone: Warn, Word: "in the next saved state, " + List(missed) + agree(len(missed), " was", " were") + " not placed as planned"}
 	}
-	return Mark{Tone: Good, Word: fmt.Sprintf("all, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
+	return Mark{Tone: Good, Word: fmt.Sprintf("all actions, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
 }
 
 // A Chapter is a moment together with its causes and results.
@@ -186,9 +186,9 @@ func (c *Chapter) compare(before *Moment) {
 		}
 	}
 	if c.Quorate && !before.Quorate {
-		tell(false, "quorum is back")
+		tell(false, "quorum was regained")
 	} else if before.Quorate && !c.Quorate {
-		tell(true, "quorum is lost, as seen by "+c.Node)
+		tell(true, "quorum was lost, as seen by "+c.Node)
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(c.Nodes), status.CompareNames) {
 		switch is := c.Nodes[name]; is {

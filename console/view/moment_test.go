@@ -31,6 +31,6 @@ func TestStoryReportsEachEventOnce(t *testing.T) {
 	}
 	want := []string{"900 1 [] [] 0", "500 1 [n3 is offline] [web stops] 0", "200 1 [] [] 0", "10 0 [n3 is lost] [n3 is fenced] 1"}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
+		t.Errorf("got chapters %q", got)
 	}
 }

@@ -30,7 +30,7 @@ func (s *Scene) Notices() []Notice {
 	var list []Notice
 	for _, d := range s.Silent {
 		list = append(list, Notice{
-			Mark:   Mark{Bad, daemonWords[d] + " on " + s.Self + " does not run.", s.Seen[d]},
+			Mark:   Mark{Bad, daemonWords[d] + " on " + s.Self + " is not running.", s.Seen[d]},
 			Detail: "The page shows the last state that this node knows.", Command: "systemctl status quorate-" + d, Elsewhere: true,
 		})
 	}
@@ -42,12 +42,12 @@ func (s *Scene) Notices() []Notice {
 		list = append(list, s.fencingOf(n)...)
 	}
 	if s.Controller.DC == "" {
-		list = append(list, Notice{Mark: Mark{Busy, "The nodes are choosing a coordinator.", s.Seen[NoDC]}, Detail: "Actions wait."})
+		list = append(list, Notice{Mark: Mark{Busy, "The nodes are electing a designated coordinator (DC).", s.Seen[NoDC]}, Detail: "Actions are delayed until the election ends."})
 	}
 	if s.Options.Maintenance {
-		n := Notice{Mark: Mark{Tone: Warn, Word: "Maintenance: failures are not repaired."}}
+		n := Notice{Mark: Mark{Tone: Warn, Word: "Maintenance mode is on. The cluster does not recover from failures."}}
 		if by := s.Author("", "maintenance-mode"); by != nil {
-			n.Since, n.Detail = by.At, "Begun by "+by.User+"."
+			n.Since, n.Detail = by.At, "Enabled by "+by.User+"."
 		}
 		n.Actions = []Action{s.Act("End maintenance", "crm_config", "do", "ready")}
 		list = append(list, n)
@@ -57,11 +57,11 @@ func (s *Scene) Notices() []Notice {
 	case s.Access.Blind:
 		return list
 	case !s.Options.FencingEnabled:
-		add = Notice{Mark: Mark{Tone: Warn, Word: "Fencing is off. A node failure can damage data."}, Link: "/fencing", LinkLabel: "Set up fencing"}
+		add = Notice{Mark: Mark{Tone: Warn, Word: "Fencing is disabled. A node failure can corrupt data."}, Link: "/fencing", LinkLabel: "Set up fencing"}
 	case !s.CanFence:
-		add.Mark = Mark{Tone: Bad, Word: "There is no fence device. No service starts until there is one."}
+		add.Mark = Mark{Tone: Bad, Word: "No fence device is configured. Services will not start until you add one."}
 	case len(s.unfenced) > 0:
-		add.Mark = Mark{Tone: Warn, Word: "No device can fence " + List(s.unfenced) + ". After a failure there, services would wait."}
+		add.Mark = Mark{Tone: Warn, Word: "No device can fence " + List(s.unfenced) + ". If such a node fails, its services will not be recovered."}
 	default:
 		return list
 	}
@@ -82,9 +82,9 @@ func (s *Scene) partition() []Notice {
 	if len(away) == 0 {
 		return nil
 	}
-	n := Notice{Mark: Mark{Warn, fmt.Sprintf("%s sees %s only. %s may see another picture.", s.Self, List(here), List(away)), s.Seen[away[0]]}, Elsewhere: true}
+	n := Notice{Mark: Mark{Warn, fmt.Sprintf("%s can reach only %s. The cluster may look different from %s.", s.Self, List(here), List(away)), s.Seen[away[0]]}, Elsewhere: true}
 	if !s.HasQuorum() {
-		n.Detail = "The services may be running over there, so start nothing by hand here. Repair the network or start the missing nodes."
+		n.Detail = "The services may be running on the unreachable nodes, so do not start them manually here. Repair the network or start the missing nodes."
 		n.Command = "corosync-cfgtool -s"
 	}
 	return []Notice{n}
@@ -115,11 +115,11 @@ func (s *Scene) fencingOf(n *Node) []Notice {
 		out.Mark = Mark{Busy, strings.TrimSuffix(n.Name+" is being fenced by "+pending[0].Device, " by ") + ".", s.Seen[pending[0].ID]}
 		return []Notice{out}
 	case n.Unclean:
-		out.Mark = Mark{Bad, n.Name + " has to be fenced.", s.Seen[n.Name]}
+		out.Mark = Mark{Bad, n.Name + " must be fenced.", s.Seen[n.Name]}
 	default:
 		return nil
 	}
-	out.Actions = []Action{s.FenceAct("Try again", "fence", n.Name), s.FenceAct("I have seen that "+n.Name+" is off", "confirm", n.Name)}
+	out.Actions = []Action{s.FenceAct("Try again", "fence", n.Name), s.FenceAct("Confirm that "+n.Name+" is off", "confirm", n.Name)}
 	return []Notice{out}
 }
 
@@ -130,14 +130,14 @@ func (s *Scene) waiting(n *Node) string {
 	if len(ids) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s %s for it: until %s is known to be off, %s could run twice.", List(ids), agree(len(ids), "waits", "wait"), n.Name, agree(len(ids), ids[0], "they"))
+	return fmt.Sprintf("%s %s for the fencing: until %s is known to be off, %s could run twice.", List(ids), agree(len(ids), "is waiting", "are waiting"), n.Name, agree(len(ids), ids[0], "they"))
 }
 
 // FenceAct returns the button for a plan that requires permission to fence a node.
 func (s *Scene) FenceAct(label, do, node string) Action {
 	a := s.Act(label, "status", "do", do, "node", node)
 	if a.Off == "" && slices.Contains(s.Access.Protected, node) {
-		a.Off = "Your role may not fence " + node + "."
+		a.Off = "Your role does not allow fencing " + node + "."
 	}
 	return a
 }

@@ -234,9 +234,9 @@ func (d drawer) failCount(r *status.Resource, n *status.Node) string {
 	case count == 0:
 		return ""
 	case count >= status.Infinity:
-		return "failed, given up here"
+		return "failed; will not be retried here"
 	case r.MigrationThreshold > 0 && r.MigrationThreshold < status.Infinity:
-		return fmt.Sprintf("failed %d of %d", count, r.MigrationThreshold)
+		return fmt.Sprintf("failed %d of %d allowed times", count, r.MigrationThreshold)
 	default:
 		return "failed " + Count(int(count), "time")
 	}

@@ -38,7 +38,7 @@ type Right struct{ Part, May string }
 // Rights lists what a user may do with each part of the CIB, assuming that ACLs are enabled.
 func (p *Picture) Rights(u acl.User) []Right {
 	if u.Privileged() {
-		return []Right{{"everything", "read and change; no list applies"}}
+		return []Right{{"everything", "read and change (ACLs do not apply)"}}
 	}
 	access := acl.List(p.Root, u).On(p.Root)
 	var list []Right
@@ -62,9 +62,9 @@ func may(access acl.Access, part *etree.Element) string {
 	case least == acl.Write:
 		return "read and change"
 	case most == acl.Write:
-		return "change parts"
+		return "change some parts"
 	case least == acl.Read:
 		return "read"
 	}
-	return "read parts"
+	return "read some parts"
 }

@@ -64,17 +64,17 @@ func (s *Scene) Refusal(section string) string {
 	role := strings.TrimSpace("Your role " + List(s.Access.Roles))
 	switch {
 	case s.Paper:
-		return "This is not the present state."
+		return "Actions are unavailable in a past or simulated state."
 	case s.Denied || !s.Access.Writes(section):
-		return role + " may not change " + cmp.Or(sectionWords[section], section) + "."
+		return role + " does not allow changing " + cmp.Or(sectionWords[section], section) + "."
 	case s.Access.Blind:
-		return role + " hides parts of the configuration, so the consequences cannot be worked out. Use the command line."
+		return role + " hides parts of the configuration, so the console cannot predict the consequences. Use the command line."
 	case len(s.Silent) > 0:
-		return "Actions are off while " + s.Silent[0] + " does not answer."
+		return "Actions are disabled while " + s.Silent[0] + " is not responding."
 	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
-		return "Actions are off without quorum."
+		return "Actions are disabled without quorum."
 	case s.Controller.DC == "":
-		return "Actions wait for a coordinator."
+		return "Actions are disabled until a DC has been elected."
 	}
 	return ""
 }
@@ -95,7 +95,7 @@ func (s *Scene) Verdict() Mark {
 	case s.Denied:
 		return Mark{Tone: Warn, Word: "You have no role in this cluster, so there is nothing to show."}
 	case len(s.Silent) > 0:
-		return Mark{Tone: Bad, Word: "No fresh data: " + List(s.Silent) + " on " + s.Self + agree(len(s.Silent), " does", " do") + " not answer."}
+		return Mark{Tone: Bad, Word: "The data is out of date: " + List(s.Silent) + " on " + s.Self + agree(len(s.Silent), " is", " are") + " not responding."}
 	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
 		return Mark{Tone: Bad, Word: s.noQuorum()}
 	case len(s.Services) == 0:
@@ -120,10 +120,10 @@ func (s *Scene) noQuorum() string {
 		votes = fmt.Sprintf(": %d of %d votes", v.TotalVotes, v.ExpectedVotes)
 	}
 	return "No quorum" + votes + ". " + map[status.NoQuorumPolicy]string{
-		status.NoQuorumStop:   "Services here are stopped",
-		status.NoQuorumFreeze: "Services here keep running, and none is taken over",
-		status.NoQuorumDemote: "Services here are demoted or stopped",
-		status.NoQuorumFence:  "The nodes here fence themselves",
+		status.NoQuorumStop:   "Services in this partition are stopped",
+		status.NoQuorumFreeze: "Services in this partition keep running, but no others are recovered",
+		status.NoQuorumDemote: "Services in this partition are demoted or stopped",
+		status.NoQuorumFence:  "The nodes in this partition fence themselves",
 	}[s.Options.NoQuorum] + " (no-quorum-policy)."
 }
 
@@ -154,10 +154,10 @@ func (s *Scene) concerns() []string {
 	add(!s.HasQuorum(), "there is no quorum")
 	add(len(away) > 0, List(away)+agree(len(away), " is", " are")+" offline")
 	add(len(failed) > 0, List(failed)+" failed earlier")
-	add(s.Options.Maintenance, "the cluster is in maintenance")
+	add(s.Options.Maintenance, "the cluster is in maintenance mode")
 	add(len(unmanaged) > 0, List(unmanaged)+agree(len(unmanaged), " is", " are")+" unmanaged")
-	add(!s.Options.FencingEnabled, "fencing is off")
-	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.unproven(), "fencing is unproven")
+	add(!s.Options.FencingEnabled, "fencing is disabled")
+	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.unproven(), "fencing is untested")
 	return list
 }
 
@@ -211,7 +211,7 @@ func (p *Picture) named(c records.Change) records.Change {
 		}
 	}
 	if c.Client == trial.Client {
-		c.User, c.Client = "the cluster", "undone, as nobody kept it"
+		c.User, c.Client = "the cluster", "rolled back because it was not confirmed"
 	}
 	return c
 }

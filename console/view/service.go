@@ -57,7 +57,7 @@ func (s *Service) Where() string {
 	case len(s.Promoted) > 0:
 		return "promoted on " + List(s.Promoted)
 	case len(rest) > 0 && s.Promotable:
-		return "running on " + List(rest) + ", promoted nowhere"
+		return "running on " + List(rest) + ", not promoted on any node"
 	case len(rest) > 0 && !s.Up:
 		return "partly running on " + List(rest)
 	case len(rest) > 0:

@@ -84,11 +84,11 @@ func Decision(cluster *status.Cluster, c sched.Change) string {
 	}[verb]
 	switch {
 	case lost && c.Blocked:
-		return "is lost with " + c.From + " and not recovered"
+		return "goes down with " + c.From + " and is not recovered"
 	case lost && verb == "Stop":
-		return "is lost with " + c.From
+		return "goes down with " + c.From
 	case lost && verb == "Move":
-		return "is lost with " + c.From + ", starts on " + to
+		return "goes down with " + c.From + ", starts on " + to
 	case c.Blocked && text != "":
 		return strings.TrimSuffix("should "+strings.ToLower(verb)+" but cannot: "+c.Reason, ": ")
 	case verb == "Stop" && c.Role == status.RolePromoted:
@@ -126,7 +126,7 @@ func Label(e explain.Edit) string {
 	case explain.Allow:
 		return "Allow " + e.Resource + " on " + e.Node
 	case explain.BringUp:
-		return "Bring " + e.Node + " back"
+		return "Bring " + e.Node + " back online"
 	}
 	return "Restore quorum"
 }
@@ -136,7 +136,7 @@ func nodeLabel(e explain.Edit) string {
 	case mode && value.True(e.Value):
 		return "Put " + e.Node + " in " + e.Name
 	case mode:
-		return "End " + e.Name + " of " + e.Node
+		return "Take " + e.Node + " out of " + e.Name
 	case e.Value == "":
 		return "Remove " + e.Name + " from " + e.Node
 	}

@@ -62,11 +62,11 @@ func TestPagesChangeNothingAndShowNoSecret(t *testing.T) {
 				limited := name == "blind" || name == "unlisted"
 				hidden := cmp.Or(map[string]string{"blind": "import-home", "unlisted": "shop-web"}[name], consoletest.Secret)
 				if w.Code >= 500 || w.Code != http.StatusOK && !limited || strings.Contains(w.Body.String(), hidden) {
-					t.Errorf("%s, %s: %d, or it shows %s", name, path, w.Code, hidden)
+					t.Errorf("user %s, page %s: got status %d, or the page reveals %s", name, path, w.Code, hidden)
 				}
 			}
 			if c.Root() != before || c.Calls.Load() != 0 {
-				t.Errorf("%s changed something by looking", name)
+				t.Errorf("viewing pages as %s changed the cluster", name)
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func TestEachActionRequiresItsPermission(t *testing.T) {
 				synctest.Wait()
 				may := name == "hacluster" || name == "writer" || name == "shopkeeper" && q == "do=stop&id=shop"
 				if did := c.Root() != before || c.Calls.Load() > 0; did != may || (w.Code == http.StatusOK) != may {
-					t.Errorf("%s, %s: did %t, %d %.200s", name, q, did, w.Code, w.Body)
+					t.Errorf("user %s, request %s: changed the cluster = %t, response %d %.200s", name, q, did, w.Code, w.Body)
 				}
 			})
 		}
@@ -109,7 +109,7 @@ func TestTheKeyExpiresBeforeTheSession(t *testing.T) {
 		}
 		pass(sessionLife - idleLimit)
 		if c.expect("GET /", "", http.StatusUnauthorized); c.Open.Load() != 0 {
-			t.Error("the helper lives on")
+			t.Error("the login helper is still running after the session expired")
 		}
 	})
 }
@@ -121,7 +121,7 @@ func TestEventStreamSendsHeartbeatsAndChangesUntilLogout(t *testing.T) {
 		time.AfterFunc(7*time.Second, func() { c.do("POST /logout", "") })
 		events := regexp.MustCompile(`changed|beat`).FindAllString(c.expect("GET /events", "", http.StatusOK), -1)
 		if synctest.Wait(); !slices.Equal(events, []string{"changed", "beat", "changed"}) || c.Open.Load() != 0 {
-			t.Errorf("%v, %d helpers", events, c.Open.Load())
+			t.Errorf("got events %v and %d open helpers; want changed, beat, changed and no helpers", events, c.Open.Load())
 		}
 	})
 }
@@ -148,7 +148,7 @@ func TestOneUserCannotTakeAllSessions(t *testing.T) {
 			c.as("reader")
 		}
 		if admin.expect("GET /", "", http.StatusOK); len(c.server.sessions) != maxSessions || c.Open.Load() != 2 {
-			t.Errorf("%d sessions, %d helpers", len(c.server.sessions), c.Open.Load())
+			t.Errorf("got %d sessions and %d helpers; want the maximum number of sessions and 2 helpers", len(c.server.sessions), c.Open.Load())
 		}
 	})
 }
@@ -164,7 +164,7 @@ func TestDocumentIsSharedOnlyBetweenUsersWithTheSameView(t *testing.T) {
 		c.configure("property batch-limit=7")
 		synctest.Wait()
 		if whole := root("hacluster"); whole != root("writer") || whole == root("reader") {
-			t.Error("the writer has a copy, or the reader has none")
+			t.Error("hacluster should share its document with the writer, but not with the reader")
 		}
 	})
 }
@@ -174,7 +174,7 @@ func TestLoginRedirectsOnlyWithinThisConsole(t *testing.T) {
 		c.header = http.Header{keyHeader: {""}}
 		for next, want := range map[string]string{"/service?id=db": "/service?id=db", "//example.org": "/", `/\example.org`: "/", "https://example.org": "/"} {
 			if got := c.do("POST /login", view.Query("user", "reader", "password", "right", "next", next)).Header().Get("Location"); got != want {
-				t.Errorf("%s leads to %s", next, got)
+				t.Errorf("login with next=%s redirects to %s", next, got)
 			}
 		}
 		c.header = http.Header{"Sec-Fetch-Site": {"cross-site"}}

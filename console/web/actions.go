@@ -34,7 +34,7 @@ type timer struct {
 	Text string
 }
 
-var timers = []timer{{0, "never"}, {2 * time.Minute, "after 2 min unless kept"}, {5 * time.Minute, "after 5 min unless kept"}, {15 * time.Minute, "after 15 min unless kept"}}
+var timers = []timer{{0, "never"}, {2 * time.Minute, "after 2 min unless you keep it"}, {5 * time.Minute, "after 5 min unless you keep it"}, {15 * time.Minute, "after 15 min unless you keep it"}}
 
 type planView struct {
 	*plan.Plan
@@ -75,12 +75,12 @@ func (c *call) showPlan() error {
 		return err
 	}
 	if p.Off == "" && errors.Is(job.Permitted(c.r.Context(), c.feed.Store, c.scene, p), cib.ErrDenied) {
-		p.Off = "Your role " + view.List(c.scene.Access.Roles) + " may not make this change."
+		p.Off = "Your role " + view.List(c.scene.Access.Roles) + " does not allow this change."
 	}
 	return c.render(http.StatusOK, "plan", planView{p, timers})
 }
 
-var errChanged = refusal{http.StatusConflict, "Nothing was done: the cluster changed meanwhile. This is the new plan."}
+var errChanged = refusal{http.StatusConflict, "Nothing was applied, because the cluster changed in the meantime. This is the new plan."}
 
 // apply recomputes the plan, and executes it if it still matches the one that was shown.
 func (c *call) apply() error {
@@ -97,7 +97,7 @@ func (c *call) apply() error {
 	case p.Confirm != strings.TrimSpace(c.get("confirm")):
 		return refuse(http.StatusUnprocessableEntity, "Type "+p.Confirm+" to confirm.")
 	case err != nil || span < 0 || span > 0 && !p.Timed:
-		return refuse(http.StatusUnprocessableEntity, "This plan cannot have that timer.")
+		return refuse(http.StatusUnprocessableEntity, "The selected rollback timer is not available for this plan.")
 	}
 	var j *job.Job
 	log := c.cfg.Log.With("user", c.user, "from", c.r.RemoteAddr, "action", p.Title)
@@ -108,9 +108,9 @@ func (c *call) apply() error {
 		defer cancel()
 		j, err = job.Begin(ctx, c.feed, c.scene, p, span)
 		return func(ctx context.Context) {
-			log.Info("action begun", "undo_after", span)
+			log.Info("action started", "undo_after", span)
 			j.Run(ctx)
-			log.Info("action ended", "result", j.Progress().Word)
+			log.Info("action finished", "result", j.Progress().Word)
 		}, err
 	})
 	if errors.Is(err, job.ErrOvertaken) {
@@ -143,7 +143,7 @@ func (c *call) findJob(id string) (*job.Job, error) {
 			return j, nil
 		}
 	}
-	return nil, refuse(http.StatusNotFound, "This action is not known any more; see the history.")
+	return nil, refuse(http.StatusNotFound, "The console no longer tracks this action. See the History page.")
 }
 
 func (c *call) viewJob(j *job.Job) jobView {
@@ -153,7 +153,7 @@ func (c *call) viewJob(j *job.Job) jobView {
 		v.OnTrial = t
 	case !v.State.Ended || p.Final:
 	case j.Trial != "" && p.Timed && c.undone(p):
-		v.State.Mark = view.Mark{Tone: view.Off, Word: "Undone, as it was not kept."}
+		v.State.Mark = view.Mark{Tone: view.Off, Word: "Rolled back because it was not confirmed."}
 	case p.Back != "":
 		v.Undo = &view.Action{Label: "Undo", Query: p.Back}
 	case !p.Reverse.Empty():
@@ -186,7 +186,7 @@ func (c *call) keep() error {
 		if err := job.Keep(c.r.Context(), c.feed.Store, id); err != nil {
 			return err
 		}
-		c.cfg.Log.Info("change kept", "user", c.user)
+		c.cfg.Log.Info("change confirmed", "user", c.user)
 	}
 	c.locked(func() {
 		c.jobs = slices.DeleteFunc(c.jobs, func(j *job.Job) bool {

@@ -30,7 +30,7 @@ func TestPlanIsRejectedAfterTheConfigurationChanges(t *testing.T) {
 		c.expect("POST /apply", old, http.StatusConflict)
 		c.BeforeWrite = func() { c.configure("property batch-limit=8") }
 		if c.expect("POST /apply", c.planned(stop), http.StatusConflict); strings.Contains(c.configuration(), "Stopped") {
-			t.Error("it was applied")
+			t.Error("the outdated plan was applied")
 		}
 		synctest.Wait()
 		c.BeforeWrite = func() { c.Set(document.Clone(c.Root())) } // only the status changes
@@ -46,11 +46,11 @@ func TestAMoveLeavesNoConstraintHoweverItEnds(t *testing.T) {
 			c.Failures = []string{"shop-web_start_0@node2=1"}
 			c.apply(move, "Failed: shop: start failed on node2")
 		},
-		"ignored": func(c client) { c.Frozen = true; c.apply(move, "did not do as planned") },
+		"ignored": func(c client) { c.Frozen = true; c.apply(move, "did not perform the planned actions") },
 		"logged out": func(c client) {
 			c.expect("POST /apply", c.planned(move), http.StatusOK)
 			if _, pending := trial.Pending(c.Root()); !pending {
-				t.Error("the constraint would outlast this node")
+				t.Error("the move has no rollback timer, so its constraint would remain if this node failed")
 			}
 			c.do("POST /logout", "")
 			pass(time.Minute)
@@ -84,14 +84,14 @@ func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
 		c = c.as("hacluster")
 		other, before := c.as("writer"), c.configuration()
 		const edit = "do=form&form=resource&id=import&p:port=81&p:password=******&timer=5m"
-		c.apply(edit, "Undone in")
+		c.apply(edit, "Rolls back in")
 		first, _ := trial.Pending(c.Root())
-		other.expect("GET /nodes", "", http.StatusOK, "waits to be kept", "port=81")
+		other.expect("GET /nodes", "", http.StatusOK, "is waiting for confirmation", "port=81")
 		if other.apply("do=takeback", "Done."); c.configuration() != before {
 			t.Error(c.configuration())
 		}
-		c.expect("GET /", "", http.StatusOK, "Undone, as it was not kept")
-		c.apply(edit, "Undone in")
+		c.expect("GET /", "", http.StatusOK, "Rolled back because it was not confirmed")
+		c.apply(edit, "Rolls back in")
 		second, _ := trial.Pending(c.Root())
 		other.expect("POST /keep", "trial="+first.ID, http.StatusUnprocessableEntity)
 		c.as("reader").expect("POST /keep", "trial="+second.ID, http.StatusForbidden)
@@ -111,7 +111,7 @@ func TestTextEditsKeepSecrets(t *testing.T) {
 			if c.apply(q, "Done."); c.configuration() != strings.Replace(before, `"80"`, `"81"`, 1) {
 				t.Error(c.configuration())
 			}
-			c.expect("POST /check", q, http.StatusOK, "Somebody changed this")
+			c.expect("POST /check", q, http.StatusOK, "Someone else changed this")
 		})
 	}
 }
@@ -120,10 +120,10 @@ func TestFencingRequiresTheNodeNameAndReportsFailure(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		c.expect("POST /apply", c.planned("do=fence&node=node1&confirm=node3"), http.StatusUnprocessableEntity, "Type node1")
-		c.apply("do=drill&node=node1&confirm=node1", "fencing failed. The remaining steps were not made")
+		c.apply("do=drill&node=node1&confirm=node1", "fencing failed. The remaining steps were skipped")
 		c.as("reader").expect("POST /check-device", "id=power", http.StatusForbidden)
 		c.expect("POST /check-device", "id=power", http.StatusOK)
-		c.expect("GET /fencing", "", http.StatusOK, "answers node2")
+		c.expect("GET /fencing", "", http.StatusOK, "reachable from node2")
 	})
 }
 

@@ -165,7 +165,7 @@ func (c *call) whatIfPage() error {
 		return b
 	}
 	if d.Before = touched(s); d.Plan != nil {
-		d.After, d.Real = touched(d.Plan.After), view.Action{Label: "Do this for real", Query: q.Encode(), Off: d.Plan.Off}
+		d.After, d.Real = touched(d.Plan.After), view.Action{Label: "Apply to the cluster", Query: q.Encode(), Off: d.Plan.Off}
 	}
-	return c.show("whatif", "What-if (the cluster is left alone)", d)
+	return c.show("whatif", "What-if simulation", d)
 }

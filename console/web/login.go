@@ -50,9 +50,9 @@ func (g *guard) enter(a attempt) error {
 	own := slices.DeleteFunc(slices.Clone(g.running), func(from netip.Addr) bool { return from != a.from })
 	switch {
 	case len(recent) >= maxFailures:
-		return refuse(http.StatusTooManyRequests, "Too many wrong passwords from your address. Wait a minute.")
+		return refuse(http.StatusTooManyRequests, "Too many failed logins from your address. Try again in a minute.")
 	case len(g.running) >= checksAtOnce || len(own) >= checksPerAddress:
-		return refuse(http.StatusTooManyRequests, "Too many logins at once. Try again in a moment.")
+		return refuse(http.StatusTooManyRequests, "Too many logins are in progress. Try again in a moment.")
 	}
 	g.tries[a], g.running = append(recent, time.Now()), append(g.running, a.from)
 	return nil
@@ -83,9 +83,9 @@ func (c *call) verify(name string) (feed.Backend, error) {
 	}
 	c.cfg.Log.Warn("login failed", "user", fmt.Sprintf("%.64s", name), "from", a.from, "error", err)
 	if errors.Is(err, login.ErrRefused) {
-		return b, refuse(http.StatusForbidden, "Wrong name or password, or the account may not log in.")
+		return b, refuse(http.StatusForbidden, "The user name or password is wrong, or the account is not allowed to log in.")
 	}
-	return b, refuse(http.StatusServiceUnavailable, "Passwords cannot be checked. On "+c.cfg.Node+": systemctl status quorate-console-login.socket")
+	return b, refuse(http.StatusServiceUnavailable, "The login service is unavailable. On "+c.cfg.Node+", run systemctl status quorate-console-login.socket")
 }
 
 // login logs a user in. A request from the script receives the action key. A plain form submission

@@ -115,7 +115,7 @@ func (c *call) clustersPage() error {
 
 func (c *call) shareSummary() error {
 	if !peers.Accepts(filepath.Join(c.cfg.Settings, "tokens"), strings.TrimPrefix(c.r.Header.Get("Authorization"), "Bearer ")) {
-		return refuse(http.StatusUnauthorized, "This takes a token from quorate console share.")
+		return refuse(http.StatusUnauthorized, "This request requires a token created by quorate console share.")
 	}
 	data, err := c.summary.get(c.cfg.Summary)
 	if err == nil {
@@ -167,7 +167,7 @@ func (c *call) reportFile() error {
 func (c *call) beginReport() error {
 	span, err := time.ParseDuration(c.get("span"))
 	if err != nil || span <= 0 || span > maxReportSpan {
-		return refuse(http.StatusBadRequest, "Choose how far back the report goes, up to 31 days.")
+		return refuse(http.StatusBadRequest, "Choose a time range of at most 31 days for the report.")
 	}
 	if c.scene.Denied {
 		return cib.ErrDenied
@@ -176,7 +176,7 @@ func (c *call) beginReport() error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.report != nil && c.report.Tone == view.Busy {
-			return nil, refuse(http.StatusConflict, "A report is being made already.")
+			return nil, refuse(http.StatusConflict, "A report is already being created.")
 		}
 		file, err := os.CreateTemp("", "report")
 		if err != nil {

@@ -22,9 +22,9 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// FuzzNamesStayText checks that pages escape their input. It puts the fuzzed text into every name
+// FuzzPagesEscapeNames checks that pages escape their input. It puts the fuzzed text into every name
 // and value of a CIB that no schema restricts.
-func FuzzNamesStayText(f *testing.F) {
+func FuzzPagesEscapeNames(f *testing.F) {
 	for _, seed := range []string{`<zz zz="1">`, `" zz='`, `' zz="`, "</textarea></title></select><zz>", "\u202e\u009b\r\n\t", "&lt;%zz#?"} {
 		f.Add(seed)
 	}
@@ -54,17 +54,17 @@ func checkText(t *testing.T, path, page string) {
 		return
 	}
 	if !quote.Plain(strings.NewReplacer("\n", "", "\t", "").Replace(page)) || strings.Contains(page, "ZgotmplZ") {
-		t.Errorf("%s has control characters, or a value that was dropped", path)
+		t.Errorf("%s contains control characters, or a value that the template rejected", path)
 	}
 	doc, _ := xhtml.Parse(strings.NewReader(page))
 	for n := range doc.Descendants() {
 		if n.Type == xhtml.ElementNode && (n.Data == "zz" || slices.ContainsFunc(n.Attr, func(a xhtml.Attribute) bool { return a.Key == "zz" })) {
-			t.Errorf("%s has markup in %s %v", path, n.Data, n.Attr)
+			t.Errorf("%s contains injected markup in element %s %v", path, n.Data, n.Attr)
 		}
 	}
 }
 
-func TestAssetsKeepTheirBudget(t *testing.T) {
+func TestAssetsStayWithinSizeBudget(t *testing.T) {
 	entries, _ := files.ReadDir("assets")
 	size := map[string]int64{}
 	for _, e := range entries {
@@ -73,7 +73,7 @@ func TestAssetsKeepTheirBudget(t *testing.T) {
 		size["all"] += info.Size()
 	}
 	if t.Log(size); size[".js"] > 60_000 || size[".css"] > 30_000 || size["all"] > 150_000 {
-		t.Error("too large")
+		t.Error("the assets exceed their size budget")
 	}
 }
 
@@ -90,7 +90,7 @@ func TestALargeClusterShowsItsProblemsFirst(t *testing.T) {
 	c.configure("primitive import ocf:x:y meta target-role=Stopped")
 	c = c.as("hacluster")
 	if first := between(c.expect("GET /", "", http.StatusOK, "10 more services", "Filter by"), `id="row-`, `"`); first != "report" {
-		t.Errorf("%s comes first", first)
+		t.Errorf("the first row is %s, want report", first)
 	}
 	c.expect("GET /?filter=shop-web", "", http.StatusOK, "running on node3")
 }

@@ -137,8 +137,8 @@ func (c *call) show(name, title string, data any) error {
 func (c *call) render(code int, name string, data any) error {
 	var b strings.Builder
 	if err := c.pages.ExecuteTemplate(&b, name, data); err != nil {
-		c.cfg.Log.Error("page not rendered", "page", name, "error", err)
-		return refuse(http.StatusInternalServerError, "This page has a defect; see journalctl -u quorate-console.")
+		c.cfg.Log.Error("cannot render page", "page", name, "error", err)
+		return refuse(http.StatusInternalServerError, "This page could not be rendered. See journalctl -u quorate-console.")
 	}
 	c.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	c.w.WriteHeader(code)

@@ -184,7 +184,7 @@ func (c *call) serve(rt route) (err error) {
 	}
 	c.r.Body = http.MaxBytesReader(c.w, c.r.Body, limit)
 	if err := c.r.ParseForm(); err != nil {
-		return refuse(http.StatusBadRequest, "The request cannot be read: "+err.Error())
+		return refuse(http.StatusBadRequest, "The request is invalid: "+err.Error())
 	}
 	if c.r.URL.Path != "/events" {
 		ctx, cancel := context.WithTimeout(c.r.Context(), requestTimeout)
@@ -242,9 +242,9 @@ func explainError(err error) refusal {
 	case errors.Is(err, cib.ErrDenied), errors.Is(err, crmd.ErrDenied), errors.Is(err, ipc.ErrDenied):
 		return refusal{http.StatusForbidden, "Your role does not allow this: " + err.Error()}
 	case errors.Is(err, ipc.ErrUnavailable):
-		return refusal{http.StatusServiceUnavailable, "A daemon on this node does not answer. Try another node's console."}
+		return refusal{http.StatusServiceUnavailable, "A daemon on this node is not responding. Try another node's console."}
 	case errors.Is(err, context.DeadlineExceeded):
-		return refusal{http.StatusServiceUnavailable, "This took too long: " + err.Error()}
+		return refusal{http.StatusServiceUnavailable, "The request timed out: " + err.Error()}
 	}
 	return refusal{http.StatusUnprocessableEntity, err.Error()}
 }
@@ -255,7 +255,7 @@ func (c *call) fail(err error) {
 	case page && r == errNoSession:
 		err = c.loginPage(r.code, "", c.r.URL.RequestURI())
 	case page && c.scene != nil:
-		err = c.render(r.code, "error", c.page("This cannot be shown", r.text))
+		err = c.render(r.code, "error", c.page("This page cannot be shown", r.text))
 	}
 	if err != nil {
 		http.Error(c.w, r.text, r.code)

@@ -35,7 +35,7 @@ const (
 
 var (
 	errNoSession = refusal{http.StatusUnauthorized, "Log in first."}
-	errLocked    = refusal{http.StatusLocked, "Enter your password to act."}
+	errLocked    = refusal{http.StatusLocked, "Enter your password to make changes."}
 )
 
 // An account is what the sessions of one user share: one helper and one feed.
@@ -178,7 +178,7 @@ func (c *call) spawn(start func() (func(context.Context), error)) error {
 		}
 	})
 	if !room {
-		return refuse(http.StatusTooManyRequests, "Too many of your actions are still running. Wait for one to end.")
+		return refuse(http.StatusTooManyRequests, "Too many of your actions are still running. Wait for one to finish.")
 	}
 	run, err := start()
 	ctx, cancel := context.WithCancel(context.Background())

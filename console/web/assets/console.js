@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// The entry: logging in, menus, keys and the time slider.
+// This is the entry point. It handles login, menus, keyboard shortcuts and the history slider.
 
 import { $, $$, on, request, values, when } from "./page.js";
 import { go, start } from "./live.js";
@@ -49,7 +49,7 @@ on("change", "[data-setting]", (select) => {
 
 on("input", "#moment", (slider) => {
   const seconds = slider.dataset.times.split(" ")[slider.value];
-  slider.dataset.held = ""; // no update moves it under the user's hand
+  slider.dataset.held = ""; // keeps live updates from moving the slider while the user drags it
   slider.ariaValueText = $("#slider output").textContent = seconds ? when(new Date(seconds * 1000)) : "now";
 });
 on("change", "#moment", async (slider) => {
@@ -77,7 +77,7 @@ function shortcut(event) {
   event.preventDefault();
 }
 
-// The key expires after 15 minutes without the user; live updates do not count.
+// The action key expires after 15 minutes without user input. Live updates do not extend it.
 let reported = 0;
 
 function active() {

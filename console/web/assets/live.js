@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Keeps the page equal to a fresh load, and says so when it cannot.
+// This module keeps the page up to date, and shows a warning if it loses contact with the server.
 
 import { $, $$, merge, parse, request, serial, setClock, showTimes } from "./page.js";
 
-const silence = 8000; // the server beats every 5 s
+const silence = 8000; // milliseconds; the server sends a heartbeat every 5 s
 let stream, heard = Date.now(), dialled = 0, behind = false, shown = location.href;
 
 export const refresh = serial(async () => {
@@ -15,7 +15,7 @@ export const refresh = serial(async () => {
   behind = !answer.html;
   if (behind || url !== location.href) return;
   const fresh = parse(answer.text);
-  // Between a page and its error there is nothing to merge. What was typed is never thrown away.
+  // A normal page and an error page cannot be merged, so reload, unless that would discard the user's input.
   if (!$("#failed") !== !$("#failed", fresh) && !$("#editor, dialog[open]")) return location.reload();
   document.title = fresh.title;
   for (const part of $$("[data-live]")) {
@@ -25,7 +25,7 @@ export const refresh = serial(async () => {
   shown = url;
 });
 
-// go shows another view of the same page, and keeps focus and scroll.
+// go switches to another view of the same page, and preserves the focus and the scroll position.
 export function go(changes, base = location.href) {
   const url = new URL(base);
   for (const [name, value] of changes) value ? url.searchParams.set(name, value) : url.searchParams.delete(name);
@@ -50,7 +50,7 @@ function dial() {
   stream.addEventListener("beat", hear);
   stream.onerror = () => {
     stream.close();
-    refresh(); // which finds out whether the session is over
+    refresh(); // also detects whether the session has expired
   };
 }
 

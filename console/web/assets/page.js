@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// What the other scripts share: requests, times, and merging HTML into the page.
+// This module has the helpers that the other scripts share: requests, time formatting and HTML merging.
 
 export const $ = (selector, root = document) => root.querySelector(selector);
 export const $$ = (selector, root = document) => [...root.querySelectorAll(selector)];
@@ -14,7 +14,7 @@ export function on(type, selector, handle) {
   });
 }
 
-// request never throws: status 0 means that no answer came.
+// request never throws. It returns status 0 if the server did not respond.
 export async function request(url, body) {
   const options = body && { method: "POST", body, headers: { "X-Quorate-Key": localStorage.getItem("key") || "none" } };
   try {
@@ -22,11 +22,11 @@ export async function request(url, body) {
     const html = response.headers.get("Content-Type")?.startsWith("text/html");
     return { ok: response.ok, status: response.status, html, text: await response.text() };
   } catch {
-    return { ok: false, status: 0, text: "The node did not answer. Check the status before you try again." };
+    return { ok: false, status: 0, text: "The node did not respond. Check the cluster status before you try again." };
   }
 }
 
-// act sends a request that needs the key, and asks for the password if the key has expired.
+// act sends a request that needs the action key, and prompts for the password if the key has expired.
 export async function act(url, body = new URLSearchParams()) {
   const answer = await request(url, body);
   if (answer.status !== 423) return answer;
@@ -38,7 +38,7 @@ export async function act(url, body = new URLSearchParams()) {
   return dialog.returnValue ? request(url, body) : answer;
 }
 
-// serial returns a function that runs task, once more if it is called meanwhile.
+// serial returns a function that runs task. Calls made while task is running cause one more run afterwards.
 export function serial(task) {
   let running, again;
   return () => {
@@ -53,7 +53,7 @@ export function serial(task) {
   };
 }
 
-// Durations go by the node's clock, which may differ from the browser's.
+// Durations are computed from the node's clock, which may differ from the browser's.
 let skew = 0;
 export function setClock(nodeTime) {
   skew = nodeTime - Date.now();
@@ -93,7 +93,7 @@ function words(element) {
   return $$("time", element).reduce((text, t) => text.replace(t.textContent, ""), element.textContent);
 }
 
-// merge makes part equal to fresh, but for what the user has opened, chosen or typed.
+// merge updates part to match fresh, but preserves what the user has expanded, selected or typed.
 export function merge(part, fresh, flash = true) {
   const before = new Map($$("[data-flash]", part).map((e) => [e, words(e)]));
   Idiomorph.morph(part, fresh, {

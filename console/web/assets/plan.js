@@ -1,14 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// The dialog between each action and the cluster, and the forms that lead to it.
+// This module implements the plan dialog, which previews every action, and the forms that open it.
 
 import { $, $$, act, merge, on, parse, request, serial, values } from "./page.js";
 import { refresh } from "./live.js";
 
 const dialog = $("#plan");
 const form = () => $("form", dialog);
-const hold = 2000; // for which a plan that changed by itself cannot be applied
+const hold = 2000; // how long, in milliseconds, a plan cannot be applied after it changed unexpectedly
 let query, shownFor, heldUntil = 0, applying = false, leave = false;
 
 function tell(text) {
@@ -22,7 +22,7 @@ function replace(html) {
   $("#plan-title").focus();
 }
 
-// asked returns the request with the dialog's answers.
+// asked returns the request together with the values selected in the dialog.
 function asked(selector) {
   const all = new URLSearchParams(query);
   for (const field of $$(selector, dialog)) all.set(field.name, field.value);
@@ -55,7 +55,7 @@ const follow = serial(async () => {
   if (surprise) {
     heldUntil = Date.now() + hold;
     setTimeout(() => Date.now() >= heldUntil && $("#plan-apply")?.removeAttribute("aria-disabled"), hold + 20);
-    if (!$("#plan-problem").textContent) tell("The cluster changed meanwhile. This is the new plan.");
+    if (!$("#plan-problem").textContent) tell("The cluster changed in the meantime. This is the new plan.");
   }
   if (!job && Date.now() < heldUntil) $("#plan-apply", fresh).ariaDisabled = "true";
   shownFor = String(body);
@@ -99,10 +99,10 @@ on("submit", "#plan form", (_, event) => {
 dialog?.addEventListener("close", () => {
   const next = { resource: `/service?id=${encodeURIComponent(query.get("id"))}`, node: "/nodes", options: "/edit?form=options" }[query.get("form")];
   if (leave) location.assign(next ?? "/");
-  else if (!document.activeElement.closest("main")) $("#main").focus(); // the button that opened it is gone
+  else if (!document.activeElement.closest("main")) $("#main").focus(); // the button that opened the dialog no longer exists
 });
 
-// check shows what is wrong beside the fields that the user has been in, or beside all.
+// check shows validation errors next to the fields that the user has edited or, if all is set, next to every field.
 const touched = new Set();
 let checks = 0, typing;
 

@@ -22,7 +22,7 @@ property enable-acl=true`)
 	b.see("#verdict", allUp)
 	before := b.sh(2, "cibadmin --query --scope configuration")
 	b.press("", "import")
-	b.see("main", "Your role reader may not change resources", "queue=orders", "runs on node2 and stays there", "!password")
+	b.see("main", "Your role reader does not allow changing resources", "queue=orders", "runs on node2 and stays there", "!password")
 	b.see("[data-plan]:enabled", "^$")
 	for _, q := range []string{"do=stop&id=shop", "do=standby&node=node1", "do=cleanup&id=shop", "do=fence&node=node1&confirm=node1"} {
 		digest := get[string](b, `fetch("/plan?" + %s, {method: "POST"}).then(r => r.text()).then(t => t.match(/digest="(\w+)/)[1])`, q)
@@ -30,11 +30,11 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// Only the controller refuses this one, so it shows whom the daemons see.
+	// Only the controller rejects this request, so the rejection proves that the daemons see the logged-in user.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
-		b.t.Errorf("check of a device: %d", got)
+		b.t.Errorf("device check: got status %d, want 403", got)
 	}
-	b.says("cibadmin --query --scope configuration", regexp.QuoteMeta(before))
+	b.expectOutput("cibadmin --query --scope configuration", regexp.QuoteMeta(before))
 	b.press("nav", "History")
 	b.see("#content", "enable-acl=true", "!queue=")
 
@@ -42,13 +42,13 @@ property enable-acl=true`)
 acl_target anna reader shopkeeper`)
 	b.press("nav", "Services")
 	b.press("#row-import", "Stop")
-	b.see("#plan", "may not make this change")
+	b.see("#plan", "does not allow this change")
 	b.press("", "Cancel")
 	b.press("#row-shop", "Stop")
 	b.apply("Stop shop")
 }
 
-// markup also takes every page that no other journey audits.
+// markup checks that pages escape names and values. It also audits every page that no other journey audits.
 func markup(b *tab) {
 	const nasty, shown = "<i id=\"x\">'&\u202e\u009b", `<i id="x">'&\\u202e\\(u00|x)9b`
 	b.pipe(2, nasty, `v=$(cat); crm_attribute -N node1 -n note -v "$v"; crm_resource -r report -p queue -v "$v"; crm_ticket -t "<i id=x>" -g -f`)
@@ -74,7 +74,7 @@ func markup(b *tab) {
 		b.visit(2, p[0])
 		b.see("main", p[1], "![\u202e\u009b]")
 		if get[bool](b, `!!document.querySelector("#x")`) {
-			b.t.Errorf("%s has the markup", p[0])
+			b.t.Errorf("%s contains the injected markup", p[0])
 		}
 		if p[2] != "" {
 			b.audit(p[2])
@@ -84,30 +84,30 @@ func markup(b *tab) {
 
 func report(b *tab) {
 	b.visit(2, "/report")
-	b.press("", "Make a report")
+	b.press("", "Create a report")
 	b.see("#content", "Running")
 	b.see("#content", "Done", "Missing: the journal$")
 	b.sh(2, "usermod -aG systemd-journal hacluster")
 	b.loggedOut()
 	b.visit(2, "/report")
-	b.press("", "Make a report")
+	b.press("", "Create a report")
 	b.see("#content", "Done", "!Missing")
 	b.pipe(2, string(b.fetch("Download")), "cd /tmp; tar xz; bunzip2 report/*/pengine/*")
-	b.says("grep -c orders /tmp/report/node2/cib.xml; grep -c shop-web /tmp/report/node2/crm_mon.txt", `^[1-9]`)
-	b.says("grep -rl hush-0815 /tmp/report || true", "^$")
+	b.expectOutput("grep -c orders /tmp/report/node2/cib.xml; grep -c shop-web /tmp/report/node2/crm_mon.txt", `^[1-9]`)
+	b.expectOutput("grep -rl hush-0815 /tmp/report || true", "^$")
 }
 
-// curlLogin logs in at node 2 from another node, and returns the status.
+// curlLogin logs in to node 2 from another node, and returns the HTTP status.
 func (b *tab) curlLogin(from int, name, word string) string {
 	return b.sh(from, "curl -sk --noproxy '*' -o /dev/null -w '%{http_code}' https://node2:7630/login -d user="+name+" -d password="+word)
 }
 
-// tenUsers logs ten different users in at node 2.
+// tenUsers logs in to node 2 as ten different users.
 func (b *tab) tenUsers() {
 	for i := range 10 {
 		name := fmt.Sprint("user", i)
 		b.sh(2, "id "+name+" || useradd -G haclient "+name+"; echo "+name+":"+password+" | chpasswd")
-		b.says("curl -skL --noproxy '*' -b /dev/null https://node2:7630/login -d user="+name+" -d password="+password, "services are up")
+		b.expectOutput("curl -skL --noproxy '*' -b /dev/null https://node2:7630/login -d user="+name+" -d password="+password, "services are up")
 	}
 }
 
@@ -118,7 +118,7 @@ func passwords(b *tab) {
 	}
 	got += b.curlLogin(1, "anna", password) + " " + b.curlLogin(3, "anna", password)
 	if want := strings.Repeat("403 ", 5) + strings.Repeat("429 ", 6) + "303"; got != want {
-		b.t.Errorf("%s, want %s", got, want)
+		b.t.Errorf("got login statuses %s, want %s", got, want)
 	}
 	b.sh(2, `useradd outsider; useradd -G haclient locked; useradd -G haclient -e 2001-01-01 expired; usermod -aG haclient root
 		printf '%s:`+password+`\n' outsider locked expired root | chpasswd; usermod -L locked`)
@@ -129,10 +129,10 @@ func passwords(b *tab) {
 	}
 	b.tenUsers()
 	mb := b.memory()
-	if b.t.Log(mb, "MB with ten more users"); mb == 0 || mb > 80 {
-		b.t.Error("that is not within 80 MB")
+	if b.t.Log(mb, "MB in use with ten more users"); mb == 0 || mb > 80 {
+		b.t.Error("memory use is unknown or above 80 MB")
 	}
-	b.says("systemd-analyze security quorate-console --threshold=20", "exposure")
+	b.expectOutput("systemd-analyze security quorate-console --threshold=20", "exposure")
 	b.t.Log(b.sh(2, "systemd-analyze security quorate-console | tail -n 1"))
 }
 
@@ -151,10 +151,10 @@ func pam(b *tab) {
 }
 
 func commands(b *tab) {
-	b.says("quorate console fingerprint", "^SHA-256 ([0-9A-F]{2}:){31}")
-	b.says("quorate console check-device power", "(?s)node1: answers.*node3: answers")
-	b.says("quorate console input $(quorate console inputs | tail -n 1 | cut -d' ' -f3)", "execution-date")
-	b.says("/usr/libexec/quorate/consoled 2>&1 || true", "user quorate-console holds the port")
+	b.expectOutput("quorate console fingerprint", "^SHA-256 ([0-9A-F]{2}:){31}")
+	b.expectOutput("quorate console check-device power", "(?s)node1: answers.*node3: answers")
+	b.expectOutput("quorate console input $(quorate console inputs | tail -n 1 | cut -d' ' -f3)", "execution-date")
+	b.expectOutput("/usr/libexec/quorate/consoled 2>&1 || true", "user quorate-console is using the port")
 	line := b.sh(1, "quorate console share")
 	b.pipe(2, strings.Replace(line, "lab", "berlin", 1), "mkdir -p /etc/quorate/console; cat >/etc/quorate/console/clusters")
 	b.visit(2, "/clusters")

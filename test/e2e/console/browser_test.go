@@ -26,8 +26,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// patience is for a machine that does other things too. Speed is asserted where it is measured.
-const patience = 40 * time.Second
+// waitTimeout is generous because the machine may be busy. Tests that measure speed have their own limits.
+const waitTimeout = 40 * time.Second
 
 type size struct {
 	name          string
@@ -40,7 +40,7 @@ var (
 	sizes = []size{phone, {"tablet", 768, 1024}, desk, {"wide", 1920, 1080}}
 )
 
-// gateway is a proxy that leads to the nodes' consoles only.
+// gateway starts an HTTP proxy that connects only to the nodes' consoles, and returns its URL.
 func gateway(t *testing.T, l *lab.Lab) string {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n := l.ByName(strings.TrimSuffix(r.Host, ":7630"))
@@ -76,7 +76,7 @@ func startBrowser(t *testing.T, l *lab.Lab) context.Context {
 	return ctx
 }
 
-// A tab is a user at the console, who finds controls by their labels.
+// A tab is a browser tab. Like a user, it finds controls by their labels.
 type tab struct {
 	*cluster
 	ctx      context.Context
@@ -98,54 +98,54 @@ func (c *cluster) newTab() *tab {
 
 func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	b.must(chromedp.Do(ctx, steps...))
 }
 
 func (b *tab) resize(s size) { b.do(chromedp.EmulateViewport(s.width, s.height)) }
 
-// ask evaluates an expression once the page has loaded. Arguments arrive as JSON.
+// ask evaluates a JavaScript expression in a fully loaded page. It formats the arguments as JSON.
 func ask[T any](b *tab, format string, args ...any) (T, error) {
 	quoted := make([]any, len(args))
 	for i, a := range args {
 		text, _ := json.Marshal(a)
 		quoted[i] = string(text)
 	}
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	const loaded = `if (document.readyState !== "complete") throw new Error("loading");`
 	return chromedp.Run(ctx, chromedp.Evaluate[T](loaded+b.probe+fmt.Sprintf(format, quoted...), chromedp.EvalAwaitPromise))
 }
 
-// get repeats ask until it throws nothing.
+// get retries ask until the expression no longer throws an exception.
 func get[T any](b *tab, format string, args ...any) (v T) {
 	b.t.Helper()
-	lab.Until(b.t, patience, fmt.Sprint(format, args), func() (err error) {
+	lab.Until(b.t, waitTimeout, fmt.Sprint(format, args), func() (err error) {
 		if v, err = ask[T](b, format, args...); err != nil {
 			text, _ := ask[string](b, "probe.text(probe.top())")
-			return fmt.Errorf("%w on the page: %.1500s", err, text)
+			return fmt.Errorf("%w; the page shows: %.1500s", err, text)
 		}
 		return nil
 	})
 	return v
 }
 
-// see waits until a part of the page matches all patterns; one that begins with ! must not match.
+// see waits until the text of an element matches all patterns. A pattern that begins with ! must not match.
 func (b *tab) see(selector string, patterns ...string) time.Duration {
 	b.t.Helper()
-	return lab.Until(b.t, patience, selector, func() error {
+	return lab.Until(b.t, waitTimeout, selector, func() error {
 		text, err := ask[string](b, "probe.text(document.querySelector(%s))", selector)
 		for _, p := range patterns {
 			if plain, not := strings.CutPrefix(p, "!"); err == nil && regexp.MustCompile(plain).MatchString(text) == not {
-				err = fmt.Errorf("%q does not hold for: %.2500s", p, text)
+				err = fmt.Errorf("pattern %q is not satisfied by: %.2500s", p, text)
 			}
 		}
 		return err
 	})
 }
 
-// visit opens a page of a node, and logs in as hacluster if it has to.
+// visit opens a page on a node, and logs in as hacluster if necessary.
 func (b *tab) visit(node int, path string) {
 	b.t.Helper()
 	b.do(chromedp.Navigate(fmt.Sprintf("https://node%d:7630%s", node, path)))
@@ -162,13 +162,13 @@ func (b *tab) login(name string) {
 	b.see("header", name, "live,")
 }
 
-// reach presses Tab until a control has the focus, which must show.
+// reach presses Tab until a control has the focus, and checks that the focus is visible.
 func (b *tab) reach(within, label string) {
 	b.t.Helper()
 	for range 200 {
 		if get[bool](b, `probe.find(%s, %s).isSameNode(document.activeElement)`, within, label) {
 			if get[string](b, `getComputedStyle(document.activeElement).outlineStyle`) == "none" {
-				b.t.Errorf("the focus on %q does not show", label)
+				b.t.Errorf("the focus on %q is not visible", label)
 			}
 			return
 		}
@@ -177,7 +177,7 @@ func (b *tab) reach(within, label string) {
 	b.t.Fatalf("Tab does not reach %q", label)
 }
 
-// press uses a control; a label that ends with * is a prefix.
+// press activates a control. A label that ends with * matches by prefix.
 func (b *tab) press(within, label string) {
 	b.t.Helper()
 	if b.keyboard {
@@ -185,12 +185,13 @@ func (b *tab) press(within, label string) {
 		b.do(chromedp.KeyEvent(kb.Enter))
 		return
 	}
-	// A live update may move the control between aiming and clicking. Such a click is dropped and repeated.
-	lab.Until(b.t, patience, "a click on "+label, func() error {
+	// A live update may move the control after its position was read. The probe drops such a click, and the click
+	// is retried.
+	lab.Until(b.t, waitTimeout, "a click on "+label, func() error {
 		at := get[[]float64](b, `probe.aim(probe.find(%s, %s))`, within, label)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))
 		if get[bool](b, `probe.missed === true`) {
-			return errors.New("it keeps moving")
+			return errors.New("the control keeps moving")
 		}
 		return nil
 	})
@@ -217,14 +218,14 @@ func (b *tab) choose(label, option string) {
 	b.do(chromedp.KeyEvent(strings.Repeat(kb.ArrowDown, max(0, steps)) + strings.Repeat(kb.ArrowUp, max(0, -steps))))
 }
 
-// apply presses the button of the open plan and waits for the end.
+// apply presses a button in the plan dialog and waits until the job is done.
 func (b *tab) apply(label string) {
 	b.t.Helper()
 	b.press("", label)
 	b.see("#plan", `Done\.`)
 }
 
-// fetch returns what a link on the page leads to.
+// fetch downloads the target of a link on the page.
 func (b *tab) fetch(label string) []byte {
 	b.t.Helper()
 	text := get[string](b, `fetch(probe.find("", %s).href).then(r => r.arrayBuffer()).then(a => btoa(Array.from(new Uint8Array(a), c => String.fromCharCode(c)).join("")))`, label)
@@ -233,7 +234,7 @@ func (b *tab) fetch(label string) []byte {
 	return data
 }
 
-// spoken returns the names that a screen reader gets.
+// spoken returns the roles and names that the page exposes to a screen reader.
 func (b *tab) spoken() string {
 	tree, err := chromedp.Call(b.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 	b.must(err)
@@ -246,10 +247,10 @@ func (b *tab) spoken() string {
 	return text.String()
 }
 
-// audit checks the page as it is now at every size, and with axe-core in both themes.
+// audit checks the layout of the current page at every screen size, and its accessibility in both themes.
 func (b *tab) audit(name string) {
 	b.t.Helper()
-	get[bool](b, `probe.stale().then(ids => { if (ids) throw new Error("not as a fresh load: " + ids); return true })`)
+	get[bool](b, `probe.stale().then(ids => { if (ids) throw new Error("these parts differ from a fresh load: " + ids); return true })`)
 	if b.axe != "" && !get[bool](b, `!!window.axe`) {
 		_, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](b.axe+";true"))
 		b.must(err)

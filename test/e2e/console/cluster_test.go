@@ -49,12 +49,12 @@ type cluster struct {
 	t          *testing.T
 	browser    context.Context
 	probe, axe string
-	baseline   string // the configuration
+	baseline   string // the initial configuration, as XML
 }
 
 func newCluster(t *testing.T) *cluster {
 	if _, err := exec.LookPath("chromium"); err != nil || testing.Short() {
-		t.Skip("the console's journeys need chromium, and no -short")
+		t.Skip("the browser tests require chromium and do not run with -short")
 	}
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
@@ -67,7 +67,7 @@ func newCluster(t *testing.T) *cluster {
 	t.Run("axe-core", func(t *testing.T) {
 		text, err := os.ReadFile(os.Getenv("AXE_CORE"))
 		if c.axe = string(text); err != nil {
-			t.Skip("accessibility is not checked: AXE_CORE does not name axe.min.js")
+			t.Skip("accessibility is not checked, because AXE_CORE is not the path of axe.min.js")
 		}
 	})
 	key := string(lab.NewKey())
@@ -108,7 +108,7 @@ func (c *cluster) sh(node int, line string) string {
 
 func (c *cluster) pipe(node int, input, line string) string {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*waitTimeout)
 	defer cancel()
 	r := c.Node(node).ExecInput(ctx, strings.NewReader(input), "sh", "-ec", line)
 	c.must(r.Err())
@@ -120,29 +120,29 @@ func (c *cluster) load(text string) {
 	c.pipe(2, text, "crm configure load update -; crm_resource --wait")
 }
 
-// says checks the output of a command on node 2.
-func (c *cluster) says(line, pattern string) {
+// expectOutput checks that the output of a command on node 2 matches a pattern.
+func (c *cluster) expectOutput(line, pattern string) {
 	c.t.Helper()
 	if out := c.sh(2, line); !regexp.MustCompile(pattern).MatchString(out) {
-		c.t.Errorf("%s does not say %q:\n%s", line, pattern, out)
+		c.t.Errorf("the output of %s does not match %q:\n%s", line, pattern, out)
 	}
 }
 
 func (c *cluster) awaitNodes() {
 	c.t.Helper()
-	lab.Until(c.t, 2*patience, "three nodes", func() error {
+	lab.Until(c.t, 2*waitTimeout, "three nodes", func() error {
 		if err := c.Boot(c.t.Context()); err != nil {
 			return err
 		}
 		s, err := c.Node(2).Status(c.t.Context())
 		if err == nil && (len(s.Online()) != 3 || len(s.Unclean()) > 0) {
-			err = fmt.Errorf("online are %v", s.Online())
+			err = fmt.Errorf("the online nodes are %v", s.Online())
 		}
 		return err
 	})
 }
 
-// reset puts db and report on node1, import on node2 and shop on node3.
+// reset restores the initial configuration, with db and report on node1, import on node2 and shop on node3.
 func (c *cluster) reset() {
 	c.t.Helper()
 	c.Fence().Refuse(false)

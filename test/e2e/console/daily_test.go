@@ -14,7 +14,7 @@ import (
 
 const allUp = "All 4 services are up"
 
-// loggedOut leaves the tab at the login of node 2.
+// loggedOut logs out if necessary, and leaves the tab on the login page of node 2.
 func (b *tab) loggedOut() {
 	b.do(chromedp.Navigate("https://node2:7630/"))
 	if name := get[string](b, `probe.text(document.querySelector(".menu:last-child summary"))`); name != "" {
@@ -27,10 +27,10 @@ func (b *tab) loggedOut() {
 func logIn(b *tab) {
 	b.loggedOut()
 	b.audit("login")
-	// The audits must be able to fail.
+	// Verify that the audits can fail.
 	get[string](b, `document.body.appendChild(document.createElement("input")).style = "position: absolute; left: 200vw"`)
 	if get[string](b, "probe.layout()") == "" || b.axe != "" && get[string](b, "probe.accessibility()") == "" {
-		b.t.Error("an input without a label, beside the screen, goes unnoticed")
+		b.t.Error("the audits did not detect an unlabeled input outside the screen")
 	}
 	b.login("hacluster")
 	b.see("header", allUp, "from node2")
@@ -79,23 +79,23 @@ func whyNotThere(b *tab) {
 	b.visit(2, "/")
 	b.press("#row-shop", "node3 banned")
 	b.see("#why", "is in standby", "banned by constraint", "would run on node3")
-	b.press("#why", "End standby of node3*")
-	b.apply("End standby of node3*")
-	b.says("crm_resource -r shop-web --locate", "node3")
+	b.press("#why", "Take node3 out of standby*")
+	b.apply("Take node3 out of standby*")
+	b.expectOutput("crm_resource -r shop-web --locate", "node3")
 }
 
 func standby(b *tab) {
 	b.visit(2, "/nodes")
 	b.press("#node-1", "Standby")
-	b.see("#plan", "demoted and stops on node1", `about \d+ s without db`, "report stops on node1, starts on", "Untouched: import and shop")
+	b.see("#plan", "demoted and stops on node1", `about \d+ s of downtime for db`, "report stops on node1, starts on", "Not affected: import and shop")
 	to := get[string](b, `probe.text(probe.top()).match(/is promoted on (node\d)/)[1]`)
 	b.audit("plan")
 	b.apply("Put node1 in standby")
-	b.says("crm_resource -r report --locate", to)
-	b.says("crm_resource -r db --locate", to+" Promoted")
+	b.expectOutput("crm_resource -r report --locate", to)
+	b.expectOutput("crm_resource -r db --locate", to+" Promoted")
 	b.press("", "Undo")
 	b.apply("Undo: Put node1 in standby")
-	b.says("crm_resource -r db --locate", "node1 Promoted")
+	b.expectOutput("crm_resource -r db --locate", "node1 Promoted")
 	b.press("", "Keep")
 }
 
@@ -106,9 +106,9 @@ func move(b *tab) {
 	b.see("#plan", "shop stops on node3, starts on node2")
 	b.apply("Move shop to node2")
 	b.press("", "Keep")
-	b.says("crm_resource -r shop-web --locate", "node2")
+	b.expectOutput("crm_resource -r shop-web --locate", "node2")
 	if now := b.sh(2, "cibadmin --query --scope configuration"); now != b.baseline {
-		b.t.Errorf("something is left behind:\n%s", now)
+		b.t.Errorf("the move left changes in the configuration:\n%s", now)
 	}
 }
 
@@ -116,7 +116,7 @@ func edit(b *tab) {
 	b.visit(2, "/service?id=import")
 	b.press("", "Edit")
 	b.fill("", "interval", "soon")
-	b.see("#editor", "This must be a time")
+	b.see("#editor", "This must be a duration")
 	b.audit("edit")
 	b.fill("", "interval", "30s")
 	b.press("", "Show the plan")
@@ -126,10 +126,10 @@ func edit(b *tab) {
 	b.press("", "Show the plan")
 	b.see("#plan", "import restarts on node2", "report restarts", "!hush")
 	b.apply("Change import")
-	b.see("#plan", `Undone in [45]:\d\d`)
+	b.see("#plan", `Rolls back in [45]:\d\d`)
 	b.press("", "Keep")
-	b.see("main", "import is up", "!Undone in")
-	b.says("cibadmin --query --scope resources", `(?s)bills.*hush-0815.*interval="30s"`)
+	b.see("main", "import is up", "!Rolls back in")
+	b.expectOutput("cibadmin --query --scope resources", `(?s)bills.*hush-0815.*interval="30s"`)
 }
 
 func twoAdministrators(b *tab) {
@@ -139,15 +139,15 @@ func twoAdministrators(b *tab) {
 	old := get[string](b, `probe.top().firstChild.dataset.digest`)
 	b.sh(1, "crm_resource -r import --move -N node3; crm_resource --wait")
 	b.see("#plan", "This is the new plan", "import stops on node3")
-	// The click that was on its way while the other administrator wrote.
+	// Simulate a click that was in flight while the other administrator made a change.
 	if got := b.post("/apply", "do=stop&id=import&digest="+old); got != http.StatusConflict {
-		b.t.Errorf("the old plan is answered with %d", got)
+		b.t.Errorf("applying the outdated plan: got status %d, want 409", got)
 	}
-	b.says("crm_resource -r import --locate", "node3")
+	b.expectOutput("crm_resource -r import --locate", "node3")
 	b.apply("Stop import")
 }
 
-// post makes a request by hand, with the session's key.
+// post sends a request directly, with the session's action key, and returns the HTTP status.
 func (b *tab) post(path, body string) int {
 	return get[int](b, `import("/assets/page.js").then(m => m.request(%s, new URLSearchParams(%s))).then(r => r.status)`, path, body)
 }
@@ -156,14 +156,14 @@ func whatIf(b *tab) {
 	const version = "cibadmin --query --no-children"
 	b.visit(2, "/whatif")
 	before := b.sh(2, version)
-	b.choose("What if", "node1 dies")
-	b.press("", "Work it out")
+	b.choose("What if", "node1 fails")
+	b.press("", "Simulate")
 	b.see("#content", "node1 is fenced", "is promoted on")
-	b.choose("And also", "node2 dies")
-	b.press("", "Work it out")
-	b.see("#content", "Then: No quorum", "shop stops on node3")
+	b.choose("And also", "node2 fails")
+	b.press("", "Simulate")
+	b.see("#content", "Result: No quorum", "shop stops on node3")
 	b.audit("whatif")
-	b.says(version, regexp.QuoteMeta(before))
+	b.expectOutput(version, regexp.QuoteMeta(before))
 }
 
 func wizard(b *tab) {
@@ -183,7 +183,7 @@ func wizard(b *tab) {
 	b.press("", "Show the plan")
 	b.see("#plan", "starts on node", "primitive site-ip")
 	b.apply("Add the nginx*")
-	b.says("curl -s --noproxy '*' http://198.51.100.100/", "^node")
+	b.expectOutput("curl -s --noproxy '*' http://198.51.100.100/", "^node")
 }
 
 func phoneAndKeyboard(b *tab) {
@@ -194,7 +194,7 @@ func phoneAndKeyboard(b *tab) {
 		spoken := b.spoken()
 		for _, text := range texts {
 			if !strings.Contains(spoken, text) {
-				b.t.Errorf("a screen reader does not get %s in:\n%s", text, spoken)
+				b.t.Errorf("the accessibility tree does not contain %s:\n%s", text, spoken)
 			}
 		}
 	}
@@ -208,7 +208,7 @@ func phoneAndKeyboard(b *tab) {
 	b.see("#notices", "!Start import")
 	b.do(chromedp.KeyEvent("gn"))
 	b.press("#node-1", "Standby")
-	b.see("#plan", "This would")
+	b.see("#plan", "Effects")
 	hear(`"dialog"`, "is promoted on", `"button" "Put node1 in standby"`)
 	b.do(chromedp.KeyEvent(kb.Escape))
 	b.see(":focus", "^Standby$")
@@ -222,7 +222,7 @@ func otherActions(b *tab) {
 	b.press("", "Restart")
 	b.apply("Restart shop")
 	b.audit("done")
-	b.says("cibadmin --query --scope configuration", regexp.QuoteMeta(b.baseline))
+	b.expectOutput("cibadmin --query --scope configuration", regexp.QuoteMeta(b.baseline))
 
 	b.visit(2, "/tickets")
 	b.press("", "Make a service*")
@@ -232,7 +232,7 @@ func otherActions(b *tab) {
 	b.choose("Without the ticket", "stop")
 	b.press("", "Show the plan")
 	b.see("#plan", "Down: shop")
-	b.apply("Add a dependency*")
+	b.apply("Add a ticket constraint")
 	for _, verb := range []string{"Grant", "Revoke"} {
 		b.visit(2, "/tickets")
 		b.press("", verb)
@@ -251,7 +251,7 @@ func otherActions(b *tab) {
 	b.press("", "Undo this")
 	get[bool](b, `localStorage.removeItem("key"), true`)
 	b.press("dialog", "Undo: change*")
-	b.fill("", "Password of*", password)
+	b.fill("", "Password for*", password)
 	b.audit("unlock")
 	b.apply("Continue")
 	b.see("#notices", "!Maintenance")
@@ -262,7 +262,7 @@ func otherActions(b *tab) {
 	b.apply("Delete shop")
 	b.press("", "Close")
 	b.see("header", "All 3 services")
-	b.see("main", "Last changes")
+	b.see("main", "Recent changes")
 	b.do(chromedp.KeyEvent("?"))
 	b.choose("Shortcut keys", "on")
 	b.audit("keys")

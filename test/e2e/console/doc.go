@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package console drives the web console in Chromium, on three booted nodes. Each journey
-// starts from the same cluster and can be run alone. The browser reaches the nodes and
-// nothing else.
+// Package console tests the web console in Chromium against three booted nodes. Each test, called a journey, starts
+// from the same cluster state and can be run alone. The browser can reach only the nodes. These environment
+// variables control the tests:
 //
-//	CONSOLE_ALL=1        all journeys, the real two minutes of the timer, axe-core at every size
-//	CONSOLE_PHONE=1      at 390 px
-//	CONSOLE_KEYBOARD=1   without a mouse
-//	CONSOLE_PICTURES=DIR keeps a picture of each page that is audited
-//	AXE_CORE=FILE        axe.min.js; without it accessibility is not checked
+//	CONSOLE_ALL=1        run all journeys, use the real two-minute timer, and run axe-core at every size
+//	CONSOLE_PHONE=1      use a screen that is 390 px wide
+//	CONSOLE_KEYBOARD=1   use only the keyboard
+//	CONSOLE_PICTURES=DIR save a screenshot of each audited page
+//	AXE_CORE=FILE        the path of axe.min.js; without it, accessibility is not checked
 package console

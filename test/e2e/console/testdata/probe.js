@@ -1,23 +1,24 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// What the tests ask of a page. Each check returns what is wrong, or "".
+// The tests use these functions to inspect a page. Each check returns a description of the problems, or "".
 window.probe ??= {
   top: () => [...document.querySelectorAll("dialog[open]")].pop() ?? document.body,
   text: (e) => (e?.innerText ?? "").replace(/\s+/g, " ").trim(),
 
-  // find returns the usable control with a label, in the top dialog if one is open.
+  // find returns the enabled, visible control with the given label. If a dialog is open, it searches only the top
+  // one.
   find(within, label) {
     const name = (e) => (e.labels?.length ? e.labels[0].firstChild.textContent.trim() : e.ariaLabel ?? this.text(e));
     return [...this.top().querySelectorAll(`${within} :is(a[href], button, summary, input, select, textarea)`)].find((e) =>
       e.checkVisibility() && !e.disabled && !e.ariaDisabled && !e.ariaBusy && (label.endsWith("*") ? name(e).startsWith(label.slice(0, -1)) : name(e) === label));
   },
 
-  // aim returns where to click.
+  // aim scrolls an element into view and returns the coordinates to click.
   aim(e) {
     e.scrollIntoView({ block: "center" });
     const r = e.getClientRects()[0], x = r.x + r.width / 2, y = r.y + r.height / 2;
-    if (!e.contains(document.elementFromPoint(x, y))) throw new Error("it is covered");
+    if (!e.contains(document.elementFromPoint(x, y))) throw new Error("another element covers the control");
     this.missed = true;
     this.guard?.abort();
     this.guard = new AbortController();
@@ -48,7 +49,7 @@ window.probe ??= {
     return found.violations.map((v) => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`).join("\n");
   },
 
-  // stale compares the live parts with a fresh load, but for what moves with the clock.
+  // stale returns the IDs of the live parts that differ from a fresh load. It ignores times and charts.
   async stale() {
     const { parse } = await import("/assets/page.js");
     const fresh = parse(await (await fetch(location.href)).text());
