@@ -147,7 +147,7 @@ func TestCommitListsTheResourcesItStops(t *testing.T) {
 func TestErrorsNameTheObjectAndSuggestACorrection(t *testing.T) {
 	for line, want := range map[string]string{
 		"configure order first Mandatory: web wep":             "first refers to missing object wep; did you mean web?",
-		"configure location l web most: alpha":                 "most is no score",
+		"configure location l web most: alpha":                 "most is not a valid score",
 		"configure primitive p Dummy op monitor on-fail=panic": "p: operations/op[@id='p-monitor-0']: on-fail",
 		"configure colocation c inf: web:Chief web":            "expected one of Stopped, Started",
 		"configure property batch-limit=many":                  "batch-limit",

@@ -65,7 +65,7 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 		return fmt.Errorf("%s is not member of %s", rsc, g.ID)
 	}
 	if len(slices.Collect(document.Children(g.Element, "primitive"))) == 1 {
-		return fmt.Errorf("%s is the last resource of %s; delete the group instead", rsc, g.ID)
+		return fmt.Errorf("%s is the last member of group %s; delete the group instead", rsc, g.ID)
 	}
 	c.section("resources", true).AddChild(e)
 	return nil
@@ -78,13 +78,13 @@ func (c *Config) Set(path, value string) error {
 	if !ok {
 		id, _, dotted := strings.Cut(path, ".")
 		if !dotted || strings.Count(path, ".") > 3 {
-			return fmt.Errorf("Invalid path: %q; it is ID.[OPERATION.[INTERVAL.]]NAME", path)
+			return fmt.Errorf("Invalid path: %q; expected ID.[OPERATION.[INTERVAL.]]NAME", path)
 		}
 		return fmt.Errorf("Object %s not found", id)
 	}
 	parts := strings.Split(rest, ".")
 	if len(parts) > 3 || slices.Contains(parts, "") {
-		return fmt.Errorf("Invalid path: %q; it is ID.[OPERATION.[INTERVAL.]]NAME", path)
+		return fmt.Errorf("Invalid path: %q; expected ID.[OPERATION.[INTERVAL.]]NAME", path)
 	}
 	for nv := range document.All(o.Element, "nvpair") {
 		if document.Get(nv, "name") == rest {
@@ -163,7 +163,7 @@ func operationOf(o grammar.Object, name string, interval []string) (*etree.Eleme
 	case 1:
 		return found[0], nil
 	}
-	return nil, fmt.Errorf("%s has several operations %s; say which by the interval: %s.%s.%s.NAME",
+	return nil, fmt.Errorf("%s has several %s operations; select one by its interval: %s.%s.%s.NAME",
 		o.ID, name, o.ID, name, document.Get(found[0], "interval"))
 }
 
@@ -177,9 +177,9 @@ func (c *Config) MakeTemplate(ids []string) error {
 		case !ok:
 			return c.missing(id, "")
 		case o.Kind.Name != "primitive" || document.Get(o.Element, "template") != "":
-			return fmt.Errorf("%s is not a primitive of its own", id)
+			return fmt.Errorf("%s is not a standalone primitive", id)
 		case len(list) > 0 && !sameAgent(o.Element, list[0]):
-			return fmt.Errorf("%s has another agent than %s", id, ids[0])
+			return fmt.Errorf("%s uses a different agent than %s", id, ids[0])
 		}
 		list = append(list, o.Element)
 	}

@@ -48,7 +48,7 @@ func TestObjects(t *testing.T) {
 			case "do":
 				for cmd, err := range words.Commands(strings.NewReader(d.Input)) {
 					if err == nil {
-						err = carryOut(c, cmd.Text)
+						err = runCommands(c, cmd.Text)
 					}
 					if err != nil {
 						wrong = append(wrong, "refused: "+err.Error())
@@ -84,7 +84,7 @@ func TestObjects(t *testing.T) {
 	})
 }
 
-func carryOut(c *Config, text string) error {
+func runCommands(c *Config, text string) error {
 	list, err := grammar.Split(text)
 	if err != nil {
 		return err
@@ -105,9 +105,9 @@ func carryOut(c *Config, text string) error {
 	return c.Define(list)
 }
 
-// TestTextReadsBack formats a set of objects, parses the text into an empty configuration, and
+// TestTextRoundTrip formats a set of objects, parses the text into an empty configuration, and
 // compares the two.
-func TestTextReadsBack(t *testing.T) {
+func TestTextRoundTrip(t *testing.T) {
 	c := begin(t)
 	err := c.Update(mustRead(t, c, `
 node alpha attributes rack=a utilization cpu=4
@@ -139,11 +139,11 @@ xml <rsc_location id="deep" rsc="w2"><rule id="d1" score="5"><rule id="d2" score
 		for _, o := range c.Objects() {
 			other, ok := again.Find(o.ID)
 			if !ok || !grammar.Alike(withMembers(o.Element), withMembers(other.Element)) {
-				t.Errorf("%s does not come back:\n%s", o.ID, text)
+				t.Errorf("%s does not survive a round trip through its text:\n%s", o.ID, text)
 			}
 		}
 		if err := c.Exchange(c.Objects(), mustRead(t, c, text)); err != nil || c.Text(c.Objects(), grammar.Style{IDs: true, OneLine: oneLine}) != text {
-			t.Errorf("an edit that changes nothing changed something: %v", err)
+			t.Errorf("an edit without changes modified the configuration: %v", err)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func mustRead(t *testing.T, c *Config, text string) []grammar.Object {
 func TestRebaseLeavesOthersChangesAlone(t *testing.T) {
 	c := begin(t)
 	if c.Changed() {
-		t.Fatal("a configuration that nobody touched counts as changed")
+		t.Fatal("an unmodified configuration is reported as changed")
 	}
 	if err := c.Define(strings.Fields("primitive mine Dummy")); err != nil {
 		t.Fatal(err)
@@ -176,7 +176,7 @@ func TestRebaseLeavesOthersChangesAlone(t *testing.T) {
 	}
 	for _, id := range []string{"mine", "cib-bootstrap-options"} {
 		if _, ok := now.Find(id); !ok {
-			t.Errorf("%s is lost", id)
+			t.Errorf("%s is missing after the rebase", id)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 			return nil, fmt.Errorf("Cannot create %s:%s: Child %s:%s already in %s:%s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID, in.Kind.Name, in.ID)
 		}
 		if rsc.Kind.Name != "primitive" && rsc.Kind.Name != "group" {
-			return nil, fmt.Errorf("%s %s: expected a resource that it can hold, not the %s %s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID)
+			return nil, fmt.Errorf("%s %s: cannot contain the %s %s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID)
 		}
 		out = append(out, rsc.Element)
 	}
@@ -147,7 +147,7 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	old, ok := c.findNode(name)
 	if !ok {
 		if other, used := c.Find(id); used && id != "" && (other.Kind == o.Kind || id != name) {
-			return fmt.Errorf("node %s cannot have the id %s, which %s has", name, id, document.Get(other.Element, "uname"))
+			return fmt.Errorf("node %s cannot have id %s, because node %s already has it", name, id, document.Get(other.Element, "uname"))
 		}
 		if id == "" {
 			o.ID = name

@@ -60,7 +60,7 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 		return nil, err
 	}
 	if root.Tag != "cib" || document.Child(root, "configuration") == nil {
-		return nil, fmt.Errorf("syntax: expected a cib with a configuration, not a %s", root.Tag)
+		return nil, fmt.Errorf("syntax: expected a cib element that contains a configuration, found %s", root.Tag)
 	}
 	c := &Config{base: root, root: root}
 	out := c.Objects()

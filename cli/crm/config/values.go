@@ -80,7 +80,7 @@ func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
 			continue
 		}
 		if interval != "0" && (n == "monitor" || interval != "") {
-			return fmt.Errorf("%s has no such %s operation to trace; configure show %[1]s lists them", document.ID(rsc), n)
+			return fmt.Errorf("%s has no matching %s operation to trace; run configure show %[1]s to list its operations", document.ID(rsc), n)
 		}
 		c.AddOperation(grammar.ObjectOf(rsc, ""), document.New("op", "name", n, "interval", "0"))
 	}

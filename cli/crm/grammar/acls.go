@@ -149,7 +149,7 @@ func (r *reader) spec(p *etree.Element) error {
 		word, value, ok := strings.Cut(r.word(), ":")
 		i := slices.IndexFunc(specs, func(s struct{ word, attr, old string }) bool { return s.word == word })
 		if i < 0 {
-			return r.fail("expected read, write, deny or what it is for: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
+			return r.fail("expected read, write, deny or a target: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
 		}
 		if !ok || value == "" {
 			return r.fail("expected %s:VALUE", word)
@@ -162,10 +162,10 @@ func (r *reader) spec(p *etree.Element) error {
 		r.at++
 	}
 	if len(p.Attr) == begun {
-		return r.fail("expected what it is for: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
+		return r.fail("expected the target of the permission: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
 	}
 	if document.Get(p, "attribute") != "" && document.Get(p, "object-type")+document.Get(p, "tag") == "" {
-		return r.fail("expected type:ELEMENT beside attribute, which is only valid with it")
+		return r.fail("expected type:ELEMENT, which attribute requires")
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func invalidInXML(r rune) bool {
 func Parse(ctx *Context, list []string) (Object, error) {
 	for _, w := range list {
 		if !utf8.ValidString(w) || strings.ContainsFunc(w, invalidInXML) {
-			return Object{}, &ValueError{"XML cannot hold the characters of " + quote.Line(w)}
+			return Object{}, &ValueError{"the value contains characters that XML does not allow: " + quote.Line(w)}
 		}
 	}
 	if strings.EqualFold(list[0], "xml") {

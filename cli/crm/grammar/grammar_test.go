@@ -38,7 +38,7 @@ func FuzzParse(f *testing.F) {
 		o, err := Parse(ctx, list)
 		if err != nil {
 			if !strings.Contains(err.Error(), " ") {
-				t.Errorf("%q is refused without a reason: %v", line, err)
+				t.Errorf("%q is rejected without a reason: %v", line, err)
 			}
 			return
 		}
@@ -50,7 +50,7 @@ func FuzzParse(f *testing.F) {
 				t.Fatalf("%q is written as %q: %v", line, text, err)
 			}
 			if p, err := Parse(ctx, again); err != nil || !Alike(o.Element, p.Element) {
-				t.Fatalf("%q is written as %q, which is something else: %v", line, text, err)
+				t.Fatalf("%q is written as %q, which parses differently: %v", line, text, err)
 			}
 		}
 	})

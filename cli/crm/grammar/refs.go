@@ -160,7 +160,7 @@ func (s *refReader) option(name, value string) error {
 			value = truth
 		}
 		if allowed != nil && !slices.Contains(allowed, value) {
-			return s.fail("unknown attribute: %s is one of %s", name, strings.Join(allowed, ", "))
+			return s.fail("unknown attribute: %s must be one of %s", name, strings.Join(allowed, ", "))
 		}
 		document.Set(s.constraint, name, value)
 		return nil

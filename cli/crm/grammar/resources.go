@@ -28,7 +28,7 @@ func readNode(r *reader) (*etree.Element, error) {
 	id, ok := r.variable("id", false)
 	if !ok {
 		if ref, ok := r.variable("id-ref", false); ok {
-			return nil, &ValueError{"a node cannot refer to another one: $id-ref=" + ref}
+			return nil, &ValueError{"a node cannot refer to another node: $id-ref=" + ref}
 		}
 		if w := r.word(); len(w) > 1 && strings.HasSuffix(w, ":") {
 			id = strings.TrimSuffix(r.take(), ":")
@@ -80,7 +80,7 @@ func readPrimitive(r *reader) (*etree.Element, error) {
 	template, ok := strings.CutPrefix(r.word(), "@")
 	switch {
 	case ok && e.Tag == "template":
-		return nil, r.fail("a template cannot be made of another one, expected an agent")
+		return nil, r.fail("a template cannot be based on another template; expected an agent")
 	case ok:
 		r.at++
 		document.Set(e, "template", template)
@@ -122,7 +122,7 @@ func (r *reader) agent(e *etree.Element) error {
 	}
 	parts := strings.Split(spec, ":")
 	if len(parts) > 3 || slices.Contains(parts, "") || len(parts) == 3 && !strings.EqualFold(parts[0], "ocf") {
-		return &ValueError{"bad resource type specification " + spec + "; it is [CLASS:[PROVIDER:]]TYPE, such as ocf:heartbeat:IPaddr2\n" + words.Mark(r.all, r.at)}
+		return &ValueError{"bad resource type specification " + spec + "; expected [CLASS:[PROVIDER:]]TYPE, such as ocf:heartbeat:IPaddr2\n" + words.Mark(r.all, r.at)}
 	}
 	typ := parts[len(parts)-1]
 	if len(parts) > 1 && parts[0] != "ocf" {
@@ -247,7 +247,7 @@ func readCollection(r *reader) (*etree.Element, error) {
 	var members []string
 	for r.more() && !r.keyword() && !strings.Contains(r.word(), "=") {
 		if e.Tag != "group" && len(members) == 1 {
-			return nil, r.fail("unknown arguments: a %s has one resource; make a group of several first", r.kind.Name)
+			return nil, r.fail("unknown arguments: a %s contains only one resource; put several resources in a group first", r.kind.Name)
 		}
 		if slices.Contains(members, r.word()) {
 			return nil, r.fail("child %s listed more than once in group %s", r.word(), id)

@@ -64,7 +64,7 @@ func (r *reader) rule(parent *etree.Element) error {
 		}
 		r.at++
 		if boolOp != "" && boolOp != op {
-			return r.fail("and and or cannot be mixed in one rule; nested rules are written as xml")
+			return r.fail("'and' and 'or' cannot be mixed in one rule; use xml to write nested rules")
 		}
 		boolOp = op
 	}
@@ -132,7 +132,7 @@ func (r *reader) date(rule *etree.Element) error {
 		return nil
 	case "date_spec":
 		if spec := document.Add(e, op); r.fields(spec, dateFields) == 0 {
-			return r.fail("expected FIELD=RANGE, with a field of %s", strings.Join(dateFields, " "))
+			return r.fail("expected FIELD=RANGE, where FIELD is one of %s", strings.Join(dateFields, " "))
 		}
 		return nil
 	}

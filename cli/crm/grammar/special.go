@@ -70,5 +70,5 @@ func parseXML(list []string) (Object, error) {
 	if o := ObjectOf(e, section); o.Kind != nil {
 		return o, nil
 	}
-	return fail("expected an object of the configuration, such as a primitive; %s is none", e.Tag)
+	return fail("expected a configuration object, such as a primitive, but found %s", e.Tag)
 }

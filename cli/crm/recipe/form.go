@@ -14,7 +14,7 @@ import (
 // for each parameter, prefilled from values.
 func (r Recipe) Form(values map[string]string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s\n# The nodes need %s.\nservice=%s\n", r.Short, r.Needs, r.Name)
+	fmt.Fprintf(&b, "# %s\n# Requirements: %s.\nservice=%s\n", r.Short, r.Needs, r.Name)
 	for _, p := range r.Params() {
 		if p.Required {
 			p.Short += " (required)"
@@ -34,7 +34,7 @@ func RenderForm(text string) (string, error) {
 	}
 	name, ok := strings.CutPrefix(cmp.Or(lines...), "service=")
 	if !ok {
-		return "", errors.New("the form must begin with a line service=NAME")
+		return "", errors.New("the form must begin with the line service=NAME")
 	}
 	return Render(name, lines[1:])
 }

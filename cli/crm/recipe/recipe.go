@@ -58,9 +58,9 @@ func Find(name string) (Recipe, error) {
 
 func unknown(kind, name string, known []string) error {
 	if near := nearest.Word(name, known); near != "" {
-		return fmt.Errorf("there is no %s %s; did you mean %s?", kind, name, near)
+		return fmt.Errorf("unknown %s %s; did you mean %s?", kind, name, near)
 	}
-	return fmt.Errorf("there is no %s %s; there are %s", kind, name, strings.Join(known, ", "))
+	return fmt.Errorf("unknown %s %s; expected one of %s", kind, name, strings.Join(known, ", "))
 }
 
 func (p part) key(param string) string { return strings.TrimPrefix(p.name+":"+param, ":") }
@@ -71,13 +71,13 @@ func (r Recipe) Params() []Param {
 	for _, p := range r.parts {
 		id := Param{Name: p.key("id"), Short: "the name of the resource", Required: p.name == ""}
 		if p.name != "" {
-			id.Short += ", if not ID-" + p.suffix
+			id.Short += "; the default is ID-" + p.suffix
 		}
 		list = append(list, id)
 		for _, param := range p.params {
 			param.Name = p.key(param.Name)
 			if p.optional && param.Required {
-				param.Required, param.Short = false, param.Short+"; needed for a "+p.name
+				param.Required, param.Short = false, param.Short+"; required to add a "+p.name
 			}
 			list = append(list, param)
 		}
@@ -95,7 +95,7 @@ func (r Recipe) Values(args []string) (map[string]string, error) {
 	for _, a := range args {
 		name, value, ok := strings.Cut(a, "=")
 		if !ok || !quote.Plain(a) {
-			return nil, fmt.Errorf("%s: expected NAME=VALUE in one line, not %q", r.Name, a)
+			return nil, fmt.Errorf("%s: expected NAME=VALUE on a single line, not %q", r.Name, a)
 		}
 		name = strings.TrimPrefix(name, r.Name+":")
 		i := slices.IndexFunc(names, func(n string) bool { return n == name || strings.HasSuffix(n, ":"+name) })
@@ -171,11 +171,11 @@ func check(p part, param Param, value string) error {
 		return fmt.Errorf("%s is missing: %s", name, param.Short)
 	case value == "":
 	case param.Name == "id" && !validID().MatchString(value):
-		return fmt.Errorf("%s: %q is no id: expected a letter, then letters, digits and _.-", name, value)
+		return fmt.Errorf("%s: %q is not a valid ID; expected a letter followed by letters, digits, '_', '.' or '-'", name, value)
 	case param.Name == "ip" && noAddress != nil:
-		return fmt.Errorf("%s: %q is no IP address; the length of the prefix goes into cidr_netmask", name, value)
+		return fmt.Errorf("%s: %q is not an IP address; put the prefix length in cidr_netmask", name, value)
 	case param.Name == "directory" && !strings.HasPrefix(value, "/"):
-		return fmt.Errorf("%s: %q is no absolute path", name, value)
+		return fmt.Errorf("%s: %q is not an absolute path", name, value)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func TestEveryRecipeMakesAValidConfiguration(t *testing.T) {
 			t.Errorf("%s: %v %v\n%s", r.Name, err, faults, text)
 		}
 		if !strings.Contains(string(document.Compact(conf.Root())), `"`+document.EscapeAttr(awkward)+`"`) {
-			t.Errorf("%s: the value is changed:\n%s", r.Name, text)
+			t.Errorf("%s: the parameter value was altered:\n%s", r.Name, text)
 		}
 	}
 }
@@ -46,8 +46,8 @@ func TestRenderCombinesPartsAndRejectsBadParameters(t *testing.T) {
 		"nginx id=w ip=192.0.2.7 virtual-ip:id=a" + disk: "group g-w w-fs a w\n",
 		"drbd id=d drbd_resource=r0" + disk:              "d-clone:promote d-fs:start\n",
 		"nginx id=w ip=192.0.2.7 device=/dev/sdb":        "filesystem:directory is missing",
-		"nginx id=w ip=192.0.2.7/24":                     "is no IP address",
-		"nginx id=w;x ip=192.0.2.7":                      "is no id",
+		"nginx id=w ip=192.0.2.7/24":                     "is not an IP address",
+		"nginx id=w;x ip=192.0.2.7":                      "is not a valid ID",
 		"nginx configfle=x":                              "did you mean configfile?",
 		"ngnix":                                          "did you mean nginx?",
 	} {

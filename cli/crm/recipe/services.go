@@ -20,38 +20,38 @@ const (
 
 // All returns the recipes.
 func All() []Recipe {
-	const shared = "storage that all nodes reach, and no entry for it in /etc/fstab"
+	const shared = "storage that all nodes can access and that is not listed in /etc/fstab"
 	ip, disk := address().as(vip, "ip"), filesystem().as(fs, "fs")
 	return []Recipe{
-		{Name: vip, Short: "an address that moves between nodes", Needs: "a network that the address belongs to", parts: []part{address()}},
+		{Name: vip, Short: "an IP address that moves between nodes", Needs: "a network that contains the address on every node", parts: []part{address()}},
 		{Name: fs, Short: "a file system that one node mounts at a time", Needs: shared, parts: []part{filesystem()}},
 		{
-			Name: "apache", Short: "the Apache web server with its address", Needs: "Apache with mod_status, its own unit disabled",
+			Name: "apache", Short: "the Apache web server with a virtual IP address", Needs: "Apache with mod_status, with its systemd unit disabled",
 			parts: []part{webServer("apache", "/etc/apache2/apache2.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
 		},
 		{
-			Name: "nginx", Short: "the nginx web server with its address", Needs: "nginx, its own unit disabled",
+			Name: "nginx", Short: "the nginx web server with a virtual IP address", Needs: "nginx, with its systemd unit disabled",
 			parts: []part{webServer("nginx", "/etc/nginx/nginx.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
 		},
 		{
 			// The address starts last, so that clients cannot reach the server before the export
 			// exists.
-			Name: "nfsserver", Short: "an NFS server with an export and its address", Needs: "the kernel's NFS server, its own unit disabled; " + shared,
+			Name: "nfsserver", Short: "an NFS server with an export and a virtual IP address", Needs: "the kernel NFS server, with its systemd unit disabled; " + shared,
 			parts: []part{nfsServer(), nfsExport().as(export, "export"), ip, disk.ifAsked()}, tie: grouped(fs, itself, export, vip),
 		},
 		{
-			Name: "nfs-ganesha", Short: "an NFS server in user space with its address", Needs: "NFS-Ganesha with its exports, its own unit disabled; " + shared,
+			Name: "nfs-ganesha", Short: "a user-space NFS server with a virtual IP address", Needs: "NFS-Ganesha, with its exports configured and its systemd unit disabled; " + shared,
 			parts: []part{unit("nfs-ganesha"), ip, disk.ifAsked()}, tie: grouped(fs, itself, vip),
 		},
-		{Name: export, Short: "one more NFS export", Needs: "an NFS server; add the export to its group with configure modgroup", parts: []part{nfsExport()}},
+		{Name: export, Short: "an additional NFS export", Needs: "an NFS server; add the export to its group with configure modgroup", parts: []part{nfsExport()}},
 		{
-			Name: "postgresql", Short: "a replicated database with an address on the promoted node",
-			Needs: "PostgreSQL, its own unit disabled; one node's data copied to the others by pg_basebackup; pg_hba.conf that allows replication",
+			Name: "postgresql", Short: "a replicated database with a virtual IP address on the promoted node",
+			Needs: "PostgreSQL, with its systemd unit disabled; one node's data copied to the others with pg_basebackup; a pg_hba.conf that allows replication",
 			parts: []part{postgres(), ip}, tie: promoted("promoted-max=1", vip),
 		},
 		{
-			Name: "mariadb", Short: "a replicated database with an address on the promoted node",
-			Needs: "MariaDB and bc, its own unit disabled; the same data, log_bin, a server_id of its own and the user for replication on each node",
+			Name: "mariadb", Short: "a replicated database with a virtual IP address on the promoted node",
+			Needs: "bc and MariaDB, with its systemd unit disabled; on each node the same data, log_bin enabled, a unique server_id and a replication user",
 			parts: []part{mariadb(), ip}, tie: func(b *builder) {
 				// The agent elects a primary once clone-max nodes have reported their replication
 				// position.
@@ -59,15 +59,15 @@ func All() []Recipe {
 			},
 		},
 		{
-			Name: "haproxy", Short: "a load balancer on each node, and an address where one works", Needs: "HAProxy that listens on all addresses, its own unit disabled",
+			Name: "haproxy", Short: "a load balancer on each node, with a virtual IP address on a node where it is running", Needs: "HAProxy listening on all addresses, with its systemd unit disabled",
 			parts: []part{unit("haproxy"), ip}, tie: cloned(vip),
 		},
 		{
-			Name: "iscsi", Short: "an iSCSI target with one disk and its address", Needs: "tgt, its own unit disabled; " + shared,
+			Name: "iscsi", Short: "an iSCSI target with one disk and a virtual IP address", Needs: "tgt, with its systemd unit disabled; " + shared,
 			parts: []part{iscsiTarget(), iscsiDisk().as("lun", "lun"), unit("tgt").as("daemon", "daemon"), ip}, tie: grouped("daemon", itself, "lun", vip),
 		},
 		{
-			Name: "drbd", Short: "a disk that two nodes mirror, mounted on the promoted one", Needs: "drbd-utils, and a DRBD resource that has been synchronised once",
+			Name: "drbd", Short: "a disk mirrored between two nodes and mounted on the promoted node", Needs: "drbd-utils, and a DRBD resource that has completed its initial synchronization",
 			parts: []part{drbd(), disk.ifAsked()}, tie: promoted("promoted-max=1 clone-max=2", fs),
 		},
 	}
@@ -94,40 +94,40 @@ const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromo
 
 func address() part {
 	return part{agent: "ocf:heartbeat:IPaddr2", ops: ops(20, 20, 20), params: []Param{
-		{Name: "ip", Short: "the address that clients use", Required: true},
-		{Name: "cidr_netmask", Short: "the length of its prefix, if not the network's"},
-		{Name: "nic", Short: "the interface, if not the network's"},
-		{Name: "broadcast", Short: "the broadcast address, if not the network's"},
+		{Name: "ip", Short: "the IP address that clients use", Required: true},
+		{Name: "cidr_netmask", Short: "the prefix length; the default is that of the network"},
+		{Name: "nic", Short: "the network interface; the default is the one on that network"},
+		{Name: "broadcast", Short: "the broadcast address; the default is that of the network"},
 	}}
 }
 
 func filesystem() part {
 	return part{agent: "ocf:heartbeat:Filesystem", ops: ops(60, 60, 40), params: []Param{
-		{Name: "device", Short: "what to mount", Required: true},
-		{Name: "directory", Short: "where to mount it", Required: true},
-		{Name: "fstype", Short: "its type, such as ext4", Required: true},
-		{Name: "options", Short: "options for mount"},
+		{Name: "device", Short: "the device to mount", Required: true},
+		{Name: "directory", Short: "the mount point", Required: true},
+		{Name: "fstype", Short: "the file system type, such as ext4", Required: true},
+		{Name: "options", Short: "the mount options"},
 	}}
 }
 
 func webServer(agent, config string) part {
 	return part{agent: "ocf:heartbeat:" + agent, ops: ops(60, 60, 30), params: []Param{
-		{Name: "configfile", Short: "the server's configuration", Default: config},
+		{Name: "configfile", Short: "the server's configuration file", Default: config},
 	}}
 }
 
 func nfsServer() part {
 	return part{agent: "ocf:heartbeat:nfsserver", ops: ops(60, 60, 30), params: []Param{
-		{Name: "nfs_shared_infodir", Short: "a folder on the shared storage for the clients' locks", Required: true},
+		{Name: "nfs_shared_infodir", Short: "a directory on the shared storage for the clients' lock state", Required: true},
 	}}
 }
 
 func nfsExport() part {
 	return part{agent: "ocf:heartbeat:exportfs", ops: ops(40, 120, 20), params: []Param{
-		{Name: "directory", Short: "the folder to export", Required: true},
-		{Name: "clientspec", Short: "who may mount it, such as 192.0.2.0/24", Required: true},
-		{Name: "fsid", Short: "a number that no other export has", Required: true},
-		{Name: "options", Short: "options as in exports(5)", Default: "rw,sync"},
+		{Name: "directory", Short: "the directory to export", Required: true},
+		{Name: "clientspec", Short: "the clients that may mount the export, such as 192.0.2.0/24", Required: true},
+		{Name: "fsid", Short: "a number that is unique among the exports", Required: true},
+		{Name: "options", Short: "the export options, as in exports(5)", Default: "rw,sync"},
 	}}
 }
 
@@ -135,15 +135,15 @@ func postgres() part {
 	return part{
 		agent: "ocf:heartbeat:pgsql", ops: ops(120, 120, 30) + roleOps,
 		params: []Param{
-			{Name: "node_list", Short: "the nodes that have a copy, with blanks between them", Required: true},
-			{Name: "pgdata", Short: "the folder of the data", Required: true},
-			{Name: "pgctl", Short: "the program pg_ctl, such as /usr/lib/postgresql/15/bin/pg_ctl", Required: true},
-			{Name: "config", Short: "postgresql.conf, if it is not with the data"},
-			{Name: "socketdir", Short: "the folder of the socket", Default: "/var/run/postgresql"},
-			{Name: "pgport", Short: "the port, if not 5432"},
-			{Name: "repuser", Short: "the user for replication, if not postgres"},
-			{Name: "rep_mode", Short: "sync or async", Default: "sync"},
-			{Name: "tmpdir", Short: "the folder of the agent's lock file", Default: "/var/lib/postgresql/tmp"},
+			{Name: "node_list", Short: "the nodes that have a replica, separated by spaces", Required: true},
+			{Name: "pgdata", Short: "the data directory", Required: true},
+			{Name: "pgctl", Short: "the path of pg_ctl, such as /usr/lib/postgresql/15/bin/pg_ctl", Required: true},
+			{Name: "config", Short: "the path of postgresql.conf, if it is not in the data directory"},
+			{Name: "socketdir", Short: "the socket directory", Default: "/var/run/postgresql"},
+			{Name: "pgport", Short: "the port; the default is 5432"},
+			{Name: "repuser", Short: "the replication user; the default is postgres"},
+			{Name: "rep_mode", Short: "the replication mode: sync or async", Default: "sync"},
+			{Name: "tmpdir", Short: "the directory for the agent's lock file", Default: "/var/lib/postgresql/tmp"},
 		},
 		derived: func(b *builder) []string { return []string{"master_ip=" + words.Quote(b.values[vip+":ip"])} },
 	}
@@ -152,7 +152,7 @@ func postgres() part {
 func drbd() part {
 	return part{agent: "ocf:linbit:drbd", ops: ops(240, 100, 30) + roleOps, params: []Param{
 		{Name: "drbd_resource", Short: "the name of the resource in DRBD's configuration", Required: true},
-		{Name: "drbdconf", Short: "that configuration, if not /etc/drbd.conf"},
+		{Name: "drbdconf", Short: "the DRBD configuration file; the default is /etc/drbd.conf"},
 	}}
 }
 
@@ -160,11 +160,11 @@ func unit(name string) part { return part{agent: "systemd:" + name, ops: ops(100
 
 func mariadb() part {
 	return part{agent: "ocf:heartbeat:mariadb", ops: ops(120, 120, 30) + roleOps, params: []Param{
-		{Name: "node_list", Short: "the nodes that have a copy, with blanks between them", Required: true},
-		{Name: "replication_user", Short: "the user for replication", Required: true},
-		{Name: "replication_passwd", Short: "its password", Required: true},
-		{Name: "config", Short: "the server's configuration, if not /etc/mysql/my.cnf"},
-		{Name: "datadir", Short: "the folder of the data, if not /var/lib/mysql"},
+		{Name: "node_list", Short: "the nodes that have a replica, separated by spaces", Required: true},
+		{Name: "replication_user", Short: "the replication user", Required: true},
+		{Name: "replication_passwd", Short: "the replication user's password", Required: true},
+		{Name: "config", Short: "the server's configuration file; the default is /etc/mysql/my.cnf"},
+		{Name: "datadir", Short: "the data directory; the default is /var/lib/mysql"},
 	}}
 }
 
@@ -173,10 +173,10 @@ func iscsiTarget() part {
 		agent: "ocf:heartbeat:iSCSITarget", ops: ops(20, 60, 20),
 		params: []Param{
 			{Name: "iqn", Short: "the target's name, such as iqn.2026-01.org.example:store", Required: true},
-			{Name: "allowed_initiators", Short: "the addresses or networks that may log in, with blanks between them", Required: true},
-			{Name: "tid", Short: "a number that no other target has", Default: "1"},
-			{Name: "incoming_username", Short: "the user for CHAP"},
-			{Name: "incoming_password", Short: "its password"},
+			{Name: "allowed_initiators", Short: "the addresses or networks that may log in, separated by spaces", Required: true},
+			{Name: "tid", Short: "a number that is unique among the targets", Default: "1"},
+			{Name: "incoming_username", Short: "the CHAP user name"},
+			{Name: "incoming_password", Short: "the CHAP password"},
 		},
 		derived: func(*builder) []string { return []string{"implementation=tgt"} },
 	}
@@ -187,7 +187,7 @@ func iscsiDisk() part {
 		agent: "ocf:heartbeat:iSCSILogicalUnit", ops: ops(20, 20, 20),
 		params: []Param{
 			{Name: "path", Short: "the block device", Required: true},
-			{Name: "lun", Short: "its number at the target", Default: "1"},
+			{Name: "lun", Short: "the logical unit number on the target", Default: "1"},
 		},
 		derived: func(b *builder) []string {
 			// Bypass the cache, because an initiator does not resend writes that were lost in a

@@ -12,7 +12,7 @@ var (
 	// ErrQuote is returned for a line with an unterminated quote.
 	ErrQuote = errors.New("no closing quotation")
 	// ErrEscape is returned for a line that ends with a backslash.
-	ErrEscape = errors.New("no escaped character at the end of the line")
+	ErrEscape = errors.New("the line ends with a backslash that escapes nothing")
 )
 
 // Split splits a line into words.
