@@ -8,69 +8,66 @@ import (
 	"time"
 )
 
-// A Controller is a node's cluster resource manager daemon as the operator
-// tools see it. Reading the cluster's state is the CIB's business; here is what
-// only the controller knows or does.
+// A Controller is the interface that a node's controller daemon offers to the operator tools. Tools read the
+// cluster's state from the CIB. This interface covers only what the controller alone knows or can do.
 type Controller interface {
-	// Status describes this node's controller.
+	// Status returns the status of this node's controller.
 	Status(ctx context.Context) (Status, error)
-	// NodeStatus asks the controller of another node to describe itself.
+	// NodeStatus returns the status of another node's controller.
 	NodeStatus(ctx context.Context, node string) (Status, error)
 	// Peers lists the nodes that the controller knows.
 	Peers(ctx context.Context) ([]Peer, error)
-	// Fence asks for a node to be fenced by the cluster: action off, reboot or on.
-	// It returns when the fencing is confirmed or has failed. See also [WithTag].
+	// Fence asks the cluster to fence a node. The action is off, reboot or on. Fence returns when the fencing has
+	// been confirmed or has failed. See also [WithTag].
 	Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error
-	// ConfirmFenced is the operator's word that a node is off (stonith_admin -C).
+	// ConfirmFenced records the operator's confirmation that a node is off (stonith_admin -C).
 	ConfirmFenced(ctx context.Context, node string) error
-	// FenceHistory lists fencing operations, newest first; "" and "*" are all
-	// targets.
+	// FenceHistory lists the fencing operations that targeted a node, newest first. The names "" and "*" mean all
+	// nodes.
 	FenceHistory(ctx context.Context, node string) ([]FenceEvent, error)
-	// ClearFenceHistory forgets finished fencing operations against a node, "" and
-	// "*" being all, on all nodes.
+	// ClearFenceHistory removes the completed fencing operations that targeted a node from the history on every
+	// node. The names "" and "*" mean all targets.
 	ClearFenceHistory(ctx context.Context, node string) error
-	// FenceDevices lists the registered fence devices, those that can fence node
-	// if it is not "".
+	// FenceDevices lists the registered fence devices. If node is not "", it lists only those that can fence the
+	// node.
 	FenceDevices(ctx context.Context, node string) ([]string, error)
-	// Cleanup forgets a resource's failures (refresh: its whole history) on a
-	// node, "" being all resources or all nodes, so that it is probed again. It
-	// returns when every node has answered.
+	// Cleanup clears a resource's failures or its whole history on a node, so that the resource is probed again. An
+	// empty resource or node name means all of them. Cleanup returns when every node has answered.
 	Cleanup(ctx context.Context, req CleanupRequest) error
-	// Fail reports a made-up failure of a resource (crm_resource --fail).
+	// Fail injects a failure of a resource (crm_resource --fail).
 	Fail(ctx context.Context, resource, node string) error
-	// RemoveNode forgets a node that left for good (crm_node -R).
+	// RemoveNode forgets a node that has permanently left the cluster (crm_node -R).
 	RemoveNode(ctx context.Context, node string) error
-	// RequestShutdown asks for this node's resources to be drained, and returns
-	// when they are and the controller has left.
+	// RequestShutdown asks the cluster to stop or move this node's resources. It returns when that is done and the
+	// controller has left the cluster.
 	RequestShutdown(ctx context.Context) error
-	// Metadata and lists of agents, from this node's executor.
+	// AgentMetadata returns an agent's metadata from this node's executor.
 	AgentMetadata(ctx context.Context, class, provider, typ string) (string, error)
 	Close() error
 }
 
-// Status is what crmadmin -S prints, and more.
+// Status describes the state of a controller. It includes what crmadmin -S prints.
 type Status struct {
 	Node  string
 	ID    uint32
-	DC    string // "" while there is none
+	DC    string // the name of the DC, or "" if there is none
 	State string // S_IDLE, S_TRANSITION_ENGINE, S_NOT_DC, …
-	// Quorate is the ring's word.
+	// Quorate reports whether the messaging layer has quorum.
 	Quorate bool
-	// Transition is the number of the running or last transition of the DC, and
-	// Idle tells that the DC has nothing left to do; both are the DC's word on
-	// every node.
+	// Transition is the number of the DC's current or last transition. Idle reports whether the DC has nothing left
+	// to do. On every node, both values come from the DC.
 	Transition int
 	Idle       bool
 	Version    string
 	FeatureSet string
 }
 
-// A Peer is one node as membership has it.
+// A Peer is a node and its membership state.
 type Peer struct {
 	ID    uint32
 	Name  string
-	State string // member, lost
-	// Controller tells whether its controller takes part.
+	State string // "member" or "lost"
+	// Controller reports whether the node's controller has joined the controllers' process group.
 	Controller bool
 }
 
@@ -78,34 +75,35 @@ type Peer struct {
 type FenceEvent struct {
 	ID                                          string
 	Target, Action, Device, Client, Origin, Dlg string
-	State                                       string // pending, success, failed
-	Reason                                      string // exit reason of a failure
+	State                                       string // "pending", "success" or "failed"
+	Reason                                      string // the exit reason, if the operation failed
 	Completed                                   time.Time
 }
 
-// A CleanupRequest names what to forget.
+// A CleanupRequest selects the history to clear.
 type CleanupRequest struct {
 	Resource, Node string
 	Operation      string
 	Interval       time.Duration
-	// FailuresOnly keeps the history of what did not fail (cleanup), else all of
-	// it is forgotten (refresh).
+	// If FailuresOnly is set, only the history of failed resources is cleared (cleanup). Otherwise all history is
+	// cleared (refresh).
 	FailuresOnly bool
 }
 
 type tagKey struct{}
 
-// WithTag returns a context whose fencings name their caller by a tag in the history.
+// WithTag returns a context that carries a tag. Fencing requests made with the context record the tag in the
+// fencing history, to identify the caller.
 func WithTag(ctx context.Context, tag string) context.Context {
 	return context.WithValue(ctx, tagKey{}, tag)
 }
 
-// Tag returns what [WithTag] has set, or "".
+// Tag returns the tag set by [WithTag], or "" if there is none.
 func Tag(ctx context.Context) string {
 	tag, _ := ctx.Value(tagKey{}).(string)
 	return tag
 }
 
-// AttrUnusableDaemons is the transient attribute of a node on which daemons are down, hung or
-// crashing. Its value lists their names, separated by spaces.
+// AttrUnusableDaemons is a transient node attribute that lists the daemons that are down, hung or crashing on the
+// node. The names are separated by spaces.
 const AttrUnusableDaemons = "unusable-daemons"

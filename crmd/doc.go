@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crmd is the cluster resource manager: the controllers of all nodes
-// elect a designated coordinator (DC), which joins the nodes, keeps their state
-// in the CIB, asks the policy engine what to do, has the transition engine do
-// it, and has lost nodes fenced.
+// Package crmd defines the interface of the controller, which is the cluster resource manager. The controllers of
+// all nodes elect a designated coordinator (DC). The DC integrates joining nodes, records their state in the CIB,
+// runs the scheduler, passes the resulting graph to the transition engine, and fences lost nodes.
 package crmd

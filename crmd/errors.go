@@ -5,34 +5,34 @@ package crmd
 
 import "errors"
 
-// Errors of the controller.
+// These are the errors that a controller returns.
 var (
-	// ErrClosed: the controller has left or went away.
+	// ErrClosed means that the controller has left the cluster or exited.
 	ErrClosed = errors.New("crmd: closed")
-	// ErrNoDC: there is no DC now; try again in a moment.
+	// ErrNoDC means that there is currently no DC. The caller should retry shortly.
 	ErrNoDC = errors.New("crmd: no dc")
-	// ErrNoNode: the node is not known, or not online.
+	// ErrNoNode means that the node is unknown or offline.
 	ErrNoNode = errors.New("crmd: no such node")
-	// ErrInvalid: an argument is out of its range.
+	// ErrInvalid means that an argument is invalid.
 	ErrInvalid = errors.New("crmd: invalid argument")
-	// ErrFencing: the fencing failed; the node counts as alive.
+	// ErrFencing means that fencing failed, so the node must be assumed to be running.
 	ErrFencing = errors.New("crmd: fencing failed")
-	// ErrNotDrained: the node could not be drained in time and leaves as it is.
+	// ErrNotDrained means that the node's resources could not be stopped in time, and the node leaves anyway.
 	ErrNotDrained = errors.New("crmd: node not drained in time")
-	// ErrDenied: access control lists do not allow it.
+	// ErrDenied means that the ACLs do not allow the call.
 	ErrDenied = errors.New("crmd: permission denied")
-	// ErrBusy: too many calls wait.
+	// ErrBusy means that too many calls are pending.
 	ErrBusy = errors.New("crmd: too many calls at once")
 )
 
-// A FenceError is [ErrFencing] with the kind of failure.
+// A FenceError wraps [ErrFencing] and adds the cause of the failure.
 type FenceError struct {
 	Err error
-	// Cause is "timeout", "no device", or "" where a device tried and failed.
+	// Cause is "timeout", "no device", or "" if a device attempted the fencing and failed.
 	Cause string
 }
 
 func (e *FenceError) Error() string { return e.Err.Error() }
 
-// Unwrap returns the error without its cause.
+// Unwrap returns e.Err.
 func (e *FenceError) Unwrap() error { return e.Err }

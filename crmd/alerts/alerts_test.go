@@ -31,7 +31,7 @@ func setting(name, value string) string {
 	return strings.NewReplacer("%", name, "@", value).Replace(meta)
 }
 
-func TestWhoIsToldOfWhat(t *testing.T) {
+func TestEventsReachOnlyTheAlertsThatSelectThem(t *testing.T) {
 	c := read(t, `
 		<alert id="plain" path="/a"/>
 		<alert id="off" path="/a">`+setting("enabled", "false")+`<recipient id="r0" value="x"/></alert>
@@ -52,12 +52,12 @@ func TestWhoIsToldOfWhat(t *testing.T) {
 			got = append(got, strings.TrimSuffix(call.ID+":"+call.Env["CRM_alert_recipient"], ":"))
 		}
 		if s := strings.Join(got, " "); s != tc.want {
-			t.Errorf("%s: %q, want %q", tc.e.Kind, s, tc.want)
+			t.Errorf("%s event: got alerts %q, want %q", tc.e.Kind, s, tc.want)
 		}
 	}
 }
 
-func TestAnAgentGetsPacemakersEnvironment(t *testing.T) {
+func TestAgentEnvironmentMatchesPacemaker(t *testing.T) {
 	c := read(t, `<alert id="a" path="/a">`+setting("timeout", "5s")+`<instance_attributes id="i"><nvpair id="i1" name="server" value="one"/><nvpair id="i2" name="debug" value="1"/></instance_attributes>
 		<recipient id="r" value="you"><meta_attributes id="f"><nvpair id="f1" name="timestamp-format" value="%F %3N"/></meta_attributes><instance_attributes id="j"><nvpair id="j1" name="server" value="two"/></instance_attributes></recipient></alert>`)
 	e, ok := ResourceEvent(Operation{
@@ -80,20 +80,20 @@ func TestAnAgentGetsPacemakersEnvironment(t *testing.T) {
 		t.Error(diff)
 	}
 	if _, ok := ResourceEvent(Operation{Task: "monitor", RC: 7, TargetRC: 7}); ok {
-		t.Error("a probe that found what was expected is told")
+		t.Error("a probe with the expected result caused an alert")
 	}
 	if len(e.Env) != 9 {
-		t.Errorf("a call changed the event: %v", e.Env)
+		t.Errorf("Calls modified the event's environment: %v", e.Env)
 	}
 }
 
-func TestStamps(t *testing.T) {
+func TestTimestampFormats(t *testing.T) {
 	for format, want := range map[string]string{
 		defaultFormat: "13:05:07.123456", "%Y%m%d-%H%M%S": "20261224-130507", "%s %u %w %V %j": "1798117507 4 4 52 358", "%N|%3N|%09N": "|123|123456",
 		"100%": "100%", "%": "%", "%%%n%t": "%\n\t", "%q %12": "%q %12", "%a %b %e": "Thu Dec 24", "": "",
 	} {
 		if got := Stamp(format, at); got != want {
-			t.Errorf("%q: %q, want %q", format, got, want)
+			t.Errorf("Stamp(%q) = %q, want %q", format, got, want)
 		}
 	}
 }

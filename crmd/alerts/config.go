@@ -15,26 +15,26 @@ import (
 )
 
 const (
-	// defaultTimeout is how long an agent may take.
+	// defaultTimeout is the default time limit for an alert agent.
 	defaultTimeout = 30 * time.Second
-	// defaultFormat is the form of CRM_alert_timestamp.
+	// defaultFormat is the default format of CRM_alert_timestamp.
 	defaultFormat = "%H:%M:%S.%06N"
 )
 
-// Config is the alerts of a configuration.
+// Config holds the alerts that are configured in a CIB.
 type Config []alert
 
-// An alert is one agent with one recipient, or none.
+// An alert is an alert agent with at most one recipient.
 type alert struct {
 	id, path, recipient string
 	kinds               map[Kind]bool
-	attributes          map[string]bool // whose changes count; nil is all
+	attributes          map[string]bool // the attributes whose changes trigger the alert; nil means all
 	timeout             time.Duration
 	format              string
 	env                 map[string]string
 }
 
-// Read reads the alerts of a CIB that are enabled.
+// Read returns the enabled alerts of a CIB.
 func Read(root *etree.Element, now time.Time) Config {
 	var c Config
 	for e := range document.Children(document.Section(root, "alerts"), "alert") {
@@ -61,8 +61,8 @@ func Read(root *etree.Element, now time.Time) Config {
 	return c
 }
 
-// read takes the settings of an alert, or those of a recipient over them, and reports
-// whether it is enabled.
+// read applies the settings of an alert or recipient element to a, overriding earlier settings. It reports whether
+// the element is enabled.
 func (a *alert) read(e *etree.Element, now time.Time) bool {
 	in := &rule.Input{Now: now}
 	set := rule.Values{}
@@ -83,8 +83,8 @@ func (a *alert) read(e *etree.Element, now time.Time) bool {
 	return true
 }
 
-// choose takes the kinds of events that are asked for; a recipient that names none has
-// those of its alert.
+// choose applies a select element, which lists the kinds of event to report. A recipient that selects nothing
+// inherits the selection of its alert.
 func (a *alert) choose(e *etree.Element) {
 	kinds := map[Kind]bool{}
 	for k := range document.Children(e, "") {

@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A Kind is what an event is about.
+// A Kind is the type of an event.
 type Kind string
 
-// The kinds, as agents know them.
+// These are the kinds of event. Agents receive the value in CRM_alert_kind.
 const (
 	Node      Kind = "node"
 	Fencing   Kind = "fencing"
@@ -23,44 +23,45 @@ const (
 	Attribute Kind = "attribute"
 )
 
-// version is the Pacemaker whose contract the environment follows.
+// version is the Pacemaker version whose alert interface this package implements.
 const version = "2.1.5"
 
-// An Event is something that happened. Env has what only its kind has.
+// An Event is an occurrence that may trigger alerts. Env holds the environment variables that are specific to its
+// kind.
 type Event struct {
 	Kind Kind
 	Env  map[string]string
 }
 
-// NodeEvent says that a node came (member) or went (lost).
+// NodeEvent returns the event for a node that joined (state "member") or left (state "lost").
 func NodeEvent(name string, id uint32, state string) Event {
 	return Event{Node, map[string]string{"CRM_alert_node": name, "CRM_alert_nodeid": strconv.FormatUint(uint64(id), 10), "CRM_alert_desc": state}}
 }
 
-// FencingEvent says how a fencing ended; rc is 0 where it succeeded.
+// FencingEvent returns the event for a completed fencing operation. rc is 0 if the fencing succeeded.
 func FencingEvent(target, text string, rc int) Event {
 	return Event{Fencing, map[string]string{
 		"CRM_alert_node": target, "CRM_alert_task": "st_notify_fence", "CRM_alert_desc": text, "CRM_alert_rc": strconv.Itoa(rc),
 	}}
 }
 
-// AttributeEvent says that a node attribute has another value, "" if it was deleted.
+// AttributeEvent returns the event for a changed node attribute. The value is "" if the attribute was deleted.
 func AttributeEvent(node string, id uint32, name, value string) Event {
 	return Event{Attribute, map[string]string{
 		"CRM_alert_node": node, "CRM_alert_nodeid": strconv.FormatUint(uint64(id), 10), "CRM_alert_attribute_name": name, "CRM_alert_attribute_value": value,
 	}}
 }
 
-// An Operation is the result of a resource's action.
+// An Operation is the result of a resource action.
 type Operation struct {
 	Node, Resource, Task string
 	Interval, Took       time.Duration
 	RC, TargetRC, Status int
-	Text                 string // what the result means
+	Text                 string // a description of the result
 }
 
-// ResourceEvent tells of the result of an action. ok is false for one that tells nobody
-// anything: a probe with the expected result.
+// ResourceEvent returns the event for the result of a resource action. ok is false for a probe with the expected
+// result, which does not trigger alerts.
 func ResourceEvent(o Operation) (e Event, ok bool) {
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	e = Event{Resource, map[string]string{
@@ -71,16 +72,15 @@ func ResourceEvent(o Operation) (e Event, ok bool) {
 	return e, o.Task != "monitor" || o.Interval > 0 || o.RC != o.TargetRC
 }
 
-// A Call is one agent to be run with its environment.
+// A Call is one invocation of an alert agent.
 type Call struct {
 	ID, Path string
 	Env      map[string]string
 	Timeout  time.Duration
 }
 
-// Calls returns the agents that are to be told of an event, in the order of the
-// configuration. sequence counts the events of this node: agents may run side by side,
-// and nothing else tells which was first.
+// Calls returns the agent invocations for an event, in configuration order. sequence numbers the events on this
+// node. Agents may run concurrently, so they need it to put events in order.
 func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	var list []Call
 	for _, a := range c {
@@ -94,7 +94,7 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 		env["CRM_alert_timestamp"] = Stamp(a.format, at)
 		env["CRM_alert_timestamp_epoch"] = strconv.FormatInt(at.Unix(), 10)
 		env["CRM_alert_timestamp_usec"] = fraction(at, 6)
-		for name, value := range maps.Clone(env) { // the names that older agents read
+		for name, value := range maps.Clone(env) { // older agents read the CRM_notify_ names
 			env["CRM_notify_"+strings.TrimPrefix(name, "CRM_alert_")] = value
 		}
 		maps.Copy(env, a.env)
@@ -103,8 +103,8 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	return list
 }
 
-// wants reports whether an alert is to be told of an event. A discarded configuration is reported
-// as an attribute, and also goes to the alerts that take node events, as alerts do by default.
+// wants reports whether an event triggers the alert. A discarded configuration is reported as an attribute event,
+// which alerts do not receive by default, so it is also sent to alerts that select node events.
 func (a *alert) wants(e Event) bool {
 	if e.Kind != Attribute {
 		return a.kinds[e.Kind]

@@ -9,15 +9,14 @@ import (
 	"time"
 )
 
-// layouts are the conversions of strftime(3) that Go's layouts can say.
+// layouts maps strftime(3) conversions to the equivalent Go time layouts.
 var layouts = map[byte]string{
 	'a': "Mon", 'A': "Monday", 'b': "Jan", 'B': "January", 'h': "Jan", 'c': "Mon Jan _2 15:04:05 2006", 'd': "02", 'D': "01/02/06", 'e': "_2",
 	'F': "2006-01-02", 'H': "15", 'I': "03", 'j': "002", 'm': "01", 'M': "04", 'p': "PM", 'r': "03:04:05 PM", 'R': "15:04", 'S': "05",
 	'T': "15:04:05", 'x': "01/02/06", 'X': "15:04:05", 'y': "06", 'Y': "2006", 'z': "-0700", 'Z': "MST",
 }
 
-// Stamp writes a time in the format of date(1), where %3N is three digits of the second's
-// fraction.
+// Stamp formats a time with a date(1) format string. For example, %3N gives three digits of fractional seconds.
 func Stamp(format string, at time.Time) string {
 	var b strings.Builder
 	for i := 0; i < len(format); i++ {
@@ -60,7 +59,7 @@ func Stamp(format string, at time.Time) string {
 	return b.String()
 }
 
-// fraction returns the first digits of the second's fraction, at most six.
+// fraction returns the given number of digits of fractional seconds. The number must be at most six.
 func fraction(at time.Time, digits int) string {
 	return fmt.Sprintf("%06d", at.Nanosecond()/1000)[:digits]
 }

@@ -17,17 +17,16 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// Rights are what access control lists let a user ask of the controller. What a call
-// changes in the CIB must be his to write, with all that is in it. The zero value may
-// do everything.
+// Rights determine which controller calls the ACLs allow a user to make. The user needs write permission on every
+// CIB element that the call changes, including its descendants. The zero value allows everything.
 type Rights struct {
 	root   *etree.Element
 	access acl.Access
 	bound  bool
 }
 
-// RightsOf returns the rights of a user by a document, nil being one that is not known
-// yet. They hold until the document changes.
+// RightsOf returns a user's rights according to a CIB. root is nil if the CIB is not known yet. The result is valid
+// until the CIB changes.
 func RightsOf(root *etree.Element, u acl.User) Rights {
 	if u.Privileged() {
 		return Rights{}
@@ -42,8 +41,8 @@ func RightsOf(root *etree.Element, u acl.User) Rights {
 	return Rights{root: root, access: rules.On(root), bound: true}
 }
 
-// ToFence decides on fencing a node, on confirming that and on forgetting it: that
-// changes the node's state. "" and "*" are all nodes.
+// ToFence returns an error unless the user may fence a node, confirm its fencing or clear its fencing history.
+// These calls require write permission on the node's state. The names "" and "*" mean all nodes.
 func (r Rights) ToFence(node string) error {
 	if node == "" || node == "*" {
 		return r.toWrite("change the state of all nodes", r.states(""))
@@ -51,7 +50,7 @@ func (r Rights) ToFence(node string) error {
 	return r.toWrite("change the state of node "+node, r.states(node))
 }
 
-// ToRemove decides on forgetting a node.
+// ToRemove returns an error unless the user may remove a node from the cluster.
 func (r Rights) ToRemove(node string) error {
 	entries := r.states(node)
 	for e := range document.Children(document.Section(r.root, "nodes"), "node") {
@@ -62,17 +61,17 @@ func (r Rights) ToRemove(node string) error {
 	return r.toWrite("remove node "+node, entries)
 }
 
-// ToFail decides on made-up failures. As in Pacemaker, no list allows them.
+// ToFail returns an error unless the user may inject a resource failure. As in Pacemaker, no ACL grants this.
 func (r Rights) ToFail() error {
 	if !r.bound {
 		return nil
 	}
-	return fmt.Errorf("%w to report a failure of a resource: that is for root and user %s", crmd.ErrDenied, acl.Daemons)
+	return fmt.Errorf("%w to report a failure of a resource: that is for root and user %s only", crmd.ErrDenied, acl.Daemons)
 }
 
-// ToCleanup decides on forgetting a resource's history and failures. A resource that
-// has none on a node is probed there all the same, which is for who may write the state
-// of the node. So is the clean-up of all resources.
+// ToCleanup returns an error unless the user may clear a resource's history and failures. On a node without history
+// for the resource, a cleanup still causes a probe, so it requires write permission on the node's whole state. The
+// same applies to a cleanup of all resources.
 func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	if !r.bound {
 		return nil
@@ -95,7 +94,7 @@ func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	return r.toWrite("clean up "+cmp.Or(req.Resource, "all resources"), entries)
 }
 
-// states lists what the status section has of a node, "" being all.
+// states returns the node_state elements of a node, or of all nodes if node is "".
 func (r Rights) states(node string) []*etree.Element {
 	var list []*etree.Element
 	for e := range document.Children(document.Section(r.root, "status"), "node_state") {
@@ -106,7 +105,7 @@ func (r Rights) states(node string) []*etree.Element {
 	return list
 }
 
-// historyOf lists what a node's state has of the operations of a primitive.
+// historyOf returns the operation history of a primitive from a node_state element.
 func historyOf(state *etree.Element, name string) []*etree.Element {
 	var list []*etree.Element
 	for e := range document.All(document.Child(state, "lrm"), "lrm_resource") {
@@ -117,7 +116,7 @@ func historyOf(state *etree.Element, name string) []*etree.Element {
 	return list
 }
 
-// failures lists the attributes that a clean-up deletes.
+// failures returns the failure attributes that a cleanup would delete.
 func failures(state *etree.Element, names []string, req crmd.CleanupRequest) []*etree.Element {
 	updates := failureUpdates("", names, req)
 	var list []*etree.Element
@@ -133,8 +132,8 @@ func failures(state *etree.Element, names []string, req crmd.CleanupRequest) []*
 	return list
 }
 
-// toWrite decides on a change of some elements, with all that is in them. Where the
-// document has none, the change is for who may write all of it.
+// toWrite returns an error unless the user may write the given elements and all their descendants. If there are no
+// elements, it requires write permission on the whole CIB.
 func (r Rights) toWrite(what string, entries []*etree.Element) error {
 	if !r.bound {
 		return nil
@@ -160,8 +159,8 @@ func (r Rights) Devices(ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool { return !r.reads("resources", "primitive", "id", id) })
 }
 
-// History returns the fencing operations on the nodes that the user may read. The
-// device and its reason stay out where he may not read the device.
+// History returns the fencing operations whose target node the user may read. If the user may not read an
+// operation's device, the device and the failure reason are omitted.
 func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
 	if !r.bound {
 		return events
@@ -179,8 +178,8 @@ func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
 	return list
 }
 
-// reads reports whether the user may read an element of a section. What is not there
-// any more is held to the right to the section.
+// reads reports whether the user may read an element of a section. If the element no longer exists, the permission
+// on the section decides.
 func (r Rights) reads(section, tag, attr, value string) bool {
 	if !r.bound {
 		return true

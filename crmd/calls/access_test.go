@@ -15,10 +15,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// lists has a watcher, who may read everything; an operator, who may write what the
-// cluster remembers; app, who may write the history of resource a; and one, who may
-// write the state of node1, but for an attribute.
-const lists = `<cib><configuration>
+// aclCIB defines four users: watcher may read everything, operator may also write the status section, app may write
+// the history of resource a, and one may write node1's state but not any attribute named x.
+const aclCIB = `<cib><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="o-acl" name="enable-acl" value="%t"/></cluster_property_set></crm_config>
 <nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
 <resources><group id="g"><primitive id="a"/><primitive id="b"/></group><primitive id="f1"/><primitive id="f2"/></resources>
@@ -38,32 +37,32 @@ const lists = `<cib><configuration>
 
 func rightsOf(t *testing.T, on bool, user string) Rights {
 	t.Helper()
-	root, err := document.Parse(fmt.Appendf(nil, lists, on))
+	root, err := document.Parse(fmt.Appendf(nil, aclCIB, on))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return RightsOf(root, acl.User{Name: user})
 }
 
-func TestCallsNeedTheRightToWhatTheyChange(t *testing.T) {
+func TestCallsRequireWritePermissionOnWhatTheyChange(t *testing.T) {
 	clean := func(rsc, node string) func(Rights) error {
 		return func(r Rights) error { return r.ToCleanup(crmd.CleanupRequest{Resource: rsc, Node: node}) }
 	}
 	for _, c := range []struct {
 		what string
 		call func(Rights) error
-		may  string // besides root
+		may  string // the users, besides the privileged ones, who may make the call
 	}{
 		{"fence node1", func(r Rights) error { return r.ToFence("node1") }, "operator one"},
 		{"fence node2", func(r Rights) error { return r.ToFence("NODE2") }, "operator"},
-		{"fence a stranger", func(r Rights) error { return r.ToFence("node3") }, ""},
-		{"forget all fencing", func(r Rights) error { return r.ToFence("*") }, "operator"},
+		{"fence an unknown node", func(r Rights) error { return r.ToFence("node3") }, ""},
+		{"clear the fencing history of all nodes", func(r Rights) error { return r.ToFence("*") }, "operator"},
 		{"remove node1", func(r Rights) error { return r.ToRemove("node1") }, "one"},
 		{"remove node2", func(r Rights) error { return r.ToRemove("node2") }, ""},
 		{"fail", Rights.ToFail, ""},
 		{"clean up a", clean("a", ""), "operator app"},
 		{"clean up a on node1", clean("a", "node1"), "operator app one"},
-		{"clean up b, which node1 does not know", clean("b", "node1"), "operator one"},
+		{"clean up b on node1, which has no history of it", clean("b", "node1"), "operator one"},
 		{"clean up b", clean("b", "node2"), "operator"},
 		{"clean up g", clean("g", ""), "operator"},
 		{"clean up all", clean("", ""), "operator"},
@@ -76,16 +75,16 @@ func TestCallsNeedTheRightToWhatTheyChange(t *testing.T) {
 				t.Errorf("%s by %q: %v", c.what, user, err)
 			}
 			if err := c.call(rightsOf(t, false, user)); err != nil {
-				t.Errorf("%s by %q without lists: %v", c.what, user, err)
+				t.Errorf("%s by %q with ACLs disabled: %v", c.what, user, err)
 			}
 		}
 		if err := c.call(RightsOf(nil, acl.User{Name: "watcher"})); err == nil {
-			t.Errorf("%s while the CIB is unknown", c.what)
+			t.Errorf("%s was allowed although the CIB is not known yet", c.what)
 		}
 	}
 }
 
-func TestFencingIsShownToWhoMayReadItsNodeAndDevice(t *testing.T) {
+func TestFencingHistoryHidesUnreadableNodesAndDevices(t *testing.T) {
 	events := []crmd.FenceEvent{
 		{ID: "1", Target: "node1", Device: "f1", Reason: "r"}, {ID: "2", Target: "node2", Device: "f2", Reason: "r"}, {ID: "3", Target: "node9"},
 	}

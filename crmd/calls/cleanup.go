@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// cleanup forgets failures or history on one node or all.
+// cleanup clears resource failures or operation history on one node or on all nodes.
 func (b *Book) cleanup(ev step.Cleanup) error {
 	if b.Root == nil {
 		return crmd.ErrNoDC
@@ -59,13 +59,13 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 	return nil
 }
 
-// A machine is a member, or a remote node behind one.
+// A machine is a cluster node, or a remote node together with the cluster node that holds its connection.
 type machine struct {
 	*peer.Node
 	remote string
 }
 
-// machines lists those of a name that can answer; "" is all.
+// machines returns the online cluster and remote nodes with the given name, or all of them if name is "".
 func (b *Book) machines(name string) []machine {
 	var list []machine
 	for _, n := range b.Peers.All() {
@@ -81,7 +81,7 @@ func (b *Book) machines(name string) []machine {
 	return slices.DeleteFunc(list, func(m machine) bool { return name != "" && !strings.EqualFold(cmp.Or(m.remote, m.Name), name) })
 }
 
-// unlock is all that can be forgotten of a node that is away: that resources wait for it.
+// unlock handles a cleanup on an offline node. It can only clear the shutdown locks that tie resources to the node.
 func (b *Book) unlock(ev step.Cleanup, names []string) error {
 	uuid := attrs.NodeID(b.Root, ev.Req.Node)
 	names = slices.DeleteFunc(names, func(rsc string) bool { return !history.Locked(b.HistoryOf(uuid, rsc)) })
@@ -95,8 +95,8 @@ func (b *Book) unlock(ev step.Cleanup, names []string) error {
 	return nil
 }
 
-// implied lists what the policy engine makes of a resource besides: the connection of a
-// guest node, the containers and addresses of a bundle.
+// implied returns the IDs of the implicit resources that the scheduler creates for a resource: the connection of a
+// guest node, and the containers and addresses of a bundle.
 func implied(root, e *etree.Element) []string {
 	var list []string
 	for nv := range document.All(e, "nvpair") {
@@ -119,7 +119,7 @@ func implied(root, e *etree.Element) []string {
 	return list
 }
 
-// failureUpdates returns the attribute updates that forget failures.
+// failureUpdates returns the attribute updates that clear the failures of the named resources.
 func failureUpdates(node string, names []string, req crmd.CleanupRequest) []cib.AttrUpdate {
 	ms := strconv.FormatInt(req.Interval.Milliseconds(), 10)
 	var list []cib.AttrUpdate
@@ -135,8 +135,8 @@ func failureUpdates(node string, names []string, req crmd.CleanupRequest) []cib.
 	return list
 }
 
-// primitives lists the primitives that a resource's name stands for: itself, or
-// what a group, clone or bundle holds; "" is all.
+// primitives returns the primitives that a resource name refers to: the resource itself, or the members of a group,
+// clone or bundle. For the name "", which means all resources, it returns one empty name.
 func primitives(root *etree.Element, name string) ([]string, error) {
 	if name == "" {
 		return []string{""}, nil
@@ -152,7 +152,7 @@ func primitives(root *etree.Element, name string) ([]string, error) {
 		}
 	}
 	if found == nil {
-		return []string{name}, nil // of a resource that is configured no more
+		return []string{name}, nil // the resource is no longer configured, but may still have history
 	}
 	list := implied(root, found)
 	if found.Tag == "primitive" {
@@ -162,13 +162,12 @@ func primitives(root *etree.Element, name string) ([]string, error) {
 		list = append(list, document.ID(p))
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%w: %s holds no primitive", crmd.ErrInvalid, name)
+		return nil, fmt.Errorf("%w: %s does not contain any primitive", crmd.ErrInvalid, name)
 	}
 	return list, nil
 }
 
-// OnForgotten takes in what a node answers to a clean-up, or to a made-up
-// failure.
+// OnForgotten handles a node's answer to a cleanup or to an injected failure.
 func (b *Book) OnForgotten(f *wire.Forgotten) { b.forgotten(f.ID, f.Why) }
 
 func (b *Book) forgotten(mid, why string) {
@@ -188,7 +187,7 @@ func (b *Book) forgotten(mid, why string) {
 	}
 }
 
-// fail reports a made-up failure of a resource.
+// fail injects a failure of a resource.
 func (b *Book) fail(ev step.Fail) error {
 	nodes := b.machines(ev.Node)
 	if len(nodes) == 0 || ev.Node == "" {

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package calls holds the calls of the controller's API that other nodes have to
-// answer: it turns each into messages, and the answers into the one reply that
-// the caller waits for. It is pure.
+// Package calls handles the controller API calls that need an answer from other nodes. It turns each call into
+// messages, and combines the answers into a single reply to the caller. It is pure.
 package calls

@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// maxTag bounds what a caller adds to the history of all nodes.
+// maxTag limits the length of a caller's tag, which is stored in the fencing history on every node.
 const maxTag = 64
 
-// fence asks the DC, now or when there is one, for a node to be fenced.
+// fence asks the DC to fence a node. If there is no DC, the request is sent after the election.
 func (b *Book) fence(ev step.Fence) error {
 	if !slices.Contains([]string{"off", "reboot", "on"}, ev.Action) {
-		return fmt.Errorf("%w: fencing action %q, it is off, reboot or on", crmd.ErrInvalid, ev.Action)
+		return fmt.Errorf("%w: unknown fencing action %q; expected off, reboot or on", crmd.ErrInvalid, ev.Action)
 	}
 	req := wire.FenceRequest{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
@@ -38,7 +38,7 @@ func (b *Book) fence(ev step.Fence) error {
 	return nil
 }
 
-// confirmFenced passes an operator's word on that a node is down.
+// confirmFenced sends the DC an operator's confirmation that a node is down.
 func (b *Book) confirmFenced(ev step.ConfirmFenced) error {
 	if b.DC == (messaging.MemberID{}) {
 		return crmd.ErrNoDC
@@ -49,7 +49,7 @@ func (b *Book) confirmFenced(ev step.ConfirmFenced) error {
 	return nil
 }
 
-// clearFencing has all nodes forget fencing operations.
+// clearFencing tells all nodes to clear their fencing history.
 func (b *Book) clearFencing(ev step.ClearFencing) error {
 	if b.Member == (messaging.MemberID{}) {
 		return crmd.ErrNoDC
@@ -60,7 +60,7 @@ func (b *Book) clearFencing(ev step.ClearFencing) error {
 	return nil
 }
 
-// Cleared answers who had fencing operations forgotten.
+// Cleared replies to the call that asked to clear the fencing history.
 func (b *Book) Cleared(id string) {
 	if t, ok := b.clears[id]; ok {
 		delete(b.clears, id)
@@ -68,7 +68,7 @@ func (b *Book) Cleared(id string) {
 	}
 }
 
-// Fenced answers who waits for a fencing operation that has ended.
+// Fenced replies to the calls that are waiting for a fencing operation that has completed.
 func (b *Book) Fenced(e fencing.Event) {
 	var err error
 	if e.State == fencing.StateFailed {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A script whose variable is empty must not be told that a node is fenced or gone.
-func TestCallsAboutANodeNeedItsName(t *testing.T) {
+// A script that passes an empty variable as the node name must not be told that the node was fenced or removed.
+func TestCallsRejectAnEmptyNodeName(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "id" }))
 	v.Member = messaging.MemberID{Node: 1, Client: 1}
 	v.DC = v.Member

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// removeNode has all controllers forget a node that left for good.
+// removeNode tells all controllers to forget a node that has permanently left the cluster.
 func (b *Book) removeNode(ev step.RemoveNode) error {
 	if n := b.Peers.ByName(ev.Node); n != nil && n.Ring {
 		return fmt.Errorf("%w: node %s is a member of the ring", crmd.ErrInvalid, ev.Node)
@@ -25,7 +25,7 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	return nil
 }
 
-// online finds a node that can answer.
+// online returns the named node, or an error if the node is not online.
 func (b *Book) online(node string) (*peer.Node, error) {
 	n := b.Peers.ByName(node)
 	if n == nil || !n.Online() {
@@ -34,7 +34,7 @@ func (b *Book) online(node string) (*peer.Node, error) {
 	return n, nil
 }
 
-// nodeStatus asks another node's controller to describe itself.
+// nodeStatus requests the status of another node's controller.
 func (b *Book) nodeStatus(ev step.NodeStatus) error {
 	n, err := b.online(ev.Node)
 	if err != nil {
@@ -46,7 +46,7 @@ func (b *Book) nodeStatus(ev step.NodeStatus) error {
 	return nil
 }
 
-// OnAnswer takes in how another controller describes itself.
+// OnAnswer handles another controller's answer to a status request.
 func (b *Book) OnAnswer(a *wire.Answer) {
 	call, ok := b.asks[a.ID]
 	if !ok {

@@ -16,17 +16,17 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// maxCalls bounds the calls of the API that wait for an answer.
+// maxCalls limits the number of API calls that are waiting for a reply.
 const maxCalls = 1024
 
-// A Book holds the calls that wait.
+// A Book tracks the API calls that are waiting for a reply from another node.
 type Book struct {
 	*view.Cluster
-	fences  map[string]fenceCall    // by request id
-	manuals map[string][]step.Token // by target
-	clears  map[string]step.Token   // by message id
+	fences  map[string]fenceCall    // keyed by request ID
+	manuals map[string][]step.Token // keyed by target node
+	clears  map[string]step.Token   // keyed by message ID
 	forgets map[string]*forgetCall
-	byID    map[string]string // Forget id → call
+	byID    map[string]string // maps a Forget or Fail message's ID to its key in forgets
 	asks    map[string]askCall
 }
 
@@ -42,11 +42,11 @@ type askCall struct {
 
 type forgetCall struct {
 	token   step.Token
-	waiting map[string]messaging.NodeID // message ids without an answer
+	waiting map[string]messaging.NodeID // the target node of each unanswered message, keyed by message ID
 	failed  error
 }
 
-// New makes an empty book.
+// New returns a Book with no pending calls.
 func New(c *view.Cluster) *Book {
 	return &Book{
 		Cluster: c, fences: map[string]fenceCall{}, manuals: map[string][]step.Token{}, clears: map[string]step.Token{},
@@ -54,7 +54,7 @@ func New(c *view.Cluster) *Book {
 	}
 }
 
-// Call begins a call. It reports whether ev is one that this package answers.
+// Call starts handling an API call. It reports whether ev is a call that this package handles.
 func (b *Book) Call(ev step.Event) bool {
 	var t step.Token
 	var begin func() error
@@ -87,15 +87,15 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
-// named refuses a call about a node that has no name: no name is no node, not all.
+// named wraps begin so that it rejects an empty node name, which would otherwise mean all nodes.
 func named(node string, begin func() error) func() error {
 	if node != "" {
 		return begin
 	}
-	return func() error { return fmt.Errorf("%w: the node's name is empty", crmd.ErrInvalid) }
+	return func() error { return fmt.Errorf("%w: the node name is empty", crmd.ErrInvalid) }
 }
 
-// abandon forgets a call whose caller does not wait any more.
+// abandon drops a call whose caller has stopped waiting.
 func (b *Book) abandon(t step.Token) {
 	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
 	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })
@@ -115,7 +115,7 @@ func (b *Book) abandon(t step.Token) {
 	}
 }
 
-// NodeGone answers for a node that cannot any more.
+// NodeGone fails the requests that are waiting for an answer from a node that has left.
 func (b *Book) NodeGone(n *peer.Node) {
 	for _, id := range slices.Sorted(maps.Keys(b.asks)) {
 		if call := b.asks[id]; call.node == n.ID {
@@ -132,7 +132,7 @@ func (b *Book) NodeGone(n *peer.Node) {
 	}
 }
 
-// DCChanged sends what waits for a DC to the new one.
+// DCChanged resends the pending fencing requests to the new DC.
 func (b *Book) DCChanged() {
 	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
 		req := b.fences[id].req

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Callers go away, and the nodes that they asked never answer.
-func TestNothingIsKeptOfAbandonedCalls(t *testing.T) {
+// In this test the callers give up, and the nodes that they queried never answer.
+func TestAbandonedCallsAreNotLeaked(t *testing.T) {
 	ids := 0
 	v := view.New(view.DefaultConfig(1, "node1", func() string { ids++; return string(rune('a' + ids)) }))
 	root, err := document.Parse([]byte("<cib><configuration/></cib>"))
@@ -36,6 +36,6 @@ func TestNothingIsKeptOfAbandonedCalls(t *testing.T) {
 		b.Call(step.Abandon{Token: step.Token(i + 1)})
 	}
 	if n := len(b.byID) + len(b.forgets) + len(b.fences) + len(b.clears) + len(b.asks) + len(b.manuals); n != 0 {
-		t.Errorf("%d entries are left", n)
+		t.Errorf("%d entries remain after all calls were abandoned", n)
 	}
 }

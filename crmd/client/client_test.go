@@ -23,79 +23,79 @@ import (
 
 var _ crmd.Controller = (*client.Client)(nil)
 
-// double answers with what a test gave it, and keeps what it was asked.
-type double struct {
+// fakeController returns preset results and records the last request.
+type fakeController struct {
 	asked  string
 	status crmd.Status
 	events []crmd.FenceEvent
 	err    error
 }
 
-func (d *double) As(acl.User) crmd.Controller { return d }
+func (d *fakeController) As(acl.User) crmd.Controller { return d }
 
-func (d *double) Status(context.Context) (crmd.Status, error) { return d.status, d.err }
+func (d *fakeController) Status(context.Context) (crmd.Status, error) { return d.status, d.err }
 
-func (d *double) NodeStatus(_ context.Context, node string) (crmd.Status, error) {
+func (d *fakeController) NodeStatus(_ context.Context, node string) (crmd.Status, error) {
 	d.asked = node
 	return d.status, d.err
 }
 
-func (d *double) Peers(context.Context) ([]crmd.Peer, error) {
+func (d *fakeController) Peers(context.Context) ([]crmd.Peer, error) {
 	return []crmd.Peer{{ID: 1, Name: "node1", State: "member", Controller: true}, {ID: 2, Name: "node2", State: "lost"}}, d.err
 }
 
-func (d *double) Fence(_ context.Context, node, action string, timeout, delay time.Duration) error {
+func (d *fakeController) Fence(_ context.Context, node, action string, timeout, delay time.Duration) error {
 	d.asked = fmt.Sprint("fence ", node, " ", action, " ", timeout, " ", delay)
 	return d.err
 }
 
-func (d *double) ConfirmFenced(_ context.Context, node string) error {
+func (d *fakeController) ConfirmFenced(_ context.Context, node string) error {
 	d.asked = "confirm " + node
 	return d.err
 }
 
-func (d *double) FenceHistory(context.Context, string) ([]crmd.FenceEvent, error) {
+func (d *fakeController) FenceHistory(context.Context, string) ([]crmd.FenceEvent, error) {
 	return d.events, d.err
 }
 
-func (d *double) ClearFenceHistory(_ context.Context, node string) error {
+func (d *fakeController) ClearFenceHistory(_ context.Context, node string) error {
 	d.asked = "clear " + node
 	return d.err
 }
 
-func (d *double) FenceDevices(context.Context, string) ([]string, error) {
+func (d *fakeController) FenceDevices(context.Context, string) ([]string, error) {
 	return []string{"a", "b"}, d.err
 }
 
-func (d *double) Cleanup(_ context.Context, req crmd.CleanupRequest) error {
+func (d *fakeController) Cleanup(_ context.Context, req crmd.CleanupRequest) error {
 	d.asked = fmt.Sprintf("cleanup %+v", req)
 	return d.err
 }
 
-func (d *double) Fail(_ context.Context, rsc, node string) error {
+func (d *fakeController) Fail(_ context.Context, rsc, node string) error {
 	d.asked = "fail " + rsc + " " + node
 	return d.err
 }
 
-func (d *double) RemoveNode(_ context.Context, node string) error {
+func (d *fakeController) RemoveNode(_ context.Context, node string) error {
 	d.asked = "remove " + node
 	return d.err
 }
 
-func (d *double) RequestShutdown(context.Context) error {
+func (d *fakeController) RequestShutdown(context.Context) error {
 	d.asked = "shutdown"
 	return d.err
 }
 
-func (d *double) AgentMetadata(_ context.Context, class, provider, typ string) (string, error) {
+func (d *fakeController) AgentMetadata(_ context.Context, class, provider, typ string) (string, error) {
 	return class + ":" + provider + ":" + typ, d.err
 }
 
-func (d *double) Close() error { return nil }
+func (d *fakeController) Close() error { return nil }
 
-func open(t *testing.T) (*double, *client.Client) {
+func open(t *testing.T) (*fakeController, *client.Client) {
 	t.Helper()
-	d := &double{}
+	d := &fakeController{}
 	path := filepath.Join(t.TempDir(), "s")
 	lis, err := ipc.Listen(path)
 	if err != nil {
@@ -116,7 +116,7 @@ func open(t *testing.T) (*double, *client.Client) {
 	return d, c
 }
 
-func TestAnswersSurviveTheWire(t *testing.T) {
+func TestResponsesRoundTripOverGRPC(t *testing.T) {
 	d, c := open(t)
 	ctx := t.Context()
 	d.status = crmd.Status{
@@ -143,7 +143,7 @@ func TestAnswersSurviveTheWire(t *testing.T) {
 	}
 }
 
-func TestRequestsSurviveTheWire(t *testing.T) {
+func TestRequestsRoundTripOverGRPC(t *testing.T) {
 	d, c := open(t)
 	ctx := t.Context()
 	for _, tc := range []struct {
@@ -164,17 +164,17 @@ func TestRequestsSurviveTheWire(t *testing.T) {
 		{func() error { return c.RequestShutdown(ctx) }, "shutdown"},
 	} {
 		if err := tc.call(); err != nil || d.asked != tc.want {
-			t.Errorf("asked %q, want %q: %v", d.asked, tc.want, err)
+			t.Errorf("the server received %q, want %q (error: %v)", d.asked, tc.want, err)
 		}
 	}
 }
 
-func TestErrorsKeepTheirMeaning(t *testing.T) {
+func TestSentinelErrorsRoundTripOverGRPC(t *testing.T) {
 	d, c := open(t)
 	for _, want := range []error{crmd.ErrNoDC, crmd.ErrNoNode, crmd.ErrInvalid, crmd.ErrFencing, crmd.ErrBusy, crmd.ErrClosed} {
 		d.err = fmt.Errorf("%w: of n", want)
 		if err := c.Fence(t.Context(), "n", "off", 0, 0); !errors.Is(err, want) {
-			t.Errorf("%v arrived as %v", want, err)
+			t.Errorf("the server returned %v, but the client got %v", want, err)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package client is a [crmd.Controller] that is reached through crmd's socket.
+// Package client implements [crmd.Controller] by calling crmd over its socket.
 package client

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package fsa is the controller's state machine: one table of states and inputs
-// and a function that looks the next state up. It only computes; what a state
-// means is done by crmd/core. The names are Pacemaker's, as people grep them.
+// Package fsa defines the controller's state machine: a table of states and inputs, and a function that looks up
+// the next state. It has no side effects; crmd/core does the work of each state. States and inputs have the same
+// names as in Pacemaker, because administrators search the logs for them.
 package fsa

@@ -8,7 +8,7 @@ import "maps"
 // State is a state of the controller.
 type State string
 
-// The states.
+// These are the states of the controller.
 const (
 	Starting         State = "S_STARTING"
 	Pending          State = "S_PENDING"
@@ -26,41 +26,40 @@ const (
 	Halt             State = "S_HALT"
 )
 
-// Input is what happened.
+// Input is an event that may change the state.
 type Input string
 
-// The inputs.
+// These are the inputs of the state machine.
 const (
-	InPending        Input = "I_PENDING"         // the group is joined
-	InElection       Input = "I_ELECTION"        // votes are awaited
-	InElectionDC     Input = "I_ELECTION_DC"     // this node won
-	InNotDC          Input = "I_NOT_DC"          // another node is DC and has accepted this one
-	InReleaseDC      Input = "I_RELEASE_DC"      // another node is DC from here on
-	InReleaseSuccess Input = "I_RELEASE_SUCCESS" // the DC's duties are laid down
-	InNodeJoin       Input = "I_NODE_JOIN"       // a member is to be integrated
-	InIntegrated     Input = "I_INTEGRATED"      // all members have answered the offer
-	InFinalized      Input = "I_FINALIZED"       // all members have confirmed
-	InPECalc         Input = "I_PE_CALC"         // a computation is wanted
-	InPESuccess      Input = "I_PE_SUCCESS"      // there is a graph to carry out
-	InTESuccess      Input = "I_TE_SUCCESS"      // nothing is left to do
-	InStop           Input = "I_STOP"            // this node leaves
-	InTerminate      Input = "I_TERMINATE"       // this node has left
-	InError          Input = "I_ERROR"           // a lower daemon went away
-	InHalt           Input = "I_HALT"            // this node was fenced or must not go on
+	InPending        Input = "I_PENDING"         // the controller has joined the process group
+	InElection       Input = "I_ELECTION"        // an election is in progress
+	InElectionDC     Input = "I_ELECTION_DC"     // this node won the election
+	InNotDC          Input = "I_NOT_DC"          // another node is the DC and has accepted this node
+	InReleaseDC      Input = "I_RELEASE_DC"      // another node is taking over as DC
+	InReleaseSuccess Input = "I_RELEASE_SUCCESS" // this node has released the DC role
+	InNodeJoin       Input = "I_NODE_JOIN"       // a node needs to be integrated
+	InIntegrated     Input = "I_INTEGRATED"      // all members have answered the join offer
+	InFinalized      Input = "I_FINALIZED"       // all members have confirmed the join
+	InPECalc         Input = "I_PE_CALC"         // a scheduler run has been requested
+	InPESuccess      Input = "I_PE_SUCCESS"      // the scheduler has produced a graph to execute
+	InTESuccess      Input = "I_TE_SUCCESS"      // the transition is complete
+	InStop           Input = "I_STOP"            // this node is leaving the cluster
+	InTerminate      Input = "I_TERMINATE"       // this node has left the cluster
+	InError          Input = "I_ERROR"           // a daemon that the controller depends on has failed
+	InHalt           Input = "I_HALT"            // this node was fenced, or must not continue for another reason
 )
 
 type row map[Input]State
 
-// everywhere holds what every state does with an input that its own row does
-// not name.
-var everywhere = row{
+// defaultRow holds the transitions that apply in every state whose own row does not list the input.
+var defaultRow = row{
 	InStop:      Stopping,
 	InTerminate: Terminate,
 	InError:     Recovery,
 	InHalt:      Halt,
 }
 
-// dc holds what all states of a DC have in common.
+// dc holds the transitions that all DC states have in common.
 var dc = row{
 	InNodeJoin:  Integration,
 	InElection:  Election,
@@ -96,19 +95,18 @@ func with(base, more row) row {
 	return r
 }
 
-// Next gives the state after an input. ok is false where the state has no use
-// for the input: it stays.
+// Next returns the state that follows s on an input. If s ignores the input, Next returns s and false.
 func Next(s State, in Input) (next State, ok bool) {
 	if to, ok := table[s][in]; ok {
 		return to, true
 	}
-	if to, ok := everywhere[in]; ok && s != Terminate && s != Halt {
+	if to, ok := defaultRow[in]; ok && s != Terminate && s != Halt {
 		return to, true
 	}
 	return s, false
 }
 
-// IsDC tells whether a controller in this state does the DC's duties.
+// IsDC reports whether a controller in this state acts as the DC.
 func (s State) IsDC() bool {
 	switch s {
 	case Integration, FinalizeJoin, PolicyEngine, TransitionEngine, Idle:
@@ -117,7 +115,7 @@ func (s State) IsDC() bool {
 	return false
 }
 
-// States lists all states, in the order of their life.
+// States lists all states in lifecycle order.
 func States() []State {
 	return []State{
 		Starting, Pending, Election, Integration, FinalizeJoin, PolicyEngine, TransitionEngine, Idle,

@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// The whole table is kept as text, so that a change of it is seen in review.
+// TestTable compares the whole table with a golden file, so that any change shows up in review.
 func TestTable(t *testing.T) {
 	datadriven.RunTest(t, "testdata/table", func(_ *testing.T, _ *datadriven.TestData) string {
 		var b strings.Builder
@@ -27,11 +27,11 @@ func TestTable(t *testing.T) {
 	})
 }
 
-func TestNothingLeavesTheEnd(t *testing.T) {
+func TestFinalStatesIgnoreAllInputs(t *testing.T) {
 	for _, s := range []State{Terminate, Halt} {
 		for _, in := range Inputs() {
 			if next, _ := Next(s, in); next != s {
-				t.Errorf("%s leaves %s for %s", in, s, next)
+				t.Errorf("input %s moves the final state %s to %s", in, s, next)
 			}
 		}
 	}
@@ -52,17 +52,17 @@ func TestEveryStateIsReachableAndCanStop(t *testing.T) {
 			t.Errorf("%s cannot be reached", s)
 		}
 		if next, _ := Next(s, InTerminate); next != Terminate && s != Halt {
-			t.Errorf("%s does not end by %s", s, InTerminate)
+			t.Errorf("state %s does not terminate on %s", s, InTerminate)
 		}
 	}
 }
 
-func TestOnlyAWonElectionMakesADC(t *testing.T) {
+func TestNodeBecomesDCOnlyByWinningAnElection(t *testing.T) {
 	for _, s := range States() {
 		for _, in := range Inputs() {
 			next, _ := Next(s, in)
 			if next.IsDC() && !s.IsDC() && in != InElectionDC {
-				t.Errorf("%s becomes DC state %s by %s", s, next, in)
+				t.Errorf("state %s moves to the DC state %s on %s", s, next, in)
 			}
 		}
 	}

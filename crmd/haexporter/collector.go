@@ -14,29 +14,29 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// scrapeTimeout bounds what one scrape may wait for the daemons.
+// scrapeTimeout limits how long a scrape waits for the daemons.
 const scrapeTimeout = 5 * time.Second
 
-// A Config names where the state comes from.
+// A Config holds the data sources and settings of a Collector.
 type Config struct {
-	// Snapshot gives the CIB and the ring's view.
+	// Snapshot returns the CIB and the current membership and quorum.
 	Snapshot func(context.Context) (*etree.Element, messaging.QuorumView, error)
-	// Status gives the links of the ring; nil leaves them out.
+	// Status returns the state of the ring's links. If it is nil, the link metrics are omitted.
 	Status func(context.Context) (messaging.Status, error)
-	// Now is the calendar time.
+	// Now returns the wall-clock time.
 	Now func() time.Time
-	// Hidden are patterns ([path.Match]) of node attributes that are left out.
+	// Hidden lists [path.Match] patterns for the node attributes that are not exported.
 	Hidden []string
 }
 
-// A Collector gives the metrics at each scrape.
+// A Collector computes the metrics on each scrape.
 type Collector struct{ cfg Config }
 
 // New returns a collector to be registered with the controller's registry.
 func New(cfg Config) *Collector { return &Collector{cfg: cfg} }
 
-// Describe implements prometheus.Collector. The metrics depend on the state, so
-// none is announced.
+// Describe implements prometheus.Collector. It sends no descriptors, because the set of metrics depends on the
+// cluster's state.
 func (c *Collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -55,7 +55,7 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	s.outcome("corosync", c.cfg.Now().Sub(began), err == nil)
 }
 
-// links adds the links of the ring.
+// links adds the metrics of the ring's links.
 func (c *Collector) links(ctx context.Context, s *scrape) error {
 	if c.cfg.Status == nil {
 		return nil
@@ -67,15 +67,15 @@ func (c *Collector) links(ctx context.Context, s *scrape) error {
 	return err
 }
 
-// A scrape collects the metrics of one scrape. A set of labels is given once
-// only: twice would fail the whole scrape.
+// A scrape collects the metrics for one request. It drops duplicate series, because a duplicate would fail the
+// whole scrape.
 type scrape struct {
 	ch   chan<- prometheus.Metric
 	seen map[string]bool
 	hide []string
 }
 
-// labels are names and values, alternating.
+// labels holds alternating label names and values.
 type labels []string
 
 func (s *scrape) gauge(name, help string, value float64, l ...string) {

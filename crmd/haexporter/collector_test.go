@@ -28,13 +28,13 @@ var view = messaging.QuorumView{
 func testStatus(context.Context) (messaging.Status, error) {
 	return messaging.Status{View: view, Self: 1, Links: []messaging.Link{
 		{Number: 0, LocalAddr: "192.0.2.11", Peer: 2, Connected: true},
-		{Number: 0, LocalAddr: "192.0.2.11", Peer: 3}, // down, but no member
+		{Number: 0, LocalAddr: "192.0.2.11", Peer: 3}, // this link is down, but the peer is not a member
 		{Number: 1, LocalAddr: "198.51.100.11", Peer: 2},
 	}}, nil
 }
 
-// gather scrapes through a real registry, which refuses what Prometheus would,
-// and gives name{label="value",…} → value.
+// gather scrapes the collector through a pedantic registry, which rejects invalid metrics. It returns the values
+// keyed by name{label=value,…}.
 func gather(t *testing.T, cfg Config) map[string]float64 {
 	t.Helper()
 	reg := prometheus.NewPedanticRegistry()
@@ -73,7 +73,7 @@ func config(t *testing.T, file string) Config {
 	}
 }
 
-func TestMetricsDashboardsReadAreThere(t *testing.T) {
+func TestExportsTheMetricsThatDashboardsUse(t *testing.T) {
 	got := gather(t, config(t, "testdata/cib.xml"))
 	want := map[string]float64{
 		"pacemaker_nodes{node=alpha,status=dc,type=member}":                                                                                         1,
@@ -108,14 +108,14 @@ func TestMetricsDashboardsReadAreThere(t *testing.T) {
 		}
 	}
 	if _, ok := got["corosync_member_votes{local=false,node=gamma,node_id=3}"]; ok {
-		t.Error("a node that is no member contributes votes")
+		t.Error("votes are exported for a node that is not a member")
 	}
 	if v := got["pacemaker_config_last_change{}"]; v == 0 {
-		t.Error("no time of the last change")
+		t.Error("pacemaker_config_last_change is missing or zero")
 	}
 }
 
-func TestFailuresOfOneHalfLeaveTheOther(t *testing.T) {
+func TestCorosyncMetricsAreExportedWithoutACIB(t *testing.T) {
 	cfg := config(t, "testdata/cib.xml")
 	cfg.Snapshot = func(context.Context) (*etree.Element, messaging.QuorumView, error) {
 		return nil, view, errors.New("no CIB yet")
@@ -126,13 +126,13 @@ func TestFailuresOfOneHalfLeaveTheOther(t *testing.T) {
 	}
 }
 
-func TestAttributesMayBeLeftOut(t *testing.T) {
+func TestHiddenAttributesAreNotExported(t *testing.T) {
 	const site = "pacemaker_node_attributes{name=site,node=alpha,value=north}"
 	cfg := config(t, "testdata/cib.xml")
 	for pattern, shown := range map[string]bool{"other": true, "site": false, "s*": false} {
 		cfg.Hidden = []string{"x", pattern}
 		if _, ok := gather(t, cfg)[site]; ok != shown {
-			t.Errorf("hiding %q: %v", pattern, ok)
+			t.Errorf("with hidden pattern %q: attribute exported = %v", pattern, ok)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// quorum gives the votes.
+// quorum adds the quorum and vote metrics.
 func (s *scrape) quorum(v messaging.QuorumView) {
 	s.gauge("corosync_quorate", "Whether or not the cluster is quorate", number(v.Quorate))
 	for _, q := range []struct {
@@ -31,8 +31,7 @@ func (s *scrape) quorum(v messaging.QuorumView) {
 	}
 }
 
-// rings gives this node's links: one counts as faulty while a peer that is a
-// member cannot be reached through it.
+// rings adds the metrics of this node's links. A link is faulty if it cannot reach one of the current members.
 func (s *scrape) rings(st messaging.Status) {
 	member := map[messaging.NodeID]bool{}
 	for _, n := range st.View.Nodes {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// pacemaker gives what the CIB tells.
+// pacemaker adds the metrics that are derived from the CIB.
 func (s *scrape) pacemaker(root *etree.Element, now time.Time) error {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
@@ -70,8 +70,8 @@ func (s *scrape) node(n *status.Node) {
 	}
 }
 
-// hidden reports whether an attribute is left out: by its owner's wish, or as
-// crm_mon, whose output the exporter reads, does not list it among the node's.
+// hidden reports whether a node attribute is omitted. That is the case if the configuration hides it, or if crm_mon
+// does not list it, because ha_cluster_exporter reads crm_mon's output.
 func (s *scrape) hidden(name string) bool {
 	for _, pattern := range s.hide {
 		if ok, _ := path.Match(pattern, name); ok {
@@ -85,7 +85,7 @@ func (s *scrape) hidden(name string) bool {
 	return strings.HasPrefix(name, "#") || strings.HasPrefix(name, "fail-count-") || strings.HasPrefix(name, "last-failure-")
 }
 
-// resource gives the instances at or below r.
+// resource adds the metrics of r and all its descendants.
 func (s *scrape) resource(r *status.Resource, group, clone string) {
 	switch r.Variant {
 	case status.Group:
@@ -131,8 +131,7 @@ func (s *scrape) primitive(r *status.Resource, group, clone string) {
 	}
 }
 
-// history gives fail counts and thresholds of the resources each node has a
-// history of.
+// history adds the fail count and migration threshold of every resource on each node that has history for it.
 func (s *scrape) history(c *status.Cluster) {
 	for state := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		n := c.FindNodeID(document.Get(state, "id"))

@@ -10,20 +10,20 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Phase is how far a member is.
+// Phase is a member's progress through the join protocol.
 type Phase int
 
-// The phases, in Pacemaker's words.
+// These are the join phases. They have the same names as in Pacemaker.
 const (
 	None       Phase = iota
-	Welcomed         // the offer is out
-	Integrated       // it has asked to join
-	Finalized        // it was accepted
-	Confirmed        // it has sent its history: it is a member of the cluster
-	Nacked           // it was refused
+	Welcomed         // the DC has sent an offer
+	Integrated       // the member has requested to join
+	Finalized        // the DC has accepted the request
+	Confirmed        // the member has sent its resource history and is now a full cluster member
+	Nacked           // the DC has rejected the request
 )
 
-// String gives the phase in lower case.
+// String returns the name of the phase in lower case.
 func (p Phase) String() string {
 	return [...]string{"none", "welcomed", "integrated", "finalized", "confirmed", "nacked"}[p]
 }
@@ -33,20 +33,19 @@ type member struct {
 	round int
 }
 
-// A Round is the DC's book of members and their phases.
+// A Round tracks the join phase of each member on the DC.
 type Round struct {
 	id      int
 	members map[messaging.MemberID]*member
 }
 
-// New makes an empty book; id is the last join id in use.
+// New returns a Round with no members. id is the last join ID that was used.
 func New(id int) *Round { return &Round{id: id, members: map[messaging.MemberID]*member{}} }
 
-// ID is the join id of the last offer.
+// ID returns the join ID of the latest offer.
 func (r *Round) ID() int { return r.id }
 
-// Offer opens a new round for some members and gives its id. Others keep their
-// phase.
+// Offer starts a new round for the given members and returns its join ID. Other members keep their phase.
 func (r *Round) Offer(to []messaging.MemberID) int {
 	r.id++
 	for _, m := range to {
@@ -55,25 +54,25 @@ func (r *Round) Offer(to []messaging.MemberID) int {
 	return r.id
 }
 
-// Request notes that a member answered the offer. It tells whether the answer
-// belongs to its present round.
+// Request records that a member answered the offer. It reports whether the answer was expected and belongs to the
+// member's current round.
 func (r *Round) Request(from messaging.MemberID, id int) bool {
 	return r.step(from, id, Welcomed, Integrated)
 }
 
-// Finalize accepts a member that has asked.
+// Finalize accepts a member's join request. It reports whether the member had a pending request.
 func (r *Round) Finalize(m messaging.MemberID) bool {
 	x := r.members[m]
 	return x != nil && r.step(m, x.round, Integrated, Finalized)
 }
 
-// Refuse notes that a member that has asked may not join.
+// Refuse rejects a member's join request. It reports whether the member had a pending request.
 func (r *Round) Refuse(m messaging.MemberID) bool {
 	x := r.members[m]
 	return x != nil && r.step(m, x.round, Integrated, Nacked)
 }
 
-// Confirm notes that a member has confirmed.
+// Confirm records a member's confirmation. It reports whether the confirmation was expected.
 func (r *Round) Confirm(from messaging.MemberID, id int) bool {
 	return r.step(from, id, Finalized, Confirmed)
 }
@@ -90,7 +89,7 @@ func (r *Round) step(m messaging.MemberID, id int, from, to Phase) bool {
 // Remove forgets a member that left.
 func (r *Round) Remove(m messaging.MemberID) { delete(r.members, m) }
 
-// Phase is how far a member is.
+// Phase returns a member's join phase.
 func (r *Round) Phase(m messaging.MemberID) Phase {
 	if x := r.members[m]; x != nil {
 		return x.phase
@@ -98,7 +97,7 @@ func (r *Round) Phase(m messaging.MemberID) Phase {
 	return None
 }
 
-// JoinID is the round that a member is in.
+// JoinID returns the join ID of a member's current round, or 0 if the member is unknown.
 func (r *Round) JoinID(m messaging.MemberID) int {
 	if x := r.members[m]; x != nil {
 		return x.round
@@ -106,7 +105,7 @@ func (r *Round) JoinID(m messaging.MemberID) int {
 	return 0
 }
 
-// In lists the members in one phase, sorted.
+// In returns a sorted list of the members that are in the given phase.
 func (r *Round) In(p Phase) []messaging.MemberID {
 	var list []messaging.MemberID
 	for m, x := range r.members {

@@ -5,50 +5,50 @@ package peer
 
 import "time"
 
-// Says takes in which run of the node's controller speaks, "" where it does not say.
+// Says records the boot ID that the node's controller reported. An empty ID is ignored.
 //
-// Deprecated: The controller keeps the lifecycle of nodes internally and no longer calls this method.
+// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
 func (n *Node) Says(boot string) {
 	if boot == "" {
 		return
 	}
-	n.says = boot
+	n.reportedBoot = boot
 	if !n.Doubted {
 		n.Boot = boot
 	}
 }
 
-// Began takes in when a run of the node's controller began.
+// Began records the start time of the node's controller with the given boot ID.
 //
-// Deprecated: The controller keeps the lifecycle of nodes internally and no longer calls this method.
+// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
 func (n *Node) Began(boot string, at time.Duration) {
 	if n.first == "" {
-		n.first, n.began = boot, at
+		n.first, n.firstBootTime = boot, at
 	}
 }
 
-// Joined takes in that the controller that speaks has joined.
+// Joined records that the controller that last reported its boot ID has joined.
 //
-// Deprecated: The controller keeps the lifecycle of nodes internally and no longer calls this method.
+// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
 func (n *Node) Joined() {
 	if n.Doubted {
-		n.Reborn = n.Boot != n.says
+		n.Reborn = n.Boot != n.reportedBoot
 	}
-	n.Boot, n.Doubted = n.says, false
+	n.Boot, n.Doubted = n.reportedBoot, false
 }
 
-// Born is when the node came back into the ring after it had booted, as far as is
-// known: with another controller, or with one that has not joined yet. Of a node that
-// was never seen before, the age of its controller tells. It is 0 where nothing says so.
+// Born returns the time at which the node reentered the ring after a presumed reboot. A reboot is presumed if the
+// node has a different controller, or one that has not joined yet. For a node that was never seen before, Born
+// returns the start time of its controller. It returns 0 if there is no sign of a reboot.
 //
-// Deprecated: The controller keeps the lifecycle of nodes internally and no longer calls this method.
+// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
 func (n *Node) Born() time.Duration {
 	switch {
 	case !n.Online():
 	case n.Doubted || n.Reborn:
 		return n.Entered
-	case n.says != "" && n.says == n.first:
-		return n.began
+	case n.reportedBoot != "" && n.reportedBoot == n.first:
+		return n.firstBootTime
 	}
 	return 0
 }

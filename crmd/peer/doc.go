@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package peer is the controller's cache of nodes: who is in the ring, whose
-// controller takes part, and how each is called.
+// Package peer implements the controller's node cache. For each node it records the name, whether the node is a
+// member of the ring, and whether its controller has joined the process group.
 package peer

@@ -13,19 +13,19 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Node is one node as this controller knows it.
+// A Node is this controller's record of a cluster node.
 type Node struct {
 	ID         messaging.NodeID
 	Name       string
-	Configured bool               // it stands in corosync.conf's nodelist
-	Ring       bool               // it is a member of the ring
-	Member     messaging.MemberID // its controller in the group, zero while there is none
-	Seen       bool               // it has been in the ring since this controller began
-	Sheds      bool               // its controller stops what runs there as soon as it has lost quorum
+	Configured bool               // the node is in the nodelist of corosync.conf
+	Ring       bool               // the node is a member of the ring
+	Member     messaging.MemberID // the node's controller in the process group, or zero if there is none
+	Seen       bool               // the node has been in the ring at some time since this controller started
+	Sheds      bool               // the node's controller stops its resources as soon as it loses quorum
 
-	// Boot identifies the run of the node's controller.
+	// Boot identifies the current incarnation of the node's controller.
 	//
-	// Deprecated: The controller keeps the lifecycle of nodes internally and no longer sets this field.
+	// Deprecated: The controller tracks the lifecycle of nodes internally and no longer sets this field.
 	Boot string
 	// Doubted is set if the node left the ring and has not joined since. Reborn is set if it then joined with
 	// another controller.
@@ -38,25 +38,25 @@ type Node struct {
 	Entered time.Duration
 
 	// The following fields serve only the deprecated methods.
-	says, first string
-	began       time.Duration
+	reportedBoot, first string
+	firstBootTime       time.Duration
 }
 
-// UUID is the id that the CIB knows the node by.
+// UUID returns the node's ID in the CIB.
 func (n *Node) UUID() string { return strconv.FormatUint(uint64(n.ID), 10) }
 
-// Online tells whether the node is in the ring and its controller in the group.
+// Online reports whether the node is in the ring and its controller is in the process group.
 func (n *Node) Online() bool { return n.Ring && n.Member != (messaging.MemberID{}) }
 
-// A Cache holds the nodes.
+// A Cache holds the known nodes.
 type Cache struct {
 	nodes map[messaging.NodeID]*Node
 }
 
-// New makes an empty cache.
+// New returns an empty cache.
 func New() *Cache { return &Cache{nodes: map[messaging.NodeID]*Node{}} }
 
-// Get gives a node, and makes it where it is not known.
+// Get returns the node with the given ID, and creates it if it is unknown.
 func (c *Cache) Get(id messaging.NodeID) *Node {
 	n := c.nodes[id]
 	if n == nil {
@@ -66,10 +66,10 @@ func (c *Cache) Get(id messaging.NodeID) *Node {
 	return n
 }
 
-// Find returns a node, nil where it is not known.
+// Find returns the node with the given ID, or nil if it is unknown.
 func (c *Cache) Find(id messaging.NodeID) *Node { return c.nodes[id] }
 
-// ByName finds a node by name without regard to case, nil where there is none.
+// ByName returns the node with the given name, ignoring case, or nil if there is none.
 func (c *Cache) ByName(name string) *Node {
 	for _, n := range c.All() {
 		if strings.EqualFold(n.Name, name) {
@@ -79,7 +79,7 @@ func (c *Cache) ByName(name string) *Node {
 	return nil
 }
 
-// ByUUID finds a node by the CIB's id, nil where there is none.
+// ByUUID returns the node with the given CIB ID, or nil if there is none.
 func (c *Cache) ByUUID(uuid string) *Node {
 	id, err := strconv.ParseUint(uuid, 10, 32)
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *Cache) ByUUID(uuid string) *Node {
 	return c.nodes[messaging.NodeID(id)]
 }
 
-// ByMember finds the node of a controller, nil where there is none.
+// ByMember returns the node on which a controller runs, or nil if there is none.
 func (c *Cache) ByMember(m messaging.MemberID) *Node {
 	if n := c.nodes[m.Node]; n != nil && n.Member == m {
 		return n
@@ -99,7 +99,7 @@ func (c *Cache) ByMember(m messaging.MemberID) *Node {
 // Remove forgets a node.
 func (c *Cache) Remove(id messaging.NodeID) { delete(c.nodes, id) }
 
-// All lists the nodes by id.
+// All returns all nodes, sorted by ID.
 func (c *Cache) All() []*Node {
 	list := make([]*Node, 0, len(c.nodes))
 	for _, n := range c.nodes {
@@ -109,9 +109,9 @@ func (c *Cache) All() []*Node {
 	return list
 }
 
-// dropNamesakes forgets nodes whose name another node has now: a machine was
-// replaced, or has got another id.
-func (c *Cache) dropNamesakes(listed map[messaging.NodeID]bool) {
+// dropDuplicateNames removes stale nodes whose name now belongs to another node ID. This happens when a machine is
+// replaced or renumbered.
+func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 	for id := range listed {
 		for old, n := range c.nodes {
 			if _, still := listed[old]; !still && !n.Ring && n.Name != "" && strings.EqualFold(n.Name, c.nodes[id].Name) {
@@ -121,8 +121,8 @@ func (c *Cache) dropNamesakes(listed map[messaging.NodeID]bool) {
 	}
 }
 
-// SetView takes over the ring's membership and the nodelist's names. It gives
-// the nodes that left the ring and those that entered it.
+// SetView updates the cache with the ring's membership and the names in the nodelist. It returns the nodes that
+// left the ring and those that entered it.
 func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
 	member := map[messaging.NodeID]bool{}
 	for _, vn := range v.Nodes {
@@ -133,7 +133,7 @@ func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
 		}
 		member[vn.ID] = vn.Member
 	}
-	c.dropNamesakes(member)
+	c.dropDuplicateNames(member)
 	for _, n := range c.All() {
 		switch {
 		case n.Ring && !member[n.ID]:

@@ -17,18 +17,18 @@ import (
 	"github.com/quorate/quorate/crmd/calls"
 )
 
-// Access sums up the limits that access control lists set a user. The zero value has none.
+// Access summarizes the restrictions that the ACLs place on a user. The zero value means no restrictions.
 type Access struct {
 	Roles     []string
-	ReadOnly  []string // sections of the CIB in which the user may write nothing
-	Protected []string // nodes that the user may not fence
-	Hides     bool     // something is hidden
-	// Blind is set where placement depends on something hidden. Scheduling the user's
-	// view would give wrong answers, and the right ones would disclose what is hidden.
+	ReadOnly  []string // the CIB sections in which the user cannot write anything
+	Protected []string // the nodes that the user is not allowed to fence
+	Hides     bool     // some part of the CIB is hidden from the user
+	// Blind is set if resource placement depends on a part of the CIB that is hidden from the user. Running the
+	// scheduler on the user's view would give wrong results, and the correct results would reveal the hidden part.
 	Blind bool
 }
 
-// AccessOf returns the limits of a user.
+// AccessOf returns a user's restrictions.
 func AccessOf(root *etree.Element, u acl.User) Access {
 	rules, bound := acl.Of(root, u)
 	if !bound {
@@ -51,8 +51,8 @@ func AccessOf(root *etree.Element, u acl.User) Access {
 	return a
 }
 
-// Writes reports whether the user may be able to write something in a section. The CIB
-// daemon decides on each write.
+// Writes reports whether the user might be allowed to write something in a section. The CIB daemon makes the final
+// decision on each write.
 func (a Access) Writes(section string) bool { return !slices.Contains(a.ReadOnly, section) }
 
 func mayWrite(root *etree.Element, rights acl.Access, roles []string, section string) bool {
@@ -61,7 +61,7 @@ func mayWrite(root *etree.Element, rights acl.Access, roles []string, section st
 			return true
 		}
 	}
-	// A permission may be for an element that the write creates, such as a target-role.
+	// A write permission may apply to an element that does not exist yet, such as a target-role attribute.
 	return section != "acls" && section != "status" && slices.ContainsFunc(roles, func(id string) bool {
 		role := document.ChildWith(document.Section(root, "acls"), "acl_role", "id", id)
 		return document.ChildWith(role, "acl_permission", "kind", "write") != nil
@@ -80,7 +80,7 @@ func (a *Access) findHidden(rights acl.Access, e *etree.Element, above string) {
 	}
 }
 
-// private reports whether a path leads into a part that placement does not depend on.
+// private reports whether a path is in a part of the CIB that does not affect resource placement.
 func private(path string) bool {
 	path = strings.TrimPrefix(path, "/cib/configuration/")
 	return strings.HasPrefix(path, "acls") || strings.HasPrefix(path, "alerts") ||
@@ -101,10 +101,10 @@ func roles(root *etree.Element, u acl.User) []string {
 	return slices.Compact(ids)
 }
 
-// Hidden stands in the place of a secret.
+// Hidden is the placeholder that is shown instead of a secret.
 const Hidden = "******"
 
-// Mask replaces the values of secret parameters in a tree.
+// Mask replaces the values of all secret parameters in e and its descendants with [Hidden].
 func Mask(e *etree.Element) {
 	for nv := range document.All(e, "nvpair") {
 		if isSecret(nv) && document.Get(nv, "value") != secret.Placeholder {
@@ -113,14 +113,15 @@ func Mask(e *etree.Element) {
 	}
 }
 
-// isSecret goes by the name. The counters of a resource that is called token-server are no secrets.
+// isSecret reports whether the name of an nvpair suggests a secret. It excludes fail counts and promotion scores,
+// whose names contain a resource name such as token-server.
 func isSecret(e *etree.Element) bool {
 	name := document.Get(e, "name")
 	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
 }
 
-// Strip removes from a past document all that may be hidden from a user who is not
-// [Access.Blind]. Today's rules cannot tell what was secret in a resource that is gone.
+// Strip removes from a saved CIB everything that could be hidden from a user who is not [Access.Blind]. It does not
+// apply the current ACLs, because they do not cover resources that have since been deleted.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")

@@ -18,23 +18,23 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// maxWords bounds the lines that describe one change.
+// maxWords limits the number of lines that describe one change.
 const maxWords = 100
 
-// A Change is one write of the configuration.
+// A Change describes one write to the configuration.
 type Change struct {
 	Epoch              uint64
 	At                 time.Time
 	User, Client, Node string
-	Words              []string // a line for each thing that it did, without secrets
+	Words              []string // one line for each modification, without secrets
 }
 
-// Describe words a stored change for a user who is not [Access.Blind]. It edits the
-// patchsets. The zone is that of the nodes' clocks.
+// Describe returns a description of a stored change for a user who is not [Access.Blind]. It modifies the patchsets
+// in ch. zone is the time zone of the nodes.
 func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	by := history.AuthorOf(ch)
 	_, version := history.Versions(ch)
-	at, _ := time.ParseInLocation(operation.WrittenLayout, by.When, zone) // zero where it is not recorded
+	at, _ := time.ParseInLocation(operation.WrittenLayout, by.When, zone) // zero if the time was not recorded
 	censor(ch.Forward, a)
 	censor(ch.Back, a)
 	lines := history.Words(ch)
@@ -44,7 +44,7 @@ func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	return Change{Epoch: version.Epoch, At: at, User: by.User, Client: by.Tool, Node: by.Node, Words: lines}
 }
 
-// censor takes secrets and the bookkeeping of trials out of a patchset.
+// censor removes secrets and the internal records of confirmed commits from a patchset.
 func censor(diff *etree.Element, a Access) {
 	Mask(diff)
 	for _, c := range slices.Collect(document.Children(diff, "change")) {
@@ -52,7 +52,7 @@ func censor(diff *etree.Element, a Access) {
 		if e := document.Child(c, ""); e != nil && document.Get(c, "operation") == "create" {
 			path += "/" + e.Tag + "[@id='" + document.ID(e) + "']"
 		}
-		// A trial brings the section acls with it, for its seal.
+		// A confirmed commit may create the acls section to protect its rollback record. Hide that too.
 		section := strings.HasSuffix(strings.TrimSuffix(path, "[@id='']"), "/acls")
 		if a.Hides && private(path) || strings.Contains(path, "[@id='"+trial.SetID) || section && document.At(c, "acls", "acl_target") == nil {
 			diff.RemoveChild(c)

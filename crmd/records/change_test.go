@@ -36,7 +36,7 @@ func TestChangesAreDescribedWithoutSecrets(t *testing.T) {
 			}
 			lines := Describe(disk.Change{Forward: patch.Make(before, after), Back: patch.Make(after, before)}, Access{Hides: hides}, time.UTC).Words
 			if text := strings.Join(lines, "\n"); strings.Contains(text, "hush") || strings.Contains(text, "81") == hides || len(lines) > 2 {
-				t.Errorf("%q, hides %t:\n%s", step, hides, text)
+				t.Errorf("change %q with Hides=%t is described as:\n%s", step, hides, text)
 			}
 		}
 	}

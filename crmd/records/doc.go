@@ -1,10 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package records is what the nodes of a cluster have on record, read through any one of
-// them: the policy engine's saved inputs, the log of changes, and whether each node
-// reaches a fence device.
+// Package records gives access, through any one node, to information that is spread over the cluster: the saved
+// scheduler inputs, the log of configuration changes, and whether each node can reach a fence device.
 //
-// This package has the interface and the pure rules for what a user may see. Package
-// keeper implements it beside the controller, whose decisions never wait for it.
+// This package defines the interface and the pure rules for what a user may see. Package keeper implements the
+// interface. It runs in the controller's process, but the controller never waits for it.
 package records

@@ -10,23 +10,24 @@ import (
 	"github.com/quorate/quorate/cib/merge"
 )
 
-// Records are the cluster's records as one user may see them. Errors are those of package crmd.
+// Records gives access to the cluster's records with one user's permissions. Its methods return the errors defined
+// in package crmd.
 type Records interface {
-	// Access describes the user's rights.
+	// Access returns the user's restrictions.
 	Access(ctx context.Context) (Access, error)
-	// Changes lists the latest changes of the configuration that this node stored, newest first.
+	// Changes lists the recent configuration changes that this node has stored, newest first.
 	Changes(ctx context.Context) ([]Change, error)
-	// Reverse returns what undoes the change that led to an epoch.
+	// Reverse returns a change that undoes the write that produced the given epoch.
 	Reverse(ctx context.Context, epoch uint64) (merge.Change, error)
 	// Inputs lists the saved inputs, oldest first, and the nodes that answered.
 	Inputs(ctx context.Context) (inputs []Input, nodes []string, err error)
-	// Read returns a saved input, for document.Parse.
+	// Read returns a saved input in a form that document.Parse accepts.
 	Read(ctx context.Context, node, name string) ([]byte, error)
-	// CheckDevice has every node that may use a fence device contact it. It fences nothing.
+	// CheckDevice tests a fence device from every node that is allowed to use it. It does not fence any node.
 	CheckDevice(ctx context.Context, device string) ([]Check, error)
 }
 
-// An Input names a saved input of the policy engine.
+// An Input identifies a saved scheduler input.
 type Input struct {
 	Node, Name string
 	Saved      time.Time
@@ -38,6 +39,6 @@ func (i Input) String() string { return i.Node + "/" + i.Name }
 // A Check is one node's attempt to contact a fence device.
 type Check struct {
 	Node    string
-	Failure string // "" where the device answered
+	Failure string // the error message, or "" if the device responded
 	Took    time.Duration
 }

@@ -15,7 +15,7 @@ import (
 	crmdv1 "github.com/quorate/quorate/proto/crmd/v1"
 )
 
-// Methods says who may call what.
+// Methods returns the access level that each method requires.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		crmdv1.Controller_Status_FullMethodName:            ipc.AccessRead,
@@ -34,13 +34,13 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// A Controller is one that each user has in his own way.
+// A Controller provides a [crmd.Controller] that is restricted by a given user's permissions.
 type Controller interface {
 	As(u acl.User) crmd.Controller
 }
 
-// New returns a gRPC server for the controller. More has the methods of other services
-// that the caller registers on it.
+// New returns a gRPC server for the controller. more lists the methods of any other services that the caller will
+// register on the server.
 func New(c Controller, log *slog.Logger, more ...ipc.MethodTable) *ipc.Server {
 	methods := Methods()
 	for _, m := range more {
@@ -56,7 +56,7 @@ type service struct {
 	c Controller
 }
 
-// of returns the controller as the caller has it.
+// of returns the controller, restricted by the caller's permissions.
 func (s *service) of(ctx context.Context) crmd.Controller {
 	return s.c.As(acl.User(ipc.CallerOf(ctx, "")))
 }

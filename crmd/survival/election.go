@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// holdElections plays what the agents of MariaDB do when their primary is gone. No replica
-// has a promotion score until they give one to that with the newest data.
+// holdElections simulates the election that the MariaDB agents hold after their primary is lost. No replica has a
+// promotion score until the agents assign one to the replica with the newest data.
 func (b *baseline) holdElections(s *state) (*state, error) {
 	for _, id := range b.electing {
 		before := s
@@ -25,8 +25,8 @@ func (b *baseline) holdElections(s *state) (*state, error) {
 			if err := b.settle(&next); err != nil {
 				return nil, err
 			}
-			// Any of them may win, so the worst ending counts.
-			if s == before || breadth(&next) < breadth(s) {
+			// Any candidate may win the election, so keep the worst result.
+			if s == before || activeCount(&next) < activeCount(s) {
 				s = &next
 			}
 		}
@@ -34,8 +34,8 @@ func (b *baseline) holdElections(s *state) (*state, error) {
 	return s, nil
 }
 
-// breadth counts the instances that run and, once more, those that are promoted.
-func breadth(s *state) (n int) {
+// activeCount returns the number of running instances plus the number of promoted instances.
+func activeCount(s *state) (n int) {
 	for _, service := range s.services {
 		n += len(service.nodes) + len(service.promoted)
 	}
@@ -52,8 +52,8 @@ func electing(c *status.Cluster) (ids []string) {
 	return ids
 }
 
-// candidates returns the nodes that may be elected. The agents elect nobody while a node has
-// a score, or while more than one instance is missing.
+// candidates returns the nodes that could be elected. The agents hold no election while a node has a promotion
+// score, or while more than one instance is missing.
 func candidates(s *state, id string) []string {
 	instances := slices.DeleteFunc(primitives(s.cluster.Resources), func(r *status.Resource) bool { return r.XMLID() != id || r.Is(status.Removed) })
 	var nodes []string

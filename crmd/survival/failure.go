@@ -14,22 +14,22 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Kind is a kind of thing that fails.
+// A Kind is a type of component that can fail.
 type Kind string
 
-// The kinds.
+// These are the kinds of component.
 const (
 	Node        Kind = "node"
-	Link        Kind = "link" // on all nodes at once, as when its switch fails
+	Link        Kind = "link" // a link fails on all nodes at once, as when its switch fails
 	FenceDevice Kind = "fence-device"
 	Disk        Kind = "disk"
 	Arbiter     Kind = "arbiter" // the arbitration server or the quorum disk
 )
 
-// Kinds returns the kinds in the order of a report.
+// Kinds returns all kinds in the order in which a report lists them.
 func Kinds() []Kind { return []Kind{Node, Link, FenceDevice, Disk, Arbiter} }
 
-// A Failure is the loss of one thing.
+// A Failure is the loss of one component.
 type Failure struct {
 	Kind Kind   `json:"kind"`
 	Name string `json:"name"`
@@ -40,7 +40,7 @@ func (f Failure) String() string { return string(f.Kind) + " " + f.Name }
 func (b *baseline) failures() []Failure {
 	var list []Failure
 	for _, n := range b.cluster.Nodes {
-		if up(n) && !n.IsGuest() { // a guest is a resource
+		if up(n) && !n.IsGuest() { // a guest node is treated as a resource
 			list = append(list, Failure{Node, n.Name})
 		}
 	}
@@ -62,15 +62,15 @@ func (b *baseline) failures() []Failure {
 	return list
 }
 
-// A partition is a set of nodes that still see each other after a failure.
+// A partition is a set of nodes that can still communicate after a failure.
 type partition struct {
 	members []*status.Node
 	quorate bool
-	remote  *status.Node // a remote node that is gone
-	broken  []string     // resources that work nowhere
+	remote  *status.Node // the remote node that failed, if any
+	broken  []string     // the resources that cannot work on any node
 }
 
-// partitions returns what is left of the cluster after a failure.
+// partitions returns the partitions that remain after a failure.
 func (b *baseline) partitions(f Failure) []partition {
 	p := partition{members: b.members, quorate: b.cluster.Quorate}
 	switch f.Kind {
@@ -101,15 +101,15 @@ func (b *baseline) partitions(f Failure) []partition {
 
 func (b *baseline) isolated() []partition {
 	var list []partition
-	favourite := b.favourite()
+	winner := b.tieBreakerNode()
 	for _, n := range b.members {
 		alone := []*status.Node{n}
-		list = append(list, partition{members: alone, quorate: b.quorate(alone, n == favourite)})
+		list = append(list, partition{members: alone, quorate: b.quorate(alone, n == winner)})
 	}
 	return list
 }
 
-// diskParameters names, for each agent that has one, the parameter that is a disk.
+// diskParameters maps each agent that uses a disk to the parameter that names the disk.
 var diskParameters = map[string]string{
 	"Filesystem": "device", "LVM": "volgrpname", "LVM-activate": "vgname", "ZFS": "pool", "crypt": "encrypted_dev",
 	"sfex": "device", "AoEtarget": "device", "iSCSILogicalUnit": "path", "nvmet-namespace": "backing_path", "iscsi": "target",

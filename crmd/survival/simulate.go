@@ -20,22 +20,22 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// maxTransitions bounds one recovery. Remote nodes and bundles take three.
+// maxTransitions limits the number of transitions in one recovery. Remote nodes and bundles need three.
 const maxTransitions = 6
 
-// A state is a partition that has done all it can.
+// A state is the state of a partition after it has finished its recovery.
 type state struct {
 	partition
 
 	cib       *etree.Element
 	cluster   *status.Cluster
 	services  map[string]service
-	restarted map[string]bool // resources that were started or promoted on the way
+	restarted map[string]bool // the resources that were started or promoted during the recovery
 	fenced    []string
-	unfenced  []string // nodes whose fencing failed
+	unfenced  []string // the nodes that could not be fenced
 }
 
-// A baseline is the state that failures start from.
+// A baseline is the state of the cluster before any simulated failure.
 type baseline struct {
 	Input
 	*state
@@ -65,8 +65,8 @@ func newBaseline(in Input) (*baseline, error) {
 	return b, b.narrow()
 }
 
-// play returns what a partition makes of the baseline.
-func (b *baseline) play(p partition) (*state, error) {
+// simulatePartition simulates a partition's recovery, starting from the baseline, and returns the final state.
+func (b *baseline) simulatePartition(p partition) (*state, error) {
 	s := &state{partition: p, cib: document.Clone(b.cib)}
 	document.Set(s.cib, "have-quorum", strconv.FormatBool(p.quorate))
 	document.Set(s.cib, "dc-uuid", string(p.members[0].ID))
@@ -94,8 +94,8 @@ func (b *baseline) play(p partition) (*state, error) {
 	return b.holdElections(s)
 }
 
-// monitorInterval returns the interval of a resource's monitor. Any will do where it has
-// none, except 0, which is a probe.
+// monitorInterval returns the interval of a resource's monitor. If there is no monitor, it returns 1, because an
+// interval of 0 would denote a probe.
 func monitorInterval(r *status.Resource) uint {
 	interval := uint(1)
 	for _, op := range r.Operations() {
@@ -104,7 +104,7 @@ func monitorInterval(r *status.Resource) uint {
 	return interval
 }
 
-// settle carries transitions out until none changes anything.
+// settle simulates transitions until the CIB stops changing.
 func (b *baseline) settle(s *state) error {
 	if s.restarted == nil {
 		s.restarted = map[string]bool{}
@@ -127,8 +127,8 @@ func (b *baseline) settle(s *state) error {
 	return nil
 }
 
-// attempt notes an action and reports whether it can succeed. What waits for one that
-// cannot never runs, as in a real transition.
+// attempt records an action and reports whether it can succeed. As in a real transition, actions that depend on a
+// failed action never run.
 func (b *baseline) attempt(s *state, a *graph.Action) bool {
 	switch {
 	case a.Primitive != nil && (a.Operation == "start" || a.Operation == "promote"):
@@ -143,7 +143,8 @@ func (b *baseline) attempt(s *state, a *graph.Action) bool {
 	return true
 }
 
-// canFence reports whether a level has only devices that work and that another member may use.
+// canFence reports whether the target has a fencing level in which every device works and can be used by another
+// member.
 func (b *baseline) canFence(s *state, target string) bool {
 	runners := members(s.cluster)
 	unusable := func(d fencing.Device) bool {
@@ -156,8 +157,8 @@ func (b *baseline) canFence(s *state, target string) bool {
 	})
 }
 
-// resetsItself reports whether a partition can count on the watchdog of a node that it has
-// lost: the watchdog is armed, and the node cannot go on as if it had quorum.
+// resetsItself reports whether a partition can rely on a lost node's watchdog. That requires that the watchdog is
+// armed and that the node cannot continue as if it had quorum.
 func (b *baseline) resetsItself(s *state, target string) bool {
 	n := s.cluster.FindNode(target)
 	if n == nil || n.Remote || !s.cluster.Quorate || s.cluster.Options.NoQuorum == status.NoQuorumIgnore || b.voting(ringID(n)).TwoNode {

@@ -17,48 +17,48 @@ import (
 // ErrNoNodes is returned for a CIB in which no node is online.
 var ErrNoNodes = errors.New("survival: no node is online")
 
-// An Input is a cluster as it is now.
+// An Input describes the current state of a cluster.
 type Input struct {
-	CIB *etree.Element // with its status
-	// Ring is corosync.conf. Without it each node has one vote, two nodes have two_node,
-	// and neither links nor an arbitration device are tried.
+	CIB *etree.Element // must include the status section
+	// Ring is the parsed corosync.conf. If it is nil, each node has one vote, a two-node cluster uses two_node, and
+	// failures of links and of the quorum device are not simulated.
 	Ring *conf.Config
 	Now  time.Time
-	// Only limits the report to these resources and their members, and has the policy
-	// engine explain why it would not place them.
+	// Only limits the report to these resources and their members. It also adds the scheduler's explanation of why
+	// a resource could not be placed.
 	Only []string
-	// Canceled, if set, is asked often; an error of it ends the computation.
+	// Canceled, if set, is called frequently. If it returns an error, the computation stops.
 	Canceled func() error
 }
 
-// A Verdict is what a failure does to a resource. Larger ones are worse.
+// A Verdict is the effect of a failure on a resource. Larger values are worse.
 type Verdict int
 
-// The verdicts.
+// These are the verdicts.
 const (
 	Unaffected  Verdict = iota
-	Recovered           // it is interrupted, and runs again
-	Unprotected         // it runs on, but its node cannot be fenced any more
-	Lost                // it runs nowhere, or is promoted nowhere
-	Twice               // it runs, or is promoted, in partitions that do not know of each other
+	Recovered           // the resource is interrupted and then runs again
+	Unprotected         // the resource keeps running, but its node can no longer be fenced
+	Lost                // the resource is not running, or not promoted, on any node
+	Twice               // the resource is running, or promoted, in several partitions at once
 )
 
 func (v Verdict) String() string {
 	return [...]string{"unaffected", "recovered", "unprotected", "lost", "twice"}[v]
 }
 
-// MarshalText returns the verdict's word.
+// MarshalText returns the name of the verdict.
 func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
-// Survives reports whether the resource serves again without an administrator.
+// Survives reports whether the resource stays available or recovers without manual intervention.
 func (v Verdict) Survives() bool { return v < Lost }
 
-// An Outcome is what one failure does to one resource.
+// An Outcome is the effect of one failure on one resource.
 type Outcome struct {
 	Failure Failure `json:"failure"`
 	Verdict Verdict `json:"verdict"`
-	Detail  string  `json:"detail,omitempty"` // where it runs then, or why it does not
-	// Explanation is the policy engine's answer, in lines; see [Input.Only].
+	Detail  string  `json:"detail,omitempty"` // where the resource runs afterwards, or why it does not run
+	// Explanation is the scheduler's multi-line explanation. See [Input.Only].
 	Explanation string `json:"explanation,omitempty"`
 }
 
@@ -68,14 +68,15 @@ type Resource struct {
 	Outcomes []Outcome `json:"outcomes"` // one for each of the report's failures
 }
 
-// A Report has the outcome of each failure for each resource but the fence devices.
+// A Report lists the outcome of each failure for each resource, except for fence devices.
 type Report struct {
 	Failures  []Failure  `json:"failures"`
-	Resources []Resource `json:"resources"`         // sorted by id
-	Stopped   []string   `json:"stopped,omitempty"` // resources that do not run to begin with
+	Resources []Resource `json:"resources"`         // sorted by ID
+	Stopped   []string   `json:"stopped,omitempty"` // the resources that are not running even without a failure
 }
 
-// Assess tries each failure on the state that the cluster is heading for.
+// Assess simulates each single failure. It starts from the state that the cluster will reach after its pending
+// actions.
 func Assess(in Input) (*Report, error) {
 	b, err := newBaseline(in)
 	if err != nil {
@@ -107,8 +108,8 @@ type Regression struct {
 	Resources []string
 }
 
-// Regressions returns what changing the CIB into next takes away. Resources that the change
-// stops or leaves unmanaged are left out: whoever asks for that knows.
+// Regressions returns the failures that resources survive with the current CIB but not with next. It ignores
+// resources that the change stops or makes unmanaged, because that effect is intended.
 func Regressions(in Input, next *etree.Element) ([]Regression, error) {
 	before, err := newBaseline(in)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A service is where the instances of a primitive run.
+// A service records the nodes on which the instances of a primitive run.
 type service struct {
 	nodes, promoted []string
 	cloned, managed bool
@@ -54,7 +54,7 @@ func primitives(list []*status.Resource) []*status.Resource {
 	return out
 }
 
-// narrow drops the services that were not asked about.
+// narrow removes the services that Input.Only does not select.
 func (b *baseline) narrow() error {
 	asked := map[string]bool{}
 	for _, id := range b.Only {
@@ -74,20 +74,20 @@ func (b *baseline) running() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.services)), func(id string) bool { return len(b.services[id].nodes) == 0 })
 }
 
-// try returns the outcome of a failure for each resource that runs.
+// try simulates a failure and returns its outcome for each running resource.
 func (b *baseline) try(f Failure) (map[string]Outcome, error) {
 	var sides []*state
 	for _, p := range b.partitions(f) {
-		s, err := b.play(p)
+		s, err := b.simulatePartition(p)
 		if err != nil {
 			return nil, err
 		}
 		sides = append(sides, s)
 	}
 	outcomes := map[string]Outcome{}
-	for i, ending := range endings(sides) {
+	for i, survivors := range fenceRaceResults(sides) {
 		for _, id := range b.running() {
-			if o := b.judge(id, ending); i == 0 || o.Verdict > outcomes[id].Verdict {
+			if o := b.judge(id, survivors); i == 0 || o.Verdict > outcomes[id].Verdict {
 				o.Failure = f
 				outcomes[id] = o
 			}
@@ -96,9 +96,9 @@ func (b *baseline) try(f Failure) (map[string]Outcome, error) {
 	return outcomes, nil
 }
 
-// endings returns the sets of partitions that may be left. Any that fences others may be
-// the first to do so.
-func endings(sides []*state) [][]*state {
+// fenceRaceResults returns each set of partitions that could remain after fencing. Any partition that fences the
+// others may win the race.
+func fenceRaceResults(sides []*state) [][]*state {
 	var list [][]*state
 	for _, first := range sides {
 		left := slices.DeleteFunc(slices.Clone(sides), func(s *state) bool {

@@ -13,14 +13,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// quorate reports whether nodes have quorum once the other members are gone, with or
-// without the vote of the arbitration device.
+// quorate reports whether the nodes in left have quorum after the other members have failed. deviceVote specifies
+// whether the quorum device votes for them.
 func (b *baseline) quorate(left []*status.Node, deviceVote bool) bool {
 	cores := map[messaging.NodeID]*quorum.Core{}
 	for _, n := range b.members {
 		core, err := quorum.New(b.voting(ringID(n)))
 		if err != nil {
-			return false // messagingd would not start either
+			return false // messagingd would also reject this configuration
 		}
 		cores[ringID(n)] = core
 	}
@@ -59,12 +59,12 @@ func (b *baseline) voting(self messaging.NodeID) quorum.Config {
 		cfg.Device = quorum.Device{Name: d.Model, Votes: b.Ring.DeviceVotes(), MasterWins: d.MasterWins}
 	}
 	cfg, _ = cfg.Normalize()
-	cfg.WaitForAll = false // a cluster with quorum is past it
+	cfg.WaitForAll = false // wait_for_all no longer applies once the cluster has had quorum
 	return cfg
 }
 
-// favourite returns the node that the arbitration device votes for when each is alone.
-func (b *baseline) favourite() *status.Node {
+// tieBreakerNode returns the node that the quorum device votes for when all nodes are isolated from each other.
+func (b *baseline) tieBreakerNode() *status.Node {
 	byID := func(m, n *status.Node) int { return cmp.Compare(ringID(m), ringID(n)) }
 	choice := b.Ring.Quorum.Device.Net.TieBreaker
 	if choice == "highest" {
@@ -76,7 +76,8 @@ func (b *baseline) favourite() *status.Node {
 	return slices.MinFunc(b.members, byID)
 }
 
-// ringID returns a node's id in the ring. CIBs of other stacks have ids that are no numbers.
+// ringID returns a node's ID in the ring. It makes one up if the CIB ID is not numeric, as with other cluster
+// stacks.
 func ringID(n *status.Node) messaging.NodeID {
 	if id, err := strconv.ParseUint(string(n.ID), 10, 32); err == nil && id > 0 {
 		return messaging.NodeID(id)

@@ -22,7 +22,7 @@ type Client struct {
 	errs ipc.ErrorTable
 }
 
-// Dial prepares a connection to the daemon's socket; it connects when used.
+// Dial returns a client for the daemon's socket. The client connects on first use.
 func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	conn, err := ipc.Dial(path, options...)
 	if err != nil {
@@ -31,7 +31,7 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	return &Client{conn, recordsv1.NewRecordsClient(conn), wire.Errors()}, nil
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *Client) Close() error { return c.conn.Close() }
 
 // Access implements [records.Records].

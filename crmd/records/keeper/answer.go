@@ -20,7 +20,7 @@ import (
 
 var inputName = lazy.Regexp(`^pe-(input|warn|error)-[0-9]+$`)
 
-// answer does this node's part of a question.
+// answer computes this node's answer to a request.
 func (k *Keeper) answer(ctx context.Context, self string, q message) message {
 	a := message{Kind: kindAnswer, ID: q.ID, Node: self}
 	var err error
@@ -36,7 +36,7 @@ func (k *Keeper) answer(ctx context.Context, self string, q message) message {
 		a.Tried, err = k.check(ctx, self, q.Name)
 		a.Took = k.cfg.Clock.Now() - began
 	default:
-		err = errors.New("this node's release does not know the question")
+		err = errors.New("this node's release does not support the request")
 	}
 	if err != nil {
 		a.Failure = err.Error()
@@ -58,7 +58,7 @@ func (k *Keeper) list() (map[string]int64, error) {
 
 func (k *Keeper) read(name string) ([]byte, error) {
 	if !inputName().MatchString(name) {
-		return nil, fmt.Errorf("%q is not the name of an input, such as pe-input-7", name)
+		return nil, fmt.Errorf("%q is not a valid name for a saved input; expected a name such as pe-input-7", name)
 	}
 	file := filepath.Join(k.cfg.Paths.PengineDir(), name+".bz2")
 	if info, err := os.Stat(file); err == nil && info.Size() > maxInput {
@@ -67,7 +67,7 @@ func (k *Keeper) read(name string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// check runs the monitor action of a device, if this node may use it.
+// check runs a fence device's monitor action, if this node is allowed to use the device.
 func (k *Keeper) check(ctx context.Context, self, id string) (tried bool, err error) {
 	root, err := k.document(ctx)
 	if err != nil {

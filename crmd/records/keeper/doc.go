@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package keeper implements records.Records on a node. Questions for other nodes go to a
-// process group of its own, which nodes of older releases are simply not in. Every member
-// answers every question, so the asker knows when it has heard all.
+// Package keeper implements records.Records on a node. It sends requests to other nodes through a dedicated process
+// group, which nodes of older releases do not join. Every member answers every request, so the sender knows when it
+// has received all answers.
 package keeper

@@ -32,14 +32,14 @@ import (
 )
 
 const (
-	maxChanges   = 200
-	maxInput     = 8 << 20 // bytes of a packed input that may cross the ring
-	askTimeout   = 5 * time.Second
-	checkTimeout = 30 * time.Second
-	atOnce       = 4 // calls of users, and answers to nodes
+	maxChanges    = 200
+	maxInput      = 8 << 20 // the size limit, in bytes, for a compressed input that is sent over the ring
+	askTimeout    = 5 * time.Second
+	checkTimeout  = 30 * time.Second
+	maxConcurrent = 4 // the limit on concurrent user calls; also scales the limit on concurrent answers
 )
 
-// Config is what a Keeper works with.
+// Config holds the dependencies of a Keeper.
 type Config struct {
 	Bus   messaging.Bus
 	Store cib.Store
@@ -49,29 +49,29 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// A Keeper answers for one node. It is safe for concurrent use.
+// A Keeper serves the records on one node. It is safe for concurrent use.
 type Keeper struct {
 	cfg   Config
-	turns chan struct{}
+	slots chan struct{}
 
 	mu      sync.Mutex
-	group   messaging.Group // nil while not joined; guarded by mu, as what follows
+	group   messaging.Group // nil while not joined; this and the following fields are guarded by mu
 	members []messaging.MemberID
-	open    map[string]*question
+	open    map[string]*pendingRequest
 }
 
-// New returns a keeper. It reaches other nodes while [Keeper.Run] runs.
+// New returns a Keeper. It can query other nodes only while [Keeper.Run] is running.
 func New(cfg Config) *Keeper {
-	return &Keeper{cfg: cfg, turns: make(chan struct{}, atOnce), open: map[string]*question{}}
+	return &Keeper{cfg: cfg, slots: make(chan struct{}, maxConcurrent), open: map[string]*pendingRequest{}}
 }
 
-// As returns the records as a user may see them.
+// As returns a view of the records that is restricted by a user's permissions.
 func (k *Keeper) As(u acl.User) records.Records { return reader{k, u} }
 
 func (k *Keeper) document(ctx context.Context) (*etree.Element, error) {
 	res, err := k.cfg.Store.Do(ctx, cib.Request{Op: cib.OpQuery})
 	if err != nil {
-		return nil, fmt.Errorf("records: read the CIB: %w", err)
+		return nil, fmt.Errorf("records: cannot read the CIB: %w", err)
 	}
 	return document.Parse(res.Output)
 }
@@ -81,11 +81,12 @@ type reader struct {
 	who acl.User
 }
 
-// with runs f with the user's limits. Only a few run at once: each may hold a whole CIB.
-func (r reader) with(ctx context.Context, f func(records.Access) error) error {
+// withAccess calls f with the user's restrictions. It limits the number of concurrent calls, because each may hold
+// a whole CIB in memory.
+func (r reader) withAccess(ctx context.Context, f func(records.Access) error) error {
 	select {
-	case r.turns <- struct{}{}:
-		defer func() { <-r.turns }()
+	case r.slots <- struct{}{}:
+		defer func() { <-r.slots }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -99,11 +100,11 @@ func (r reader) with(ctx context.Context, f func(records.Access) error) error {
 	return f(records.AccessOf(root, r.who))
 }
 
-// past is with for the history, which a user with too narrow a view does not get.
-func (r reader) past(ctx context.Context, f func(records.Access) error) error {
-	return r.with(ctx, func(a records.Access) error {
+// withHistoryAccess is like withAccess, but returns an error if the user is not allowed to read the history.
+func (r reader) withHistoryAccess(ctx context.Context, f func(records.Access) error) error {
+	return r.withAccess(ctx, func(a records.Access) error {
 		if a.Blind {
-			return fmt.Errorf("%w to read the history: that takes the right to read all nodes, resources, constraints and options", crmd.ErrDenied)
+			return fmt.Errorf("%w to read the history: this requires read access to all nodes, resources, constraints and options", crmd.ErrDenied)
 		}
 		return f(a)
 	})
@@ -111,13 +112,13 @@ func (r reader) past(ctx context.Context, f func(records.Access) error) error {
 
 // Access implements [records.Records].
 func (r reader) Access(ctx context.Context) (access records.Access, err error) {
-	err = r.with(ctx, func(a records.Access) error { access = a; return nil })
+	err = r.withAccess(ctx, func(a records.Access) error { access = a; return nil })
 	return access, err
 }
 
 // Changes implements [records.Records].
 func (r reader) Changes(ctx context.Context) (list []records.Change, err error) {
-	err = r.past(ctx, func(a records.Access) error {
+	err = r.withHistoryAccess(ctx, func(a records.Access) error {
 		for ch, err := range disk.Changes(r.cfg.Paths.CIBDir()) {
 			if err != nil || len(list) == maxChanges {
 				return err
@@ -131,9 +132,9 @@ func (r reader) Changes(ctx context.Context) (list []records.Change, err error) 
 
 // Reverse implements [records.Records].
 func (r reader) Reverse(ctx context.Context, epoch uint64) (change merge.Change, err error) {
-	err = r.with(ctx, func(a records.Access) error {
+	err = r.withAccess(ctx, func(a records.Access) error {
 		if a.Hides {
-			return fmt.Errorf("%w to undo a past change: that takes the right to read the whole configuration", crmd.ErrDenied)
+			return fmt.Errorf("%w to undo a past change: this requires read access to the whole configuration", crmd.ErrDenied)
 		}
 		now, err := r.document(ctx)
 		if err != nil {
@@ -151,7 +152,7 @@ func (r reader) Reverse(ctx context.Context, epoch uint64) (change merge.Change,
 
 // Inputs implements [records.Records].
 func (r reader) Inputs(ctx context.Context) (list []records.Input, nodes []string, err error) {
-	err = r.past(ctx, func(records.Access) error {
+	err = r.withHistoryAccess(ctx, func(records.Access) error {
 		answers, err := r.ask(ctx, message{Kind: kindList}, askTimeout)
 		for _, a := range answers {
 			if a.Failure == "" {
@@ -171,14 +172,14 @@ func (r reader) Inputs(ctx context.Context) (list []records.Input, nodes []strin
 
 // Read implements [records.Records].
 func (r reader) Read(ctx context.Context, node, name string) (data []byte, err error) {
-	err = r.past(ctx, func(a records.Access) error {
+	err = r.withHistoryAccess(ctx, func(a records.Access) error {
 		answers, err := r.ask(ctx, message{Kind: kindRead, Node: node, Name: name}, askTimeout)
 		i := slices.IndexFunc(answers, func(m message) bool { return m.Node == node })
 		switch {
 		case err != nil:
 			return err
 		case i < 0:
-			return fmt.Errorf("%w: %s does not answer, and only it has %s", crmd.ErrNoNode, node, name)
+			return fmt.Errorf("%w: %s is not responding, and it is the only node that has %s", crmd.ErrNoNode, node, name)
 		case answers[i].Failure != "":
 			return fmt.Errorf("%w: %s: %s", crmd.ErrInvalid, node, answers[i].Failure)
 		case !a.Hides:
@@ -202,7 +203,7 @@ func (r reader) CheckDevice(ctx context.Context, device string) (list []records.
 		return nil, err
 	}
 	if a.Blind || !a.Writes("status") || len(a.Protected) > 0 {
-		return nil, fmt.Errorf("%w to check a fence device: that takes the right to fence", crmd.ErrDenied)
+		return nil, fmt.Errorf("%w to check a fence device: this requires permission to fence", crmd.ErrDenied)
 	}
 	r.cfg.Log.Info("checking a fence device", "device", device, "user", r.who.Name)
 	answers, err := r.ask(ctx, message{Kind: kindCheck, Name: device}, checkTimeout+askTimeout)
@@ -212,7 +213,7 @@ func (r reader) CheckDevice(ctx context.Context, device string) (list []records.
 		}
 	}
 	if err == nil && len(list) == 0 {
-		err = fmt.Errorf("%w: no node may use a fence device %q; it is unknown, stopped or banned", crmd.ErrInvalid, device)
+		err = fmt.Errorf("%w: no node can use fence device %q; the device is unknown, stopped or banned", crmd.ErrInvalid, device)
 	}
 	return list, err
 }

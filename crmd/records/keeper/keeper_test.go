@@ -47,7 +47,7 @@ func (store) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{Output: []byte(cluster)}, nil
 }
 
-// start runs three keepers with one input each, and returns the first. Node 2 does not reach the device.
+// start runs three keepers with one saved input each, and returns the first. Node 2 cannot reach the fence device.
 func start(t *testing.T) (*Keeper, *cibtest.Net) {
 	ring := cibtest.NewNet()
 	var first *Keeper
@@ -78,22 +78,22 @@ func TestInputsComeFromTheNodesThatAnswer(t *testing.T) {
 		r := k.As(acl.User{})
 		ring.Kill(3)
 		if list, nodes, err := r.Inputs(t.Context()); len(list) != 2 || !slices.Equal(nodes, []string{"node1", "node2"}) {
-			t.Errorf("%v of %v: %v", list, nodes, err)
+			t.Errorf("got inputs %v from nodes %v (error: %v); want one each from node1 and node2", list, nodes, err)
 		}
 		data, err := r.Read(t.Context(), "node2", "pe-input-1")
 		if text, _ := document.Text(data); string(text) != cluster {
 			t.Errorf("read %q: %v", text, err)
 		}
 		if _, err := r.Read(t.Context(), "node3", "pe-input-1"); !errors.Is(err, crmd.ErrNoNode) {
-			t.Errorf("from a dead node: %v", err)
+			t.Errorf("reading from a dead node: got %v, want ErrNoNode", err)
 		}
 		if _, err := r.Read(t.Context(), "node2", "../other"); !errors.Is(err, crmd.ErrInvalid) {
-			t.Errorf("a file that is no input: %v", err)
+			t.Errorf("reading a file that is not a saved input: got %v, want ErrInvalid", err)
 		}
 	})
 }
 
-func TestEachNodeThatMayUseADeviceChecksIt(t *testing.T) {
+func TestDeviceIsCheckedFromEveryAllowedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, _ := start(t)
 		got, err := k.As(acl.User{}).CheckDevice(t.Context(), "power")
@@ -101,12 +101,12 @@ func TestEachNodeThatMayUseADeviceChecksIt(t *testing.T) {
 			t.Errorf("%v: %v", got, err)
 		}
 		if _, err := k.As(acl.User{}).CheckDevice(t.Context(), "other"); !errors.Is(err, crmd.ErrInvalid) {
-			t.Errorf("an unknown device: %v", err)
+			t.Errorf("checking an unknown device: got %v, want ErrInvalid", err)
 		}
 	})
 }
 
-func TestAccessControlListsHoldForThePast(t *testing.T) {
+func TestACLsApplyToSavedInputsAndChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, _ := start(t)
 		r := k.As(acl.User{Name: "reader"})
@@ -117,10 +117,10 @@ func TestAccessControlListsHoldForThePast(t *testing.T) {
 			t.Errorf("%s: %v", data, err)
 		}
 		if _, err := r.CheckDevice(t.Context(), "power"); !errors.Is(err, crmd.ErrDenied) {
-			t.Errorf("check: %v", err)
+			t.Errorf("CheckDevice: got %v, want ErrDenied", err)
 		}
 		if _, err := r.Reverse(t.Context(), 3); !errors.Is(err, crmd.ErrDenied) {
-			t.Errorf("reverse: %v", err)
+			t.Errorf("Reverse: got %v, want ErrDenied", err)
 		}
 		for _, name := range []string{"narrow", "unlisted"} {
 			r := k.As(acl.User{Name: name})

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The kinds of message. A question of an unknown kind is answered with a failure.
+// These are the message kinds. A node answers a request of an unknown kind with an error.
 const (
 	kindAnswer = "answer"
 	kindList   = "list"
@@ -31,30 +31,30 @@ const (
 
 const rejoinPause = 500 * time.Millisecond
 
-// A message is a question or an answer. The names of its fields are part of the protocol.
+// A message is a request or an answer. Its field names are part of the wire protocol.
 type message struct {
 	Kind, ID string
-	Node     string // who is to read; in an answer, who answers
-	Name     string // of an input or a device
+	Node     string // in a read request, the node that has the input; in an answer, the sender
+	Name     string // the name of a saved input or a fence device
 
 	Failure string
-	Inputs  map[string]int64 // when each was saved, in nanoseconds of Unix time
+	Inputs  map[string]int64 // the time at which each input was saved, in Unix nanoseconds
 	Data    []byte
 	Tried   bool
 	Took    time.Duration
 }
 
-type question struct {
+type pendingRequest struct {
 	awaited []messaging.MemberID
 	answers []message
 	done    chan struct{}
 }
 
-// Run keeps the node in the group and answers questions, until ctx is done.
+// Run keeps this node in the process group and answers requests until ctx is done.
 func (k *Keeper) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		if err := k.attend(ctx); ctx.Err() == nil {
-			k.cfg.Log.Debug("not in the group of the records", "error", err)
+		if err := k.joinAndServe(ctx); ctx.Err() == nil {
+			k.cfg.Log.Debug("not a member of the records process group; retrying", "error", err)
 		}
 		t := k.cfg.Clock.NewTimer(rejoinPause)
 		select {
@@ -65,23 +65,23 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-func (k *Keeper) attend(ctx context.Context) error {
+func (k *Keeper) joinAndServe(ctx context.Context) error {
 	st, err := k.cfg.Bus.Status(ctx)
 	if err != nil {
 		return err
 	}
-	host, _ := os.Hostname() // the controller's name too, where the ring has none
+	host, _ := os.Hostname() // the controller also falls back to the host name if the ring has no node name
 	self := cmp.Or(st.Name, host)
 	g, err := k.cfg.Bus.Join(ctx, messaging.GroupRecords)
 	if err != nil {
 		return err
 	}
 	var workers errgroup.Group
-	workers.SetLimit(4 * atOnce)
+	workers.SetLimit(4 * maxConcurrent)
 	defer func() {
 		k.setMembers(nil, nil)
-		_ = g.Leave(ctx)   // it is gone already, or goes with the connection
-		_ = workers.Wait() // an answer that was not sent is missed by its asker
+		_ = g.Leave(ctx)   // on an error, the node has already left or leaves when the connection closes
+		_ = workers.Wait() // if an answer could not be sent, the requester times out
 	}()
 	for {
 		ev, err := g.Next(ctx)
@@ -96,7 +96,7 @@ func (k *Keeper) attend(ctx context.Context) error {
 			switch {
 			case msgpack.Decode(ev.Body, &m) != nil:
 			case m.Kind == kindAnswer:
-				k.hear(ev.From, m)
+				k.onAnswer(ev.From, m)
 			default:
 				workers.TryGo(func() error { return send(ctx, g, k.answer(ctx, self, m)) })
 			}
@@ -117,21 +117,21 @@ func (k *Keeper) setMembers(g messaging.Group, members []messaging.MemberID) {
 	defer k.mu.Unlock()
 	k.group, k.members = g, members
 	for id := range k.open {
-		k.excuseLocked(id, func(m messaging.MemberID) bool { return !slices.Contains(members, m) })
+		k.stopAwaitingLocked(id, func(m messaging.MemberID) bool { return !slices.Contains(members, m) })
 	}
 }
 
-func (k *Keeper) hear(from messaging.MemberID, m message) {
+func (k *Keeper) onAnswer(from messaging.MemberID, m message) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if q := k.open[m.ID]; q != nil && slices.Contains(q.awaited, from) {
 		q.answers = append(q.answers, m)
-		k.excuseLocked(m.ID, func(m messaging.MemberID) bool { return m == from })
+		k.stopAwaitingLocked(m.ID, func(m messaging.MemberID) bool { return m == from })
 	}
 }
 
-// excuseLocked stops waiting for some members.
-func (k *Keeper) excuseLocked(id string, who func(messaging.MemberID) bool) {
+// stopAwaitingLocked stops waiting for answers from the matching members.
+func (k *Keeper) stopAwaitingLocked(id string, who func(messaging.MemberID) bool) {
 	q := k.open[id]
 	if q.awaited = slices.DeleteFunc(q.awaited, who); len(q.awaited) == 0 {
 		delete(k.open, id)
@@ -139,13 +139,13 @@ func (k *Keeper) excuseLocked(id string, who func(messaging.MemberID) bool) {
 	}
 }
 
-// ask returns the answers that came in time, sorted by node.
+// ask sends a request to all members and returns the answers that arrive in time, sorted by node.
 func (k *Keeper) ask(ctx context.Context, m message, limit time.Duration) ([]message, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	m.ID = rand.Text()
 	k.mu.Lock()
-	g, q := k.group, &question{awaited: slices.Clone(k.members), done: make(chan struct{})}
+	g, q := k.group, &pendingRequest{awaited: slices.Clone(k.members), done: make(chan struct{})}
 	k.open[m.ID] = q
 	k.mu.Unlock()
 	err := fmt.Errorf("%w: this node is not in the ring", crmd.ErrClosed)

@@ -1,5 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package server offers records.Records over gRPC, to each caller with that user's rights.
+// Package server serves records.Records over gRPC. Each call runs with the caller's permissions.
 package server

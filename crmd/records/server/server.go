@@ -16,7 +16,7 @@ import (
 	recordsv1 "github.com/quorate/quorate/proto/records/v1"
 )
 
-// Methods says who may call what.
+// Methods returns the access level that each method requires.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		recordsv1.Records_Access_FullMethodName:      ipc.AccessRead,
@@ -28,7 +28,7 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// Register adds the service to a server whose table has [Methods].
+// Register adds the service to a server. The server's method table must include [Methods].
 func Register(s *ipc.Server, as func(acl.User) records.Records) {
 	recordsv1.RegisterRecordsServer(s, &service{as: as})
 }

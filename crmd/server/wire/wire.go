@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire translates between the controller's types and their protobuf
-// forms, for the server and the client.
+// Package wire converts between the controller's Go types and their protobuf messages. The server and the client
+// both use it.
 package wire
 
 import (
@@ -18,7 +18,7 @@ import (
 	crmdv1 "github.com/quorate/quorate/proto/crmd/v1"
 )
 
-// Errors is the layer's error table.
+// Errors returns the table that maps the controller's errors to gRPC statuses.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: crmd.ErrClosed, Code: codes.Aborted, Reason: "CRMD_CLOSED"},
@@ -34,7 +34,8 @@ func Errors() ipc.ErrorTable {
 
 const fencingFailed = "CRMD_FENCING"
 
-// FromFenceError returns the status of a failed fencing with its cause, and other errors as they are.
+// FromFenceError converts a [crmd.FenceError] to a gRPC status that includes its cause. It returns other errors
+// unchanged.
 func FromFenceError(err error) error {
 	if e, ok := errors.AsType[*crmd.FenceError](err); ok {
 		return ipc.StatusError(codes.Aborted, fencingFailed, err.Error(), map[string]string{"cause": e.Cause})
@@ -42,7 +43,7 @@ func FromFenceError(err error) error {
 	return err
 }
 
-// ToFenceError returns the error that a status of Fence stands for.
+// ToFenceError converts a gRPC status returned by Fence to a Go error.
 func ToFenceError(status error) error {
 	err := Errors().FromStatus(status)
 	if reason, values, _ := ipc.ErrorInfo(status); reason == fencingFailed {
@@ -51,7 +52,7 @@ func ToFenceError(status error) error {
 	return err
 }
 
-// FromStatus gives the protobuf form of a status.
+// FromStatus converts a controller status to protobuf.
 func FromStatus(s crmd.Status) *crmdv1.StatusResponse {
 	return &crmdv1.StatusResponse{
 		Node: s.Node, Id: s.ID, Dc: s.DC, State: s.State, Quorate: s.Quorate, Transition: int64(s.Transition), Idle: s.Idle,
@@ -59,7 +60,7 @@ func FromStatus(s crmd.Status) *crmdv1.StatusResponse {
 	}
 }
 
-// ToStatus reads a status.
+// ToStatus converts a controller status from protobuf.
 func ToStatus(s *crmdv1.StatusResponse) crmd.Status {
 	return crmd.Status{
 		Node: s.GetNode(), ID: s.GetId(), DC: s.GetDc(), State: s.GetState(), Quorate: s.GetQuorate(),
@@ -67,7 +68,7 @@ func ToStatus(s *crmdv1.StatusResponse) crmd.Status {
 	}
 }
 
-// FromPeers gives the protobuf form of a list of nodes.
+// FromPeers converts a list of nodes to protobuf.
 func FromPeers(list []crmd.Peer) *crmdv1.PeersResponse {
 	resp := &crmdv1.PeersResponse{}
 	for _, p := range list {
@@ -76,7 +77,7 @@ func FromPeers(list []crmd.Peer) *crmdv1.PeersResponse {
 	return resp
 }
 
-// ToPeers reads a list of nodes.
+// ToPeers converts a list of nodes from protobuf.
 func ToPeers(resp *crmdv1.PeersResponse) []crmd.Peer {
 	var list []crmd.Peer
 	for _, p := range resp.GetPeers() {
@@ -85,7 +86,7 @@ func ToPeers(resp *crmdv1.PeersResponse) []crmd.Peer {
 	return list
 }
 
-// FromEvents gives the protobuf form of a fencing history.
+// FromEvents converts a fencing history to protobuf.
 func FromEvents(list []crmd.FenceEvent) *crmdv1.FenceHistoryResponse {
 	resp := &crmdv1.FenceHistoryResponse{}
 	for _, e := range list {
@@ -101,7 +102,7 @@ func FromEvents(list []crmd.FenceEvent) *crmdv1.FenceHistoryResponse {
 	return resp
 }
 
-// ToEvents reads a fencing history.
+// ToEvents converts a fencing history from protobuf.
 func ToEvents(resp *crmdv1.FenceHistoryResponse) []crmd.FenceEvent {
 	var list []crmd.FenceEvent
 	for _, e := range resp.GetEvents() {
@@ -117,14 +118,14 @@ func ToEvents(resp *crmdv1.FenceHistoryResponse) []crmd.FenceEvent {
 	return list
 }
 
-// FromCleanup gives the protobuf form of a cleanup.
+// FromCleanup converts a cleanup request to protobuf.
 func FromCleanup(r crmd.CleanupRequest) *crmdv1.CleanupRequest {
 	return &crmdv1.CleanupRequest{
 		Resource: r.Resource, Node: r.Node, Operation: r.Operation, Interval: Duration(r.Interval), FailuresOnly: r.FailuresOnly,
 	}
 }
 
-// ToCleanup reads a cleanup.
+// ToCleanup converts a cleanup request from protobuf.
 func ToCleanup(r *crmdv1.CleanupRequest) crmd.CleanupRequest {
 	return crmd.CleanupRequest{
 		Resource: r.GetResource(), Node: r.GetNode(), Operation: r.GetOperation(), Interval: r.GetInterval().AsDuration(),
@@ -132,7 +133,7 @@ func ToCleanup(r *crmdv1.CleanupRequest) crmd.CleanupRequest {
 	}
 }
 
-// Duration gives the protobuf form of a duration, nil for none.
+// Duration converts a duration to protobuf. It returns nil for zero.
 func Duration(d time.Duration) *durationpb.Duration {
 	if d == 0 {
 		return nil
