@@ -11,9 +11,11 @@ import (
 	osexec "os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/agents"
@@ -171,7 +173,7 @@ func TestFilesystemDoesNotHideWhatIsMountedBelow(t *testing.T) {
 }
 
 func TestViewsOfAMount(t *testing.T) {
-	list := parseMounts(`21 1 8:1 / / rw - ext4 /dev/sda1 rw
+	infos, err := mountinfo.GetMountsFromReader(strings.NewReader(`21 1 8:1 / / rw - ext4 /dev/sda1 rw
 30 21 8:1 / /early rw - ext4 /dev/sda1 rw
 31 21 8:2 / /data rw - ext4 /dev/sdb1 rw
 32 31 8:2 /in /data/in rw - ext4 /dev/sdb1 rw
@@ -180,7 +182,11 @@ func TestViewsOfAMount(t *testing.T) {
 35 21 8:1 / /late rw - ext4 /dev/sda1 rw
 40 21 0:41 /a /a rw - btrfs /dev/sdc1 rw
 41 21 0:41 /b /b rw - btrfs /dev/sdc1 rw
-`)
+`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := toMounts(infos)
 	for dir, want := range map[string]string{"/data": "[/srv/web/tmp /srv/web]", "/early": "[/late]", "/a": "[]", "/late": "[]"} {
 		m, _ := at(list, dir)
 		dirs := []string{}
@@ -266,17 +272,6 @@ func TestFilesystemStopSparesOtherNamespaces(t *testing.T) {
 	_ = mine.Wait()
 	_ = other.Process.Kill()
 	_ = other.Wait()
-}
-
-func FuzzParseMounts(f *testing.F) {
-	f.Add("36 35 98:0 / /mnt\\040a rw,noatime master:1 - ext3 /dev/root rw\n")
-	f.Fuzz(func(t *testing.T, s string) {
-		for _, m := range parseMounts(s) {
-			if m.fstype == "" || m.options == "" {
-				t.Errorf("%+v of %q", m, s)
-			}
-		}
-	})
 }
 
 func TestFilesystemMonitorFailsOnAReadOnlyMount(t *testing.T) {

@@ -4,12 +4,14 @@
 package shipped
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -22,49 +24,26 @@ type mount struct {
 	options             string
 }
 
-// mounts lists what is mounted, in order.
+// mounts returns the mount table, in the order in which the mounts were made.
 func mounts() ([]mount, error) {
-	b, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil {
-		return nil, err
-	}
-	return parseMounts(string(b)), nil
+	infos, err := mountinfo.GetMounts(nil)
+	return toMounts(infos), err
 }
 
-func parseMounts(text string) []mount {
-	var list []mount
-	for line := range strings.Lines(text) {
-		before, after, ok := strings.Cut(strings.TrimSpace(line), " - ")
-		f, g := strings.Fields(before), strings.Fields(after)
-		if !ok || len(f) < 6 || len(g) < 2 {
-			continue
-		}
-		id, _ := strconv.Atoi(f[0])
+func toMounts(infos []*mountinfo.Info) []mount {
+	list := make([]mount, 0, len(infos))
+	for _, info := range infos {
 		list = append(list, mount{
-			id: id, device: f[2], root: unescape(f[3]),
-			dir: unescape(f[4]), options: f[5], fstype: g[0], source: unescape(g[1]),
+			id:      info.ID,
+			device:  fmt.Sprintf("%d:%d", info.Major, info.Minor),
+			root:    info.Root,
+			dir:     info.Mountpoint,
+			fstype:  info.FSType,
+			source:  info.Source,
+			options: info.Options,
 		})
 	}
 	return list
-}
-
-// unescape takes the kernel's octal escapes (\\040 is a blank) away.
-func unescape(s string) string {
-	if !strings.Contains(s, "\\") {
-		return s
-	}
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' && i+3 < len(s) {
-			if n, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
-				b.WriteByte(byte(n))
-				i += 3
-				continue
-			}
-		}
-		b.WriteByte(s[i])
-	}
-	return b.String()
 }
 
 // at returns the topmost mount on dir.
