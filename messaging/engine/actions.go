@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// act carries out one action of the ring.
+// act executes one action of the Totem core.
 func (e *Engine) act(a totem.Action) {
 	switch a := a.(type) {
 	case *totem.Send:
@@ -55,7 +55,7 @@ func (e *Engine) setTimer(id totem.TimerID, after time.Duration) {
 	e.timers[id] = e.cfg.Clock.AfterFunc(after, func() { e.post(timerFired{id}) })
 }
 
-// actGroups carries out actions of the process groups.
+// actGroups executes actions of the process group core.
 func (e *Engine) actGroups(as []cpg.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
@@ -74,13 +74,12 @@ func (e *Engine) actGroups(as []cpg.Action) {
 			e.refuse(a.Node, a.Why)
 		case *cpg.Protest:
 			e.stats.protests++
-			e.cfg.Log.Error("group protocol violated", "node", uint32(a.From), "reason", a.What)
+			e.cfg.Log.Error("a node violated the group protocol", "node", uint32(a.From), "reason", a.What)
 		}
 	}
 }
 
-// deliver puts an event into a member's queue and cuts the member off if it does
-// not read.
+// deliver adds an event to a member's queue. It disconnects a member whose queue is full.
 func (e *Engine) deliver(a *cpg.Deliver) {
 	m := e.members[a.Client]
 	if m == nil {
@@ -95,11 +94,11 @@ func (e *Engine) deliver(a *cpg.Deliver) {
 		return
 	}
 	e.stats.cutOff++
-	e.cfg.Log.Warn("reader cut off", "group", m.group, "client", a.Client, "pid", m.pid)
+	e.cfg.Log.Warn("disconnected a client that does not read its messages", "group", m.group, "client", a.Client, "pid", m.pid)
 	e.dropMember(m, messaging.ReasonProcDown)
 }
 
-// confChange hands a configuration of the ring to groups and votes.
+// confChange passes a membership change to the group and quorum cores.
 func (e *Engine) confChange(c *totem.ConfChange) {
 	if c.Kind == totem.Transitional {
 		e.traffic.gaps.Formed(e.now, len(c.Left) == 0)
@@ -117,14 +116,14 @@ func (e *Engine) confChange(c *totem.ConfChange) {
 	e.publishMembers(c)
 	e.actReload(e.reload.core.Changing(c.Ring))
 	round := e.groups.Regular(c.Ring, c.Members)
-	e.actGroups(round[:len(round)-1]) // the last is this node's word: see holdSync
+	e.actGroups(round[:len(round)-1]) // holdSync sends the last action, which is this node's sync message
 	e.holdSync(c)
 }
 
-// send queues a packet of the ring: to one node on the best path, or to all. Those
-// get it by the multicast group, if there is one; who is heard and not reached by it
-// gets a copy of its own. Nodes that are not heard get hellos and heartbeats only,
-// which is how they come to be heard.
+// send queues a ring packet for one node, or for all nodes if to is 0. A packet for all
+// nodes uses the multicast group if there is one, and each live node that multicast does
+// not reach gets a unicast copy. Nodes that are down receive only hellos and heartbeats
+// until they answer.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {
@@ -148,17 +147,17 @@ func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	e.sendEach(e.fan, &o)
 }
 
-// An outgoing packet is sealed once for all, and cut into parts where it is too
-// large for a path.
+// An outgoing is a packet that is encrypted once for all recipients. It is split into
+// parts for paths whose MTU is too small.
 type outgoing struct {
 	kind   auth.Kind
 	to     messaging.NodeID
 	plain  []byte
 	sealed []byte
-	parts  [][]byte // sealed; nil until needed
+	parts  [][]byte // encrypted parts; nil until they are needed
 }
 
-// multicast queues a packet on each link that has a group.
+// multicast queues a packet on each link that has a multicast group.
 func (e *Engine) multicast(o *outgoing) (sent bool) {
 	for _, l := range e.cfg.Links {
 		if !l.Group.IsValid() {
@@ -180,7 +179,8 @@ func (e *Engine) multicast(o *outgoing) (sent bool) {
 	return sent
 }
 
-// groupLimit is the largest payload that reaches all on a link, 0: any.
+// groupLimit returns the largest payload that reaches all nodes on link l, or 0 if there
+// is no limit.
 func (e *Engine) groupLimit(l int) int {
 	least := 0
 	for id, p := range e.peers {
@@ -191,8 +191,8 @@ func (e *Engine) groupLimit(l int) int {
 	return least
 }
 
-// targets adds the paths to a node that a packet goes on to dst, and notes that
-// something is sent.
+// targets appends the paths that a packet to node id should take to dst, and tells the
+// link monitor that they are being used.
 func (e *Engine) targets(dst []target, id messaging.NodeID, token bool) []target {
 	p := e.peers[id]
 	if p == nil {
@@ -218,7 +218,7 @@ func (e *Engine) sendEach(to []target, o *outgoing) {
 	}
 }
 
-// maxArena bounds the buffer for sealed packets that is kept between batches.
+// maxArena is the largest buffer of encrypted packets that is kept for the next batch.
 const maxArena = 8 << 20
 
 func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte {
@@ -239,8 +239,8 @@ func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte 
 	return grown[at:len(grown):len(grown)]
 }
 
-// wakeReaders tells the readers of what was delivered, once for all that a step
-// delivers: so they take it in one go.
+// wakeReaders wakes the readers that have new events. It is called once per step, so that
+// a reader gets all of the step's events in one batch.
 func (e *Engine) wakeReaders() {
 	for _, q := range e.fresh {
 		q.fresh = false
@@ -250,7 +250,7 @@ func (e *Engine) wakeReaders() {
 	e.fresh = e.fresh[:0]
 }
 
-// flush sends what is queued, in order.
+// flush sends the queued packets in order.
 func (e *Engine) flush() {
 	if len(e.out) > 0 {
 		e.wire.Send(e.out)
@@ -263,7 +263,8 @@ func (e *Engine) flush() {
 	e.arena = e.arena[:0]
 }
 
-// tick counts time for the links and is armed again.
+// tick advances the link monitor's clock, runs the periodic checks and schedules the next
+// tick.
 func (e *Engine) tick() {
 	acts := e.links.Tick(e.cfg.Clock.Now())
 	e.stats.late = max(e.stats.late, e.links.Late())
@@ -284,7 +285,7 @@ func (e *Engine) tick() {
 	e.cfg.Clock.AfterFunc(e.cfg.Link.Tick(), func() { e.post(ticked{}) })
 }
 
-// greetAll announces this node where the others are not configured.
+// greetAll multicasts a hello, so that nodes can find each other without a nodelist.
 func (e *Engine) greetAll() {
 	hello, err := e.guard.Hello(nil, 0)
 	if err == nil {
@@ -332,7 +333,7 @@ func (e *Engine) actLinks(as []link.Action) {
 	}
 }
 
-// beat sends a sign of life, or a hello to a peer whose boot is not proven.
+// beat sends a heartbeat, or a hello if the handshake with the peer is not complete.
 func (e *Engine) beat(b *link.SendBeat) {
 	p := e.peers[b.Peer]
 	if p == nil {
@@ -356,14 +357,14 @@ func (e *Engine) beat(b *link.SendBeat) {
 	}
 }
 
-// Bounds of the hellos sent to one peer.
+// These constants limit the rate of hellos sent to one peer.
 const (
 	maxHellos   = 16
 	helloPeriod = 100 * time.Millisecond
 )
 
-// hello sends a challenge and answer, at most maxHellos in each helloPeriod:
-// forged packets must not make this node flood another.
+// hello sends a handshake packet. It sends at most maxHellos per helloPeriod, so that
+// forged packets cannot make this node flood another one.
 func (e *Engine) hello(id messaging.NodeID, l int, to netip.AddrPort) {
 	p := e.peers[id]
 	if p == nil {
@@ -404,7 +405,7 @@ func (e *Engine) peerTooBig(t tooBig) {
 	e.adaptSizes()
 }
 
-// announceLost names the nodes that went without a word.
+// announceLost logs the nodes that left without announcing it.
 func (e *Engine) announceLost(c *totem.ConfChange) {
 	var lost []messaging.NodeID
 	for _, id := range c.Left {
@@ -455,7 +456,7 @@ func idList(ids []messaging.NodeID) string {
 	return b.String()
 }
 
-// numbers makes ids plain for the log.
+// numbers converts node IDs to plain integers for logging.
 func numbers(ids []messaging.NodeID) []uint32 {
 	out := make([]uint32, len(ids))
 	for i, id := range ids {
@@ -464,7 +465,7 @@ func numbers(ids []messaging.NodeID) []uint32 {
 	return out
 }
 
-// notice logs what the ring finds remarkable.
+// notice logs a notice from the Totem core.
 func (e *Engine) notice(n *totem.Notice) {
 	switch n.Name {
 	case "state_changed":
@@ -484,9 +485,9 @@ func (e *Engine) notice(n *totem.Notice) {
 		e.cfg.Log.Warn("process was paused", "for", n.Why)
 		e.announce("warning", "TOTEM", "Process pause detected for %s, flushing membership messages.", n.Why)
 	case "member_lacks_messages":
-		e.cfg.Log.Warn("a member keeps losing messages: look at its load, its receive errors and the path to it", "node", n.From, "reason", n.Why)
+		e.cfg.Log.Warn("a member keeps losing messages; check its load, its receive errors and the path to it", "node", n.From, "reason", n.Why)
 	case "duplicate_node_id", "failed_to_receive", "submit_refused":
-		e.cfg.Log.Error("ring trouble", "name", n.Name, "node", n.From, "reason", n.Why)
+		e.cfg.Log.Error("ring error", "name", n.Name, "node", n.From, "reason", n.Why)
 	default:
 		e.cfg.Log.Debug("ring notice", "name", n.Name, "from", n.From, "to", n.To, "cause", n.Why)
 	}

@@ -13,30 +13,31 @@ import (
 	"github.com/quorate/quorate/messaging/cpg"
 )
 
-// ErrKilled ends a daemon that another node killed (corosync-cfgtool -k).
-var ErrKilled = fmt.Errorf("%w: another node made this daemon end", messaging.ErrClosed)
+// ErrKilled is returned by [Engine.Run] if another node killed this daemon with
+// corosync-cfgtool -k.
+var ErrKilled = fmt.Errorf("%w: another node killed this daemon", messaging.ErrClosed)
 
-// WatchCmap gives keys and their changes.
+// WatchCmap watches the keys that have the given prefix.
 func (b *Bus) WatchCmap(_ context.Context, prefix string) (messaging.CmapWatch, error) {
 	if strings.HasPrefix(prefix, statsPrefix) {
-		return nil, fmt.Errorf("%w: statistics are made when they are read and cannot be watched", messaging.ErrInvalid)
+		return nil, fmt.Errorf("%w: statistics are computed on demand and cannot be watched", messaging.ErrInvalid)
 	}
 	return b.e.cfg.Cmap.Watch(prefix)
 }
 
-// KillNode makes another node's daemon end.
+// KillNode makes the daemon on another node exit.
 func (b *Bus) KillNode(ctx context.Context, node messaging.NodeID) error {
 	var known bool
 	if err := b.e.call(ctx, func() { known = slices.Contains(b.e.ringSet, node) }); err != nil {
 		return err
 	}
 	if !known {
-		return fmt.Errorf("%w: node %d is no member", messaging.ErrNoNode, node)
+		return fmt.Errorf("%w: node %d is not a member", messaging.ErrNoNode, node)
 	}
 	return b.ask(ctx, operation{Op: opKill, Node: node})
 }
 
-// killed ends this daemon if the operation means it.
+// killed handles a kill request, and stops the engine if this node is its target.
 func (e *Engine) killed(s *cpg.Service, op *operation) {
 	e.cfg.Log.Warn("node killed", "node", uint32(op.Node), "by", uint32(s.From))
 	if op.Node == e.cfg.Self {
@@ -45,7 +46,7 @@ func (e *Engine) killed(s *cpg.Service, op *operation) {
 	}
 }
 
-// ReopenLogs opens log files anew.
+// ReopenLogs closes and reopens the log files.
 func (b *Bus) ReopenLogs(context.Context) error {
 	if b.e.cfg.ReopenLogs == nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-func TestKilledNodeEndsAndTheOthersGoOn(t *testing.T) {
+func TestKilledNodeExitsAndTheOthersContinue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -20,7 +20,7 @@ func TestKilledNodeEndsAndTheOthersGoOn(t *testing.T) {
 		l.Await(1, true, 1, 2, 3)
 		l.Await(2, true, 1, 2, 3)
 		if err := l.Nodes[1].Bus.KillNode(t.Context(), 7); !errors.Is(err, messaging.ErrNoNode) {
-			t.Errorf("a node that is no member: %v", err)
+			t.Errorf("killing a node that is not a member: %v", err)
 		}
 		if err := l.Nodes[1].Bus.KillNode(t.Context(), 2); err != nil {
 			t.Fatal(err)
@@ -32,7 +32,7 @@ func TestKilledNodeEndsAndTheOthersGoOn(t *testing.T) {
 	})
 }
 
-func TestKeysThatFollowTheConfigurationAreReadOnly(t *testing.T) {
+func TestConfigurationKeysAreReadOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
 		l.StartAll()

@@ -20,22 +20,22 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Bounds of local clients.
+// These constants limit what local clients can queue.
 const (
-	// maxAhead bounds the bytes that one member has handed over and the ring has
-	// not taken; a message above it counts for all of it. What waits here delays
-	// what comes after, so it is little more than a few visits of the token take.
+	// maxAhead limits the bytes that one member has submitted and the ring has not
+	// accepted yet. A larger message uses the whole allowance. Queued messages delay later
+	// ones, so the limit is only what a few token visits can send.
 	maxAhead = 1 << 20
-	// maxWaiting bounds the bytes of all members together that the ring has not
-	// taken. It counts when the ring stands still, for a synchronisation or without
-	// the token: then all that clients send waits here. Two of the largest messages
-	// fit.
+	// maxWaiting is the same limit for all members together. It matters while the ring is
+	// synchronizing or has lost the token, because all messages then wait here. It has
+	// room for two messages of the maximum size.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
-	// maxJoins bounds the joins that wait likewise. Each may have a leave behind it.
+	// maxJoins limits the group joins that wait for the ring. Each one may be followed by
+	// a leave.
 	maxJoins = cpg.MaxLocal
-	// sendOverhead is what a message counts beside its body.
+	// sendOverhead is added to the size of each message when these limits are applied.
 	sendOverhead = 1024
-	// maxAsked bounds the administrative operations under way.
+	// maxAsked limits the administrative operations in progress.
 	maxAsked = 64
 )
 
@@ -53,7 +53,7 @@ type Bus struct {
 	closed bool             // guarded by mu
 }
 
-// Bus opens a client; pid is shown by status tools.
+// Bus creates a local client. Status tools show pid as its process ID.
 func (e *Engine) Bus(pid uint32) *Bus {
 	return &Bus{e: e, pid: pid, groups: map[*member]bool{}}
 }
@@ -67,13 +67,13 @@ type member struct {
 	group string
 	queue *eventQueue
 	ahead *semaphore.Weighted
-	// These belong to who has the turn.
+	// The next two fields are guarded by the engine's turn.
 	left    bool
-	waiting int // its messages among those that wait for room
+	waiting int // number of this member's messages in Engine.waiting
 
-	// For the statistics.
+	// The remaining fields are used for statistics.
 	procname        string
-	dispatched      uint64 // events; belongs to who has the turn
+	dispatched      uint64 // number of events delivered; guarded by the engine's turn
 	requests, waits atomic.Uint64
 }
 
@@ -89,8 +89,8 @@ func (b *Bus) Join(ctx context.Context, group string) (messaging.Group, error) {
 		err = messaging.ErrClosed
 	}
 	if err != nil {
-		// The call may still run after ctx has ended: then nobody reads, and
-		// the member goes again.
+		// The call may still run after ctx is canceled. Nobody would read the member's
+		// events, so remove it.
 		b.e.abandon(m)
 		return nil, fmt.Errorf("join group %q: %w", group, err)
 	}
@@ -114,10 +114,10 @@ func (b *Bus) forget(m *member) {
 
 func (e *Engine) addMember(m *member) error {
 	if len(e.members) >= cpg.MaxLocal {
-		return fmt.Errorf("%w: %d memberships are open", messaging.ErrInvalid, len(e.members))
+		return fmt.Errorf("%w: %d group memberships are already open", messaging.ErrInvalid, len(e.members))
 	}
 	if e.joins >= maxJoins {
-		return fmt.Errorf("%w: %d joins wait for the ring", messaging.ErrInvalid, e.joins)
+		return fmt.Errorf("%w: %d joins are already waiting for the ring", messaging.ErrInvalid, e.joins)
 	}
 	e.nextID++
 	body, err := e.groups.Join(e.nextID, m.pid, m.group)
@@ -131,7 +131,7 @@ func (e *Engine) addMember(m *member) error {
 	return nil
 }
 
-// abandon undoes a join that nobody waits for.
+// abandon undoes a join whose caller has given up.
 func (e *Engine) abandon(m *member) {
 	go e.post(func() {
 		if m.id != 0 {
@@ -140,7 +140,7 @@ func (e *Engine) abandon(m *member) {
 	})
 }
 
-// dropMember makes a member leave; it runs in the engine's turn.
+// dropMember removes a member from its group. The caller must hold the turn.
 func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	if m.left {
 		return
@@ -153,7 +153,7 @@ func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	e.submit(submission{body: e.groups.Leave(m.id, why), from: m})
 }
 
-// endMembers ends all readers when the engine stops.
+// endMembers fails all readers and pending operations when the engine stops.
 func (e *Engine) endMembers() {
 	for _, m := range e.members {
 		m.queue.end(messaging.ErrClosed)
@@ -164,13 +164,13 @@ func (e *Engine) endMembers() {
 	}
 }
 
-// Self is the id of this membership.
+// Self returns the ID of this member.
 func (m *member) Self() messaging.MemberID {
 	return messaging.MemberID{Node: m.e.cfg.Self, Client: m.id}
 }
 
-// Multicast hands body over for total order. It waits while this member is too
-// far ahead of the ring.
+// Multicast submits body for delivery in total order. It blocks while the member has too
+// many bytes waiting for the ring.
 func (m *member) Multicast(ctx context.Context, body []byte) error {
 	if len(body) > messaging.MaxMessage {
 		return fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
@@ -207,14 +207,14 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// letRead gives this member's reader time: see crowdedEvents.
+// letRead waits for the member's reader to catch up; see crowdedEvents.
 func (m *member) letRead(ctx context.Context) error {
-	patience := m.e.cfg.Clock.NewTimer(crowdPatience)
-	defer patience.Stop()
+	timeout := m.e.cfg.Clock.NewTimer(crowdTimeout)
+	defer timeout.Stop()
 	for m.queue.crowded() {
 		select {
-		case <-m.queue.thin: // for this crowd, or one before
-		case <-patience.C():
+		case <-m.queue.thin: // the signal may be stale, so check again
+		case <-timeout.C():
 			return nil
 		case <-m.e.done:
 			return messaging.ErrClosed
@@ -225,8 +225,8 @@ func (m *member) letRead(ctx context.Context) error {
 	return nil
 }
 
-// acquire waits for room for a message, for the end of ctx, or for the end of the
-// engine.
+// acquire waits until there is room for a message. It fails if ctx is canceled or the
+// engine stops.
 func (m *member) acquire(ctx context.Context, weight int64) error {
 	if err := m.queue.ended(); err != nil {
 		return err
@@ -262,13 +262,13 @@ func (m *member) acquire(ctx context.Context, weight int64) error {
 	return err
 }
 
-// release gives back what acquire took.
+// release returns the room that acquire reserved.
 func (m *member) release(weight int64) {
 	m.ahead.Release(min(weight, maxAhead))
 	m.e.room.Release(weight)
 }
 
-// Leave ends the membership.
+// Leave removes the member from its group.
 func (m *member) Leave(ctx context.Context) error {
 	return m.e.call(ctx, func() { m.e.dropMember(m, messaging.ReasonLeave) })
 }
@@ -288,7 +288,7 @@ func (b *Bus) Close() error {
 	return nil
 }
 
-// WatchQuorum gives the view and its changes.
+// WatchQuorum watches the quorum view.
 func (b *Bus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) {
 	return &watch{e: b.e, stop: make(chan struct{})}, nil
 }
@@ -300,7 +300,7 @@ type watch struct {
 	stop    chan struct{}
 }
 
-// Next returns the present view, then waits for another one.
+// Next returns the current view on the first call, and waits for a change on later calls.
 func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	for {
 		v, version, changed := w.e.current()
@@ -320,19 +320,19 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	}
 }
 
-// Close ends the watch.
+// Close stops the watch.
 func (w *watch) Close() error {
 	w.once.Do(func() { close(w.stop) })
 	return nil
 }
 
-// ask orders an operation and waits until it was carried out here.
+// ask multicasts an operation and waits until this node has executed it.
 func (b *Bus) ask(ctx context.Context, op operation) error {
 	answer := make(chan error, 1)
 	var failed error
 	err := b.e.call(ctx, func() {
 		if len(b.e.asked) >= maxAsked {
-			failed = fmt.Errorf("%w: too many operations under way", messaging.ErrInvalid)
+			failed = fmt.Errorf("%w: too many operations are in progress", messaging.ErrInvalid)
 			return
 		}
 		b.e.nextAsk++
@@ -371,7 +371,7 @@ func (b *Bus) SetVotes(ctx context.Context, node messaging.NodeID, votes uint32)
 	return b.ask(ctx, operation{Op: opVotes, Node: node, Value: votes})
 }
 
-// SetCmap sets a key; quorum.cancel_wait_for_all has an effect on all nodes.
+// SetCmap sets a key. Setting quorum.cancel_wait_for_all affects all nodes.
 func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 	if entry.Key == "quorum.cancel_wait_for_all" && entry.Value == "1" {
 		return b.ask(ctx, operation{Op: opCancelWFA})
@@ -398,7 +398,7 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 		return err
 	}
 	if readOnly(entry.Key) {
-		return fmt.Errorf("%w: %s follows corosync.conf: change the file and reload", messaging.ErrReadOnly, entry.Key)
+		return fmt.Errorf("%w: %s comes from corosync.conf: change the file and reload", messaging.ErrReadOnly, entry.Key)
 	}
 	if entry.Type == "" {
 		if !b.e.cfg.Cmap.Delete(entry.Key) {
@@ -409,11 +409,11 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 	return b.e.cfg.Cmap.Set(entry)
 }
 
-// gatherKey makes the ring agree on its membership anew when it is set to yes.
+// gatherKey forces a new membership negotiation when it is set to "yes".
 const gatherKey = "runtime.force_gather"
 
-// readOnly tells whether clients may not set a key: those that say what the
-// configuration or the state of the cluster is, which a set would not change.
+// readOnly reports whether a key is protected from clients. Such keys describe the
+// configuration or the cluster's state, and setting them would change neither.
 func readOnly(key string) bool {
 	for _, p := range []string{
 		"totem.", "nodelist.", "quorum.", "logging.", "system.", "config.", "internal_configuration.", "runtime.config.", "runtime.members.",
@@ -426,7 +426,7 @@ func readOnly(key string) bool {
 	return false
 }
 
-// Shutdown makes this node leave; Run returns.
+// Shutdown makes this node leave the ring and [Engine.Run] return.
 func (b *Bus) Shutdown(ctx context.Context) error {
 	return b.e.call(ctx, func() { b.e.stop() })
 }

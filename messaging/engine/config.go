@@ -24,67 +24,69 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// Config is all that an engine needs.
+// Config configures an engine.
 type Config struct {
 	Self        messaging.NodeID
 	Name        string
 	ClusterName string
 	Transport   string // as shown by status tools
 	Version     string
-	// ConfVersion is totem.config_version; nodes that differ are reported.
+	// ConfVersion is totem.config_version. Nodes with a different value are logged.
 	ConfVersion uint64
 
-	// Nodes are the configured nodes, this one among them. Empty: any node that
-	// has the key may come (multicast without a nodelist).
+	// Nodes lists the configured nodes, including this one. If it is empty, any node that
+	// has the key may join, as with multicast and no nodelist.
 	Nodes []Node
 	Links []Link
 
 	Totem totem.Config
-	// TokenWarning is the time without the token that the log tells of, each time
-	// that it has passed; 0 is silent.
+	// TokenWarning is the interval at which a missing token is logged. 0 disables the
+	// warning.
 	TokenWarning time.Duration
 
 	Link   link.Config
 	Quorum quorum.Config
 
-	// Packer makes the bodies of messages shorter; nil leaves them.
+	// Packer compresses message bodies. If it is nil, they are not compressed.
 	Packer *compress.Packer
 
 	Key  auth.Key
 	Rand io.Reader
-	// StrictSource refuses packets whose source is not an address of the node
-	// that they claim to come from.
+	// StrictSource rejects packets whose source address does not belong to the node that
+	// they claim to come from.
 	StrictSource bool
 
 	Clock clock.Clock
 	Ring  RingStore
 	Cmap  *cmap.Map
-	// Wire opens the sockets. Links can change at run time if it is a
+	// Wire opens the sockets. The links can be changed at run time if it returns a
 	// [transport.Rewirer].
 	Wire func(transport.Handler) (transport.Wire, error)
-	// Recorder is the size of a segment of the recorder in bytes, 0 for its
-	// default; less than 0 records nothing. DumpDir is where recordings are
-	// written to; without it they are not.
+	// Recorder is the size of a flight recorder segment in bytes. 0 selects the default,
+	// and a negative value disables recording. DumpDir is the directory for recordings; if
+	// it is empty, none are written.
 	Recorder int
 	DumpDir  string
-	// Device is the arbitration device, Lease how long a node may take itself for
-	// quorate after the last token (0: as long as the ring takes to notice).
+	// Device configures the quorum device. Lease is how long after the last token a node
+	// may consider itself quorate; if it is 0, the node does so until the membership
+	// changes.
 	Device DeviceConfig
 	Lease  time.Duration
-	// Tracker keeps the highest expected votes; nil forgets them.
+	// Tracker persists the highest expected votes. It may be nil.
 	Tracker Tracker
-	// Digest stands for what the configuration says about the whole cluster.
+	// Digest is a hash of the cluster-wide settings.
 	Digest reload.Digest
-	// Read reads the node's configuration anew, for a reload; nil refuses one.
+	// Read rereads the node's configuration for a reload. If it is nil, reloads are
+	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether the machine has lost the node's addresses and the
-	// file names others that it has; nil never asks.
+	// Stranded reports whether the machine no longer has the node's addresses, but has the
+	// ones that the file now lists. It may be nil.
 	Stranded func(context.Context) bool
-	// ReopenLogs opens log files anew; nil where there are none.
+	// ReopenLogs reopens the log files. It is nil if there are none.
 	ReopenLogs func() error
 	Log        *slog.Logger
-	// Announce takes the sentences that administrators and their tools look for
-	// in corosync's log. Nil drops them.
+	// Announce receives the messages that administrators and their tools expect to find in
+	// corosync's log. If it is nil, they are dropped.
 	Announce func(Announcement)
 }
 
@@ -101,11 +103,12 @@ type Link struct {
 	Number int
 	Local  netip.Addr
 	Port   uint16
-	// Group, where valid, is the multicast group that packets to all go to.
+	// Group is the multicast group for packets to all nodes, or the zero value if the link
+	// does not use multicast.
 	Group netip.AddrPort
 }
 
-// linkConfig is the configuration of the judge of the links.
+// linkConfig returns the configuration of the link monitor.
 func (c *Config) linkConfig() link.Config {
 	out := c.Link
 	for _, l := range c.Links {
@@ -114,14 +117,14 @@ func (c *Config) linkConfig() link.Config {
 	return out
 }
 
-// A RingStore keeps the highest ring sequence number across restarts.
+// A RingStore persists the highest ring sequence number across restarts.
 type RingStore interface {
 	Load() (uint64, error)
-	// Save returns when the number is durable.
+	// Save returns after the number has been written to stable storage.
 	Save(seq uint64) error
 }
 
-// An Announcement is one of corosync's log sentences.
+// An Announcement is a log message in corosync's wording.
 type Announcement struct {
 	Level  string // notice, warning, error
 	Subsys string // MAIN, TOTEM, QUORUM, CPG …
@@ -137,11 +140,11 @@ func (c *Config) validate() error {
 	}
 	need(c.Self != 0, "node id is missing")
 	need(c.Clock != nil && c.Ring != nil && c.Wire != nil && c.Log != nil && c.Rand != nil, "clock, ring store, wire, log or randomness is missing")
-	need(len(c.Links) > 0, "there is no link")
+	need(len(c.Links) > 0, "no link is configured")
 	found := len(c.Nodes) == 0
 	for _, n := range c.Nodes {
 		found = found || n.ID == c.Self
 	}
-	need(found, "this node is not among the configured ones")
+	need(found, "this node is not in the nodelist")
 	return errors.Join(errs...)
 }

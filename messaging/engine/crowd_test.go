@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// TestWhoReadsIsNotCutOffByItsOwnMessages: a member that sends faster than it reads
-// is slowed down, one that does not read at all is not waited for.
-func TestWhoReadsIsNotCutOffByItsOwnMessages(t *testing.T) {
+// A member that sends faster than it reads is throttled. A member that does not read at
+// all is not waited for.
+func TestFastSenderIsThrottledInsteadOfDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
 		l.StartAll()
@@ -24,7 +24,7 @@ func TestWhoReadsIsNotCutOffByItsOwnMessages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const messages = 150_000 // more than a queue takes
+		const messages = 150_000 // more than a queue can hold
 		go func() {
 			for range messages {
 				if err := g.Multicast(t.Context(), []byte("x")); err != nil {
@@ -40,11 +40,12 @@ func TestWhoReadsIsNotCutOffByItsOwnMessages(t *testing.T) {
 			}
 			if _, ok := ev.(*messaging.Message); ok {
 				if n++; n%1000 == 0 {
-					time.Sleep(10 * time.Millisecond) // the bubble's clock
+					time.Sleep(10 * time.Millisecond) // simulated time
 				}
 			}
 		}
-		// All but those of the queue and of what the ring has not taken wait.
+		// The sender had to wait, except for the messages that fit in its queue and in the
+		// ring's.
 		start := time.Now()
 		for range 6000 {
 			if err := g.Multicast(t.Context(), []byte("x")); err != nil {

@@ -19,99 +19,99 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// An Arbiter is an arbitration device as the engine uses it: it watches what the
-// ring does and gives its vote to this node, or not.
+// An Arbiter is the engine's interface to a quorum device. It observes the ring and
+// decides whether this node gets the device's vote.
 type Arbiter interface {
-	// Observe takes the newest state. It is called in the engine's turn
-	// and does not wait.
+	// Observe receives the latest state. The engine calls it while holding the turn, so it
+	// must not block.
 	Observe(ArbiterView)
-	// Run works until ctx is done.
+	// Run runs the device until ctx is canceled.
 	Run(ctx context.Context, poll Poll) error
-	// Entries describe the device for the map, below runtime.qdevice.
+	// Entries returns the device's cmap keys, which are below runtime.qdevice.
 	Entries() []messaging.CmapEntry
 }
 
-// A Poll gives the engine the device's word for a ring: whether this node has its
-// vote. When it returns, the node has taken that to heart. Words for another ring
-// than the present one count for nothing.
+// A Poll tells the engine whether this node has the device's vote in the given ring. The
+// engine has applied the result by the time the call returns. Results for any ring but the
+// current one are ignored.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
-// An ArbiterView is what an arbiter needs to know.
+// An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
 type ArbiterView struct {
 	Ring     messaging.RingID
 	Members  []messaging.NodeID
 	Quorate  bool
 	Expected uint32
-	Nodes    []messaging.NodeID // configured
-	// WaitForAll tells whether a node that starts waits for all others.
+	Nodes    []messaging.NodeID // all configured nodes
+	// WaitForAll reports whether a starting node waits for all other nodes.
 	WaitForAll bool
 }
 
-// DeviceConfig is the engine's part of an arbitration device.
+// DeviceConfig holds the engine's settings for a quorum device.
 type DeviceConfig struct {
 	Arbiter Arbiter
-	// Timeout takes the vote away that was not renewed in it.
+	// Timeout is the time after which a vote expires unless it is renewed.
 	Timeout time.Duration
-	// SyncTimeout bounds how long a change of the membership waits for the
-	// device's word, where that decides on quorum.
+	// SyncTimeout limits how long a membership change waits for the device if its vote
+	// decides quorum.
 	SyncTimeout time.Duration
-	// Key stands for all that the device was made of: a reload keeps a device
-	// whose key stays.
+	// Key identifies the device's configuration. A reload replaces the device only if the
+	// key changes.
 	Key string
 }
 
-// A Tracker keeps the highest expected votes across restarts.
+// A Tracker persists the highest expected votes across restarts.
 type Tracker interface {
-	// Save returns when the number is durable.
+	// Save returns after the number has been written to stable storage.
 	Save(votes uint32) error
 }
 
-// An arbitration is the engine's state about lease and device.
+// An arbitration holds the engine's state for the quorum lease and the quorum device.
 type arbitration struct {
-	lease   *tape.Lease
-	lapse   clock.Timer  // the lease ends
-	lapsed  bool         // and is known to have
-	limit   atomic.Int64 // end of the lease by the clock, for those who only read the view
-	tokens  uint64       // accepted when last looked at
-	device  clock.Timer  // the device did not poll
-	start   func()       // runs the configured device
-	stop    context.CancelFunc
-	denied  bool // the device's no came before the members' words, or these refused this node's
-	holding bool // this node's word waits
-	lost    bool // members went without a word
-	needs   bool // for the device
-	after   time.Duration
-	release clock.Timer
-	patient clock.Timer
+	lease     *tape.Lease
+	lapse     clock.Timer  // fires when the lease expires
+	lapsed    bool         // the lease is known to have expired
+	limit     atomic.Int64 // expiry time of the lease, for readers that do not hold the turn
+	tokens    uint64       // number of tokens accepted at the last check
+	device    clock.Timer  // fires if the device stops polling
+	start     func()       // starts the configured device
+	stop      context.CancelFunc
+	denied    bool // quorum is withheld: the device refused its vote during a sync, or our sync message was rejected
+	holding   bool // this node's sync message is being delayed
+	lost      bool // members left without announcing it
+	needs     bool // the sync message is waiting for the device
+	after     time.Duration
+	release   clock.Timer
+	syncTimer clock.Timer
 }
 
-// holdSync decides whether this node's word of a new membership has to wait: for
-// the device where its vote decides, or until lost members have surely noticed
-// that they are.
+// holdSync delays this node's sync message for a new membership if necessary. It waits for
+// the device if the device's vote is decisive, and until the leases of lost members have
+// expired.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
 	a.after = a.lease.Install(now, a.lost, len(c.Members) == 1)
 	a.lost = false
 	if e.votes.Hopeless(c.Members) || e.complete(c.Members) {
-		a.after = 0 // to stop is never too early, and nobody else is there to act
+		a.after = 0 // no need to wait if the ring cannot be quorate or no node is outside it
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
-	// A no that came for the ring before stays: the view is still of a ring before
-	// that, and the vote may be elsewhere since.
+	// A refusal for the previous ring stays in effect. The published view still describes
+	// an older ring, and the device may have given its vote to another partition since.
 	a.needs = alive && e.votes.DeviceDecides(c.Members)
 	a.holding = true
 	e.observe()
 	if a.needs {
-		if a.patient != nil {
-			a.patient.Stop()
+		if a.syncTimer != nil {
+			a.syncTimer.Stop()
 		}
 		ring := c.Ring
-		a.patient = e.cfg.Clock.AfterFunc(e.cfg.Device.SyncTimeout, func() {
+		a.syncTimer = e.cfg.Clock.AfterFunc(e.cfg.Device.SyncTimeout, func() {
 			e.post(func() {
 				if a.needs && e.ring == ring {
-					e.cfg.Log.Warn("the device did not answer in time: its vote does not count", "patience", e.cfg.Device.SyncTimeout)
+					e.cfg.Log.Warn("the quorum device did not answer in time; its vote is ignored", "patience", e.cfg.Device.SyncTimeout)
 					a.needs = false
 					e.releaseSync()
 				}
@@ -121,14 +121,14 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	e.releaseSync()
 }
 
-// complete tells whether all nodes of the configuration are members. A
-// configuration without a list of nodes does not tell.
+// complete reports whether all configured nodes are members. It returns false if there is
+// no nodelist.
 func (e *Engine) complete(members []messaging.NodeID) bool {
 	outside := func(n Node) bool { return !slices.Contains(members, n.ID) }
 	return len(e.cfg.Nodes) > 0 && !slices.ContainsFunc(e.cfg.Nodes, outside)
 }
 
-// releaseSync sends this node's word once nothing keeps it any more.
+// releaseSync sends this node's sync message unless it still has to wait.
 func (e *Engine) releaseSync() {
 	a := &e.arbitration
 	if !a.holding || a.needs {
@@ -154,7 +154,7 @@ func (e *Engine) releaseSync() {
 	e.actGroups([]cpg.Action{e.groups.Word(extra)})
 }
 
-// tokenSeen renews the lease when the ring has accepted a token.
+// tokenSeen renews the lease if the core has accepted a new token.
 func (e *Engine) tokenSeen() {
 	a := &e.arbitration
 	if !a.lease.On() {
@@ -170,7 +170,7 @@ func (e *Engine) tokenSeen() {
 	}
 }
 
-// valid tells whether the lease holds, and watches for its end.
+// valid reports whether the lease is valid, and sets a timer for its expiry.
 func (e *Engine) valid() bool {
 	a := &e.arbitration
 	e.noteLimit()
@@ -187,7 +187,7 @@ func (e *Engine) valid() bool {
 	return !a.lapsed
 }
 
-// noteLimit keeps the end of the lease where readers of the view see it.
+// noteLimit publishes the lease's expiry time for readers of the view.
 func (e *Engine) noteLimit() {
 	at, bounded := e.arbitration.lease.Until()
 	if !bounded {
@@ -196,8 +196,8 @@ func (e *Engine) noteLimit() {
 	e.arbitration.limit.Store(int64(at))
 }
 
-// current gives the view as it may be believed now: a process that was stopped
-// meanwhile has not yet noticed itself that its lease is over.
+// current returns the quorum view, and clears its quorum flag if the lease has expired. If
+// the process was paused, the lease's timer may not have fired yet.
 func (e *Engine) current() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
 	v, version, changed = e.views.get()
 	if v.Quorate && e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.limit.Load() {
@@ -211,11 +211,11 @@ func (e *Engine) leaseEnds() {
 	was := e.arbitration.lapsed
 	e.publish()
 	if e.arbitration.lapsed && !was {
-		e.cfg.Log.Warn("the ring does not turn here: quorum is suspended", "lease", e.cfg.Lease)
+		e.cfg.Log.Warn("no token arrived within the lease; quorum is suspended", "lease", e.cfg.Lease)
 	}
 }
 
-// runArbiter runs the device until the engine ends.
+// runArbiter runs the quorum device until the engine stops.
 func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start = func() {
 		arbiter := e.cfg.Device.Arbiter
@@ -228,14 +228,14 @@ func (e *Engine) runArbiter(ctx context.Context) {
 		e.wg.Go(func() {
 			defer cancel()
 			if err := arbiter.Run(run, e.poll); err != nil && run.Err() == nil {
-				e.cfg.Log.Error("arbitration device ends: its vote does not count", "error", err)
+				e.cfg.Log.Error("the quorum device failed; its vote is ignored", "error", err)
 			}
 		})
 	}
 	e.arbitration.start()
 }
 
-// switchDevice lets another device take over, or none, or the first.
+// switchDevice replaces, adds or removes the quorum device.
 func (e *Engine) switchDevice(d DeviceConfig) {
 	if d.Key == e.cfg.Device.Key {
 		return
@@ -251,7 +251,7 @@ func (e *Engine) switchDevice(d DeviceConfig) {
 	e.cfg.Log.Info("arbitration device changed", "present", d.Arbiter != nil)
 }
 
-// poll takes the device's word.
+// poll applies the device's vote. It implements [Poll].
 func (e *Engine) poll(ctx context.Context, ring messaging.RingID, cast bool) error {
 	return e.call(ctx, func() { e.polled(ring, cast) })
 }
@@ -266,8 +266,9 @@ func (e *Engine) polled(ring messaging.RingID, cast bool) {
 	}
 	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.deviceSilent) })
 	if a.holding {
-		// The members' words are still to come: nothing is counted before. But
-		// from here on this node does not act on the view before either.
+		// Votes are not counted until all sync messages have arrived. If the device
+		// refuses its vote, however, this node must stop acting on the previous view at
+		// once.
 		e.votes.DeviceAnswered(cast)
 		a.denied = a.denied || a.needs && !cast
 		a.needs = false
@@ -282,11 +283,11 @@ func (e *Engine) deviceSilent() {
 	if !e.votes.DeviceAlive() {
 		return
 	}
-	e.cfg.Log.Warn("the device is silent: its vote does not count", "for", e.cfg.Device.Timeout)
+	e.cfg.Log.Warn("the quorum device is not responding; its vote is ignored", "for", e.cfg.Device.Timeout)
 	e.actQuorum(e.votes.DeviceLost())
 }
 
-// observe tells the device what is.
+// observe sends the current ring and quorum state to the device.
 func (e *Engine) observe() {
 	if e.cfg.Device.Arbiter == nil {
 		return
@@ -302,14 +303,14 @@ func (e *Engine) observe() {
 	e.cfg.Device.Arbiter.Observe(v)
 }
 
-// tell orders this node's word about its device.
+// tell multicasts the state of this node's quorum device.
 func (e *Engine) tell() {
 	info := e.votes.Info()
 	e.orderOwn(operation{Op: opInfo, Info: &info})
 }
 
-// orderOwn orders an operation that nobody waits for, after the round that may be
-// under way.
+// orderOwn multicasts an operation without waiting for it. If a synchronization is in
+// progress, the operation is sent afterward.
 func (e *Engine) orderOwn(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
@@ -319,17 +320,17 @@ func (e *Engine) orderOwn(op operation) {
 	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
 }
 
-// track keeps the highest expected votes.
+// track persists the highest expected votes.
 func (e *Engine) track(votes uint32) {
 	if e.cfg.Tracker == nil {
 		return
 	}
 	if err := e.cfg.Tracker.Save(votes); err != nil {
-		e.cfg.Log.Error("expected votes not kept", "error", err)
+		e.cfg.Log.Error("cannot save the expected votes", "error", err)
 	}
 }
 
-// UnregisterDevice takes the vote of this node's device away for good.
+// UnregisterDevice permanently removes the vote of this node's quorum device.
 func (b *Bus) UnregisterDevice(ctx context.Context) error {
 	if b.e.cfg.Device.Arbiter == nil {
 		return fmt.Errorf("%w: there is no quorum device", messaging.ErrInvalid)
@@ -337,7 +338,7 @@ func (b *Bus) UnregisterDevice(ctx context.Context) error {
 	return b.e.call(ctx, func() { b.e.actQuorum(b.e.votes.Unregister()) })
 }
 
-// withDevice adds the keys that the device describes itself by.
+// withDevice adds the quorum device's keys that have the given prefix to out.
 func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	if e.cfg.Device.Arbiter == nil {
 		return out
@@ -345,7 +346,7 @@ func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messagin
 	return merge(out, e.cfg.Device.Arbiter.Entries(), prefix)
 }
 
-// merge adds those of the entries that begin with prefix, and sorts all.
+// merge appends the entries that have the given prefix to out, and sorts the result.
 func merge(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	for _, k := range entries {
 		if strings.HasPrefix(k.Key, prefix) {
@@ -356,7 +357,7 @@ func merge(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEn
 	return out
 }
 
-// publishDevice keeps the keys of the map about the device.
+// publishDevice updates the cmap keys that describe the quorum device.
 func (e *Engine) publishDevice(r quorum.Result) {
 	const prefix = "runtime.votequorum."
 	e.setCmapUint(prefix+"highest_expected", 32, uint64(r.Highest))

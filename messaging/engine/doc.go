@@ -1,19 +1,19 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package engine is the shell around the pure cores of the messaging layer:
-// Totem, process groups, votes and links.
+// Package engine is the shell around the pure cores of the messaging layer: Totem, process
+// groups, quorum and the link monitor.
 //
-// One goroutine owns all cores; one bounded channel feeds it. The goroutines of
-// the sockets open the seals and hand batches over. What one event leads to is
-// carried out in this order: ring ids are made durable, deliveries go to the
-// local members' queues, packets are sealed and sent in one batch at the end,
-// tokens after the data that goes before them.
+// One goroutine at a time uses the cores, and other events wait in a bounded channel. The
+// sockets' goroutines decrypt packets and pass them on in batches. The actions that result
+// from an event run in a fixed order: ring IDs are persisted, messages are added to the
+// local members' queues, and finally packets are encrypted and sent in one batch, with
+// each token after the data that precedes it.
 //
-// [Engine.Bus] is the layer in process; package server offers it over gRPC. A
-// member of a group has a queue that is bounded in events and bytes; a reader
-// that lets it overflow is cut off and leaves its groups, so that no reader can
-// hold up the ring. Senders are held up by the ring's own queue.
+// [Engine.Bus] returns an in-process client, and package server offers the same interface
+// over gRPC. Each group member has a queue that is limited in events and in bytes. A
+// reader that lets its queue overflow is removed from its group, so a slow reader cannot
+// stall the ring. Senders block when the ring's send queue is full.
 //
-// The engine knows no gRPC and no file format.
+// The engine does not depend on gRPC or on the format of corosync.conf.
 package engine

@@ -20,33 +20,31 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A Draft is a configuration that was read and found valid, and that does not
-// run yet.
+// A Draft is a valid configuration that has been read but not applied yet.
 type Draft struct {
-	// Config has the new values of what can change at run time: Name,
-	// ConfVersion, Nodes, Links, Totem, TokenWarning, Link, Quorum, Packer,
-	// Key, StrictSource. The rest is not looked at.
+	// Config holds the new values of the fields that can change at run time: Name,
+	// ConfVersion, Nodes, Links, Totem, TokenWarning, Link, Quorum, Packer, Key, Device
+	// and StrictSource. The other fields are ignored.
 	Config Config
-	// Wire are the sockets that Config.Links need.
+	// Wire describes the sockets that Config.Links needs.
 	Wire []transport.LinkConfig
-	// Digest and Text are what the file says about the whole cluster.
+	// Text holds the file's cluster-wide settings, and Digest is their hash.
 	Digest reload.Digest
 	Text   []byte
-	// Compare tells where the file differs from that of another node, whose Text
-	// is given.
+	// Compare lists the differences between this file and another node's Text.
 	Compare func(node messaging.NodeID, theirs []byte) []string
-	// Report tells what changes, and what cannot change at run time.
+	// Report lists the settings that change and those that need a restart.
 	Report messaging.ReloadReport
-	// Publish puts the configuration into the map.
+	// Publish stores the configuration in cmap.
 	Publish func() error
-	// Apply carries out what is not the engine's, such as log files. It is called
-	// in a goroutine of its own, one call at a time.
+	// Apply applies the settings that the engine does not handle, such as log files. It
+	// runs in a separate goroutine, and calls do not overlap.
 	Apply func()
 }
 
-// sources says which nodes may speak from which addresses.
+// sources lists the addresses from which each node may send.
 type sources struct {
-	known  map[messaging.NodeID]map[netip.Addr]uint8 // the links, a bit each; nil: any node from anywhere
+	known  map[messaging.NodeID]map[netip.Addr]uint8 // bit mask of links; a nil map allows any node and address
 	strict bool
 }
 
@@ -73,14 +71,14 @@ func (s *sources) allow(id messaging.NodeID, src netip.Addr) bool {
 	return ok && (!s.strict || addrs[src.Unmap()] != 0)
 }
 
-// allowOn tells whether a node may speak from an address on that link: what
-// comes on one link is no sign of life for another.
+// allowOn reports whether a node may send from an address on the given link. A packet that
+// arrives on one link must not count as a heartbeat on another.
 func (s *sources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	return s.known == nil || !s.strict || s.known[id][src.Unmap()]&(1<<link) != 0
 }
 
-// knownSource is the check of senders and their addresses: those that run, and
-// those of a draft.
+// knownSource checks senders and their addresses against both the running configuration
+// and a staged one.
 type knownSource struct{ present, staged atomic.Pointer[sources] }
 
 func (k *knownSource) allow(id messaging.NodeID, src netip.Addr) bool {
@@ -99,16 +97,16 @@ func (k *knownSource) allowOn(id messaging.NodeID, src netip.Addr, link int) boo
 	return s != nil && s.allowOn(id, src, link)
 }
 
-// maxFaultText bounds what one node says about its file, in bytes.
+// maxFaultText limits the error text in a node's reload vote, in bytes.
 const maxFaultText = reload.MaxFault * reload.MaxFaults
 
-// faults turns an error into the faults of a vote, one per line.
+// faults splits an error into lines for a reload vote.
 func faults(err error) []string {
 	text := err.Error()
 	return slices.DeleteFunc(strings.Split(text[:min(len(text), maxFaultText)], "\n"), func(s string) bool { return s == "" })
 }
 
-// check finds what keeps this node from running a draft.
+// check returns the reasons why this node cannot apply a draft.
 func (e *Engine) check(d *Draft) (out []string) {
 	c := &d.Config
 	if c.Self != e.cfg.Self {
@@ -125,7 +123,7 @@ func (e *Engine) check(d *Draft) (out []string) {
 			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
 		}
 	}
-	// A single node that is to get its partner keeps quorum through the draft's two_node.
+	// A single node that gains a second one keeps quorum because the draft sets two_node.
 	next, _ := c.Quorum.Normalize()
 	pair := next.TwoNode && next.ExpectedVotes == 2
 	if want := next.ExpectedVotes; want > e.votes.Result().ExpectedVotes && !pair {
@@ -136,8 +134,8 @@ func (e *Engine) check(d *Draft) (out []string) {
 	return out
 }
 
-// stage makes this node able to take what nodes that run the draft send. What
-// runs goes on as before.
+// stage makes this node accept packets from nodes that have applied the draft. The running
+// configuration stays in effect.
 func (e *Engine) stage(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {
@@ -151,19 +149,19 @@ func (e *Engine) stage(d *Draft) error {
 	return nil
 }
 
-// retire ends the time in which both what was and what runs are accepted.
+// retire stops accepting the previous key and addresses after a reload.
 func (e *Engine) retire() {
 	e.reload.overlap = nil
 	e.known.staged.Store(nil)
 	e.guard.Retire()
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Retire(); err != nil {
-			e.cfg.Log.Warn("old sockets not closed", "error", err)
+			e.cfg.Log.Warn("cannot close the old sockets", "error", err)
 		}
 	}
 }
 
-// apply lets a draft run. It was staged here and on all nodes.
+// apply switches to a draft that all nodes have staged.
 func (e *Engine) apply(d *Draft) error {
 	old, c := e.cfg, &d.Config
 	if err := e.guard.Switch(c.Key); err != nil {
@@ -177,14 +175,14 @@ func (e *Engine) apply(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		r.Switch(d.Wire)
 	}
-	// Until retire both sets of addresses may send.
+	// Both the old and the new addresses are accepted until retire is called.
 	e.known.staged.Store(sourcesOf(&old))
 	e.known.present.Store(sourcesOf(c))
 	if err := e.links.Reconfigure(c.linkConfig()); err != nil {
 		return err
 	}
 	for _, p := range e.peers {
-		p.limit = [maxLinks]int{} // until the next tick
+		p.limit = [maxLinks]int{} // the next tick sets the limits again
 	}
 	e.movePeers()
 	e.ringMTU = c.Totem.MTU
@@ -194,7 +192,7 @@ func (e *Engine) apply(d *Draft) error {
 	return nil
 }
 
-// movePeers brings peers and their addresses in line with the nodelist.
+// movePeers updates the peers and their addresses to match the nodelist.
 func (e *Engine) movePeers() {
 	if len(e.cfg.Nodes) == 0 {
 		return

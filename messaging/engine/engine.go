@@ -28,7 +28,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// clientBits is the room for client ids within one ring sequence number.
+// clientBits is the number of low bits of a client ID that follow the ring sequence
+// number.
 const clientBits = 12
 
 // An Engine runs the messaging layer of one node.
@@ -37,17 +38,17 @@ type Engine struct {
 	guard *auth.Guard
 	known knownSource
 	turn  turn
-	done  chan struct{} // closed when Run ends
+	done  chan struct{} // closed when Run returns
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 	views viewBox
-	room  *semaphore.Weighted // for messages in waiting, in bytes
+	room  *semaphore.Weighted // limits the bytes in waiting
 	seen  refusalLog
-	// How long it takes to seal and to open packets.
+	// These fields measure the time spent encrypting and decrypting packets.
 	sealing, opening timing
 	packing          packing
 
-	// What follows belongs to who has the turn.
+	// The remaining fields are guarded by the turn.
 	wire     transport.Wire
 	core     *totem.Core
 	tape     *tape.Tape
@@ -55,57 +56,57 @@ type Engine struct {
 	votes    *tape.Votes
 	links    *tape.Links
 	timers   map[totem.TimerID]clock.Timer
-	window   clock.Timer // last_man_standing
+	window   clock.Timer // timer for last_man_standing_window
 	peers    map[messaging.NodeID]*peer
 	members  map[uint64]*member
-	names    map[messaging.NodeID]string // what nodes call themselves
-	nextID   uint64                      // of clients
+	names    map[messaging.NodeID]string // the names that nodes report for themselves
+	nextID   uint64                      // the last client ID that was assigned
 	waiting  []submission
-	joins    int // in waiting
+	joins    int // number of group joins in waiting
 	todo     []totem.Event
 	stepping bool
-	now      time.Duration // when the present event was taken up
-	fresh    []*eventQueue // whose readers are not woken yet
-	fan      []target      // whom packets to all go to in this step
-	fanVital bool          // fan is for vital packets
-	one      []target      // memory for one node's
+	now      time.Duration // time at which the current event's processing began
+	fresh    []*eventQueue // queues whose readers have not been woken yet
+	fan      []target      // recipients of broadcasts in the current step
+	fanVital bool          // fan was computed for packets that are sent on all links
+	one      []target      // reusable buffer for the paths to one node
 	out      []transport.Datagram
-	arena    []byte // sealed packets of out
-	vital    bool   // what the present event sends had better not be lost
+	arena    []byte // backing memory for the encrypted packets in out
+	vital    bool   // the current event's packets are sent on all links to avoid loss
 	beatBuf  []byte
-	ringMTU  int    // the largest packets that the ring makes
-	partID   uint32 // of the packet that was cut last
+	ringMTU  int    // the current size limit of ring packets
+	partID   uint32 // ID of the last packet that was split into parts
 	ringSave ringSave
 	ring     messaging.RingID
 	ringSet  []messaging.NodeID
-	protocol protocol.Version // in use on ring
-	// counted is the ring whose votes were counted last, with its members.
+	protocol protocol.Version // the protocol version of the current ring
+	// counted is the last ring whose votes were counted, and countedSet lists its members.
 	counted    messaging.RingID
 	countedSet []messaging.NodeID
-	asked      map[uint64]chan error // service messages that callers wait for
+	asked      map[uint64]chan error // operations whose callers are waiting for the result
 	nextAsk    uint64
 	reload     reloading
 	stats      counters
 	traffic    traffic
-	cleared    map[string]uint64 // counters as they were when they were cleared
-	missed     []missed          // delays of the own scheduling, newest first
-	trouble    error             // ends Run
+	cleared    map[string]uint64 // the counters' values at the time they were last cleared
+	missed     []missed          // scheduling delays of this process, newest first
+	trouble    error             // a fatal error, which makes Run return
 
 	arbitration arbitration
 	unfit       unfitness
 }
 
-// A peer is another node, configured or met.
+// A peer is another node, either from the nodelist or discovered by multicast.
 type peer struct {
 	counts [maxLinks]linkCounters
 	addrs  map[int]netip.AddrPort
-	limit  [maxLinks]int // the largest UDP payload that passes, 0: any
+	limit  [maxLinks]int // largest UDP payload on each link, or 0 if unlimited
 	parts  assembly
-	hellos int           // sent since
-	since  time.Duration // this instant
+	hellos int           // number of hellos sent in the current period
+	since  time.Duration // start of the current period
 }
 
-// A target is a place that packets go to.
+// A target is a peer's address on one link.
 type target struct {
 	peer *peer
 	link int
@@ -115,13 +116,13 @@ type target struct {
 // counters are the engine's own statistics.
 type counters struct {
 	delivered, cutOff, protests, linkDown uint64
-	refused                               uint64 // states of members
+	refused                               uint64 // rejected sync messages
 	tokenLost, membershipChanges          uint64
 	late                                  time.Duration
-	closed                                uint64 // memberships
+	closed                                uint64 // group memberships that have ended
 }
 
-// New makes an engine; [Engine.Run] starts it.
+// New creates an engine. Call [Engine.Run] to start it.
 func New(cfg Config) (*Engine, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -160,7 +161,7 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// makeCores makes the cores, and what records them.
+// makeCores creates the cores and the flight recorder.
 func (e *Engine) makeCores() error {
 	cfg := &e.cfg
 	ring, err := totem.New(cfg.Totem)
@@ -190,7 +191,7 @@ func (e *Engine) makeCores() error {
 	return nil
 }
 
-// maxPeers bounds the nodes met where there is no nodelist.
+// maxPeers limits the number of peers that are discovered without a nodelist.
 const maxPeers = 384
 
 func (e *Engine) addPeer(id messaging.NodeID, addrs map[int]netip.Addr) *peer {
@@ -201,7 +202,7 @@ func (e *Engine) addPeer(id messaging.NodeID, addrs map[int]netip.Addr) *peer {
 	return p
 }
 
-// address notes where a peer is reached on this node's links.
+// address records a peer's addresses on the links that this node has.
 func (e *Engine) address(id messaging.NodeID, p *peer, addrs map[int]netip.Addr) {
 	for _, l := range e.cfg.Links {
 		if a, ok := addrs[l.Number]; ok {
@@ -211,8 +212,8 @@ func (e *Engine) address(id messaging.NodeID, p *peer, addrs map[int]netip.Addr)
 	}
 }
 
-// Run carries the protocol until ctx is done or [Engine.Shutdown] is called,
-// then leaves the ring.
+// Run runs the protocol until ctx is canceled or [Bus.Shutdown] is called, and then leaves
+// the ring.
 func (e *Engine) Run(ctx context.Context) error {
 	defer e.wg.Wait()
 	ctx, e.stop = context.WithCancel(ctx)
@@ -224,8 +225,8 @@ func (e *Engine) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Client ids of an earlier start are never given again: the ring's number
-	// has grown since, by what the core reserves at each start.
+	// Client IDs are never reused after a restart, because each start reserves new ring
+	// numbers and so increases the saved one.
 	e.nextID = saved << clientBits
 	if e.wire, err = e.cfg.Wire(e); err != nil {
 		return err
@@ -245,7 +246,8 @@ func (e *Engine) Run(ctx context.Context) error {
 	return e.trouble
 }
 
-// closeWire closes the sockets; their readers may be waiting to hand over.
+// closeWire closes the sockets. It drains the event channel meanwhile, because the
+// sockets' goroutines may be blocked on it.
 func (e *Engine) closeWire() {
 	gone := make(chan struct{})
 	go func() {
@@ -258,7 +260,7 @@ func (e *Engine) closeWire() {
 		}
 	}()
 	if err := e.wire.Close(); err != nil {
-		e.cfg.Log.Warn("sockets not closed", "error", err)
+		e.cfg.Log.Warn("cannot close the sockets", "error", err)
 	}
 	close(gone)
 	for _, t := range e.timers {
@@ -266,10 +268,10 @@ func (e *Engine) closeWire() {
 	}
 }
 
-// Done is closed when the engine has ended.
+// Done returns a channel that is closed when the engine has stopped.
 func (e *Engine) Done() <-chan struct{} { return e.done }
 
-// The events of the engine, besides functions.
+// These are the engine's event types. A func() can also be posted as an event.
 type (
 	rxBatch struct {
 		packets []rxPacket
@@ -280,9 +282,9 @@ type (
 		link int
 		src  netip.AddrPort
 		kind auth.Kind
-		// group tells that it came by the link's multicast group.
+		// group is true if the packet arrived by multicast.
 		group bool
-		// newBoot tells that the sender has started since the packet before.
+		// newBoot is true if the sender has restarted since its previous packet.
 		newBoot bool
 	}
 	wanted struct {
@@ -299,9 +301,9 @@ type (
 		dst  netip.Addr
 		size int
 	}
-	// otherKey tells of a packet that is sealed with a key not accepted.
+	// otherKey reports a packet that was encrypted with an unknown key.
 	otherKey struct{ id uint64 }
-	// noProtocol tells of a node with which there is no version of the protocol.
+	// noProtocol reports a node that has no protocol version in common with this one.
 	noProtocol struct{ node messaging.NodeID }
 	timerFired struct{ id totem.TimerID }
 	ticked     struct{}
@@ -330,11 +332,11 @@ func (e *Engine) handle(ev any) {
 	}
 }
 
-// maxTodo bounds what the list of waiting events keeps for the next step.
+// maxTodo is the largest capacity of the todo slice that is kept for the next step.
 const maxTodo = 4096
 
-// step lets the ring take an event (nil: none) and carries out all that follows,
-// then sends what was queued meanwhile.
+// step passes an event, which may be nil, to the Totem core. It executes all resulting
+// actions and then sends the queued packets.
 func (e *Engine) step(ev totem.Event) {
 	if ev != nil {
 		e.todo = append(e.todo, ev)
@@ -344,7 +346,7 @@ func (e *Engine) step(ev totem.Event) {
 	}
 	e.stepping = true
 	for {
-		for i := 0; i < len(e.todo); i++ { // carrying out adds to it
+		for i := 0; i < len(e.todo); i++ { // executing an action may append to todo
 			next := e.todo[i]
 			e.todo[i] = nil
 			actions := e.stepCore(next)
@@ -366,7 +368,8 @@ func (e *Engine) step(ev totem.Event) {
 	e.stepping = false
 }
 
-// feed hands one waiting submission to the ring, if it has room.
+// feed passes the oldest waiting message to the ring if there is room, and reports whether
+// it did.
 func (e *Engine) feed() bool {
 	if len(e.waiting) == 0 || e.groups.Syncing() || !e.core.Room(len(e.waiting[0].body)) {
 		return false
@@ -384,7 +387,7 @@ func (e *Engine) feed() bool {
 	return true
 }
 
-// submit hands a message of a member to the ring, or has it wait for room.
+// submit passes a member's message to the ring, or queues it until there is room.
 func (e *Engine) submit(s submission) {
 	if len(e.waiting) > 0 && s.from.waiting == 0 && !e.groups.Syncing() && e.core.Quick(s.from.id, len(s.body)) {
 		e.hand(&s)
@@ -405,14 +408,14 @@ func (e *Engine) hand(s *submission) {
 	e.todo = append(e.todo, ev)
 }
 
-// A submission is an ordered message that waits for room.
+// A submission is a message that is waiting for room in the ring's send queue.
 type submission struct {
 	body    []byte
-	from    *member // nil for the engine's own
+	from    *member // nil if the engine itself sent the message
 	release func()
 }
 
-// fail ends the engine: going on would be wrong.
+// fail records a fatal error, which stops the engine.
 func (e *Engine) fail(err error) {
 	e.trouble = errors.Join(e.trouble, err)
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-func TestThreeNodesFormOrderAndSurviveADeath(t *testing.T) {
+func TestThreeNodesOrderMessagesAndSurviveANodeFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -118,7 +118,7 @@ func TestPartitionAndHeal(t *testing.T) {
 	})
 }
 
-func TestWrongKeyStaysOut(t *testing.T) {
+func TestNodeWithWrongKeyIsNotAdmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var text bytes.Buffer
@@ -133,7 +133,7 @@ func TestWrongKeyStaysOut(t *testing.T) {
 		defer l.StopAll()
 		l.Await(1, true, 1, 2)
 		l.Await(3, false, 3)
-		<-time.After(5 * time.Second) // of the bubble's time
+		<-time.After(5 * time.Second) // simulated time
 		l.Await(1, true, 1, 2)
 		mu.Lock()
 		defer mu.Unlock()
@@ -167,7 +167,7 @@ func TestBusConformsInProcess(t *testing.T) {
 	})
 }
 
-// TestReaderThatDoesNotReadIsCutOff: the others go on, and the group sees it go.
+// A member that does not read is removed from its group, and the other members carry on.
 func TestReaderThatDoesNotReadIsCutOff(t *testing.T) {
 	l := conformance.NewLab(t, 1)
 	l.StartAll()
@@ -196,7 +196,7 @@ func TestReaderThatDoesNotReadIsCutOff(t *testing.T) {
 		select {
 		case <-cut:
 			if _, err := sleeper.Next(ctx); !errors.Is(err, messaging.ErrCutOff) && !errors.Is(err, messaging.ErrClosed) {
-				t.Errorf("the sleeper wakes with %v", err)
+				t.Errorf("Next of the disconnected member returned %v", err)
 			}
 			return
 		default:
@@ -210,8 +210,9 @@ func TestReaderThatDoesNotReadIsCutOff(t *testing.T) {
 	}
 }
 
-// TestOneOfTwoLinksMayDie: the membership stays, traffic takes the other link.
-func TestOneOfTwoLinksMayDie(t *testing.T) {
+// When one of two links fails, traffic moves to the other and the membership does not
+// change.
+func TestRingSurvivesLossOfOneOfTwoLinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.Tune = func(c *engine.Config) {
@@ -231,7 +232,7 @@ func TestOneOfTwoLinksMayDie(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(3 * time.Second) // of the bubble's time
+		<-time.After(3 * time.Second) // simulated time
 		if err := g.Multicast(t.Context(), []byte("x")); err != nil {
 			t.Fatal(err)
 		}
@@ -270,7 +271,7 @@ func TestRestartedNodeComesBackWithANewRing(t *testing.T) {
 		conformance.Read(t, g, func(ev messaging.Event) bool { return conformance.Members(ev) == 2 })
 		l.Kill(2)
 		l.Hub.SetDrop(nil)
-		l.Start(2) // before its death is noticed
+		l.Start(2) // restart it before the others notice that it died
 		l.Await(2, true, 1, 2)
 		fresh, err := l.Nodes[2].Bus.Join(t.Context(), "g")
 		if err != nil {
@@ -296,8 +297,7 @@ func TestRestartedNodeComesBackWithANewRing(t *testing.T) {
 	})
 }
 
-// TestNodesWithoutANodelistLearnTheirNames: any node with the key may come, and
-// says what it is called.
+// Without a nodelist, any node that has the key may join, and it reports its own name.
 func TestNodesWithoutANodelistLearnTheirNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)

@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/messaging/tokengap"
 )
 
-// adviceEvery is how often at most the log says which token timeout would fit.
+// adviceEvery is the minimum interval between log messages that suggest a token timeout.
 const adviceEvery = time.Hour
 
-// adviseToken warns when the token came after as long a time as TokenWarning has: the
-// ring was nearly given up, and there is a timeout with which it would not have been.
+// adviseToken suggests a longer token timeout if a token was later than TokenWarning,
+// which means that the ring nearly broke.
 func (e *Engine) adviseToken() {
 	t := &e.traffic
 	gap := t.gaps.Take()
@@ -25,12 +25,12 @@ func (e *Engine) adviseToken() {
 	}
 	t.advised = e.now
 	e.announce("warning", "TOTEM", "Token was received after %d ms, the token timeout is %d ms. "+
-		"Consider a token timeout of %d ms, or find out what holds up the nodes or their network ('quorate doctor' tells more).",
+		"Consider a token timeout of %d ms, or run 'quorate doctor' to find out what delays the nodes or their network.",
 		gap.Milliseconds(), e.cfg.Totem.Token.Milliseconds(), tokengap.Least(gap).Milliseconds())
 }
 
-// gapsPrefix is where the statistics have the longest times without the token: of
-// all, and of each of the last hours that had any, the newest first.
+// gapsPrefix is the prefix of the statistics about the longest gaps between tokens. They
+// list the longest gap overall and the longest in each recent hour, newest first.
 const gapsPrefix = statsPrefix + "token_gap."
 
 func (e *Engine) gapEntries() []messaging.CmapEntry {

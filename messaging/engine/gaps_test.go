@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// The network stands still for a while, twice, and the ring outlasts it. The log says
-// once which token timeout would leave room, and the map has the longest gap.
-func TestATokenThatWasNearlyTooLateAsksForALongerTimeout(t *testing.T) {
+// The network stalls twice, and the ring survives. The log suggests a longer token timeout
+// once, and cmap shows the longest gap.
+func TestLateTokenLogsAdviceAboutTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var told []string
@@ -48,9 +48,9 @@ func TestATokenThatWasNearlyTooLateAsksForALongerTimeout(t *testing.T) {
 			}
 			return time.Duration(ms) * time.Millisecond
 		}
-		time.Sleep(10 * time.Second) // the bubble's clock
+		time.Sleep(10 * time.Second) // simulated time
 		if quiet := worst(); quiet > 600*time.Millisecond {
-			t.Errorf("a gap of %v at rest", quiet)
+			t.Errorf("a gap of %v on an idle ring", quiet)
 		}
 		ring := ringOf(t, l)
 		for range 2 {
@@ -66,7 +66,7 @@ func TestATokenThatWasNearlyTooLateAsksForALongerTimeout(t *testing.T) {
 		defer mu.Unlock()
 		gap := worst()
 		if len(told) != 1 || gap < 1700*time.Millisecond || gap > 2500*time.Millisecond || !strings.Contains(told[0], "the token timeout is 2000 ms. Consider a token timeout of ") {
-			t.Errorf("the longest gap is %v; told: %q", gap, told)
+			t.Errorf("the longest gap is %v; logged: %q", gap, told)
 		}
 		if err := l.Nodes[1].Bus.ClearStats(t.Context(), "totem"); err != nil {
 			t.Fatal(err)

@@ -18,7 +18,7 @@ import (
 
 const manyGroups = 5000
 
-// joinMany makes a node a member of many groups.
+// joinMany makes a node join many groups.
 func joinMany(t testing.TB, l *conformance.Lab, id messaging.NodeID) []messaging.Group {
 	t.Helper()
 	out := make([]messaging.Group, manyGroups)
@@ -32,7 +32,7 @@ func joinMany(t testing.TB, l *conformance.Lab, id messaging.NodeID) []messaging
 	return out
 }
 
-// one expects exactly one event of each group, which f judges.
+// one expects exactly one event from each group, and checks it with f.
 func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
 	for i, g := range groups {
@@ -43,8 +43,8 @@ func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	}
 }
 
-// changed tells whether an event is a change to so many members, by one that
-// came or went for that reason.
+// changed reports whether ev is a membership change that results in the given number of
+// members, with one member joining or leaving for the given reason.
 func changed(ev messaging.Event, members int, joined, left messaging.Reason) bool {
 	cc, ok := ev.(*messaging.ConfigChange)
 	if !ok || len(cc.Members) != members {
@@ -59,8 +59,8 @@ func changed(ev messaging.Event, members int, joined, left messaging.Reason) boo
 	return reason(cc.Joined) == joined && reason(cc.Left) == left
 }
 
-// TestFiveThousandGroups: joins, messages, the death of a node and its return in
-// 5,000 groups of three members, with one change of each group for each.
+// In 5,000 groups of three members, each join, node failure and return produces exactly
+// one change in each group.
 func TestFiveThousandGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -103,7 +103,8 @@ func TestFiveThousandGroups(t *testing.T) {
 			one(t, groups[id], func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonJoin, 0) })
 		}
 		one(t, back, func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonJoin, 0) })
-		// Parted and met again: gone and come for the reason of the node.
+		// After a partition and a merge, the member leaves and joins with the reasons
+		// NodeDown and NodeUp.
 		cut := conformance.AddrOf(3)
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == cut) != (dst == cut) })
 		l.Await(3, false, 3)
@@ -119,10 +120,9 @@ func TestFiveThousandGroups(t *testing.T) {
 	})
 }
 
-// TestSlowReaderIsCutOffAndNobodyWaitsForIt: of two members on another node one
-// does not read. The sender and the other member are not held up for a moment,
-// and the group is told that the sleeper's process is gone.
-func TestSlowReaderIsCutOffAndNobodyWaitsForIt(t *testing.T) {
+// One of two members on another node does not read. It delays neither the sender nor the
+// other member, and the group is told that its process has left.
+func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.StartAll()
@@ -178,18 +178,18 @@ func TestSlowReaderIsCutOffAndNobodyWaitsForIt(t *testing.T) {
 		wg.Wait()
 		t.Logf("%d messages in %s of the bubble's time", count, time.Since(begin))
 		if _, err := sleeper.Next(t.Context()); !errors.Is(err, messaging.ErrCutOff) {
-			t.Errorf("the sleeper wakes with %v", err)
+			t.Errorf("Next of the disconnected member returned %v", err)
 		}
 		if err := sleeper.Multicast(t.Context(), []byte("x")); !errors.Is(err, messaging.ErrCutOff) {
-			t.Errorf("the sleeper sends: %v", err)
+			t.Errorf("Multicast of the disconnected member returned: %v", err)
 		}
-		join(2) // anew
+		join(2) // join again
 		conformance.Read(t, sender, func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonJoin, 0) })
 	})
 }
 
-// BenchmarkManyGroups measures joins, and messages spread over 5,000 groups, of
-// one node on a network within the process.
+// BenchmarkManyGroups measures joins and messages in 5,000 groups of one node on an
+// in-process network.
 func BenchmarkManyGroups(b *testing.B) {
 	l := conformance.NewLab(b, 1)
 	l.StartAll()

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// moments notes when a node's view changed.
+// moments records the times at which a node's view changed.
 type moments struct {
 	mu  sync.Mutex
 	all []moment // guarded by mu
@@ -56,7 +56,7 @@ func watchViews(ctx context.Context, n *conformance.Node) *moments {
 	return m
 }
 
-// first finds the first moment from a time on that is so.
+// first returns the first recorded change at or after from that satisfies so.
 func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,8 +67,8 @@ func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
 	return m.all[i], true
 }
 
-// cutOff parts node 3 of three from the others and tells when it lost quorum and
-// when the others had a view without it.
+// cutOff partitions node 3 from the other two. It returns when node 3 lost quorum and when
+// the others had a view without it.
 func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	t.Helper()
 	l := conformance.NewLab(t, 3)
@@ -76,7 +76,7 @@ func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	l.StartAll()
 	defer l.StopAll()
 	l.AwaitWhole()
-	time.Sleep(3 * time.Second) // the bubble's clock: the ring is idle
+	time.Sleep(3 * time.Second) // the ring is idle during this simulated time
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	one, three := watchViews(ctx, l.Nodes[1]), watchViews(ctx, l.Nodes[3])
@@ -95,9 +95,8 @@ func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	return x.at.Sub(cut), y.at.Sub(cut)
 }
 
-// TestWithALeaseTheLostNodeStopsBeforeTheOthersAct: the hole between a partition
-// and the loss of quorum is closed.
-func TestWithALeaseTheLostNodeStopsBeforeTheOthersAct(t *testing.T) {
+// With a lease, a partitioned node loses quorum before the other nodes act on its absence.
+func TestLeaseExpiresBeforeTheOtherNodesAct(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, lease := range []time.Duration{700 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
 			lost, acted := cutOff(t, lease)
@@ -109,9 +108,8 @@ func TestWithALeaseTheLostNodeStopsBeforeTheOthersAct(t *testing.T) {
 	})
 }
 
-// An idle ring keeps its lease, and a node that comes and goes in good order does
-// not wait for it.
-func TestALeaseDoesNotDisturb(t *testing.T) {
+// An idle ring keeps its lease, and a clean leave or a join does not wait for the lease.
+func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.Tune = func(c *engine.Config) { c.Lease = 900 * time.Millisecond }
@@ -121,18 +119,19 @@ func TestALeaseDoesNotDisturb(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		m := watchViews(ctx, l.Nodes[1])
-		time.Sleep(time.Minute) // the bubble's clock
+		time.Sleep(time.Minute) // simulated time
 		if x, bad := m.first(time.Time{}, func(m moment) bool { return !m.quorate }); bad {
 			t.Errorf("an idle ring lost its lease: %+v", x)
 		}
 		l.Stop(3)
 		if d := l.Await(1, true, 1, 2); d > 200*time.Millisecond {
-			t.Errorf("a leave in good order took %v", d)
+			t.Errorf("a clean leave took %v", d)
 		}
 	})
 }
 
-// asked is a device that keeps what it is asked and answers when it is told to.
+// asked is a quorum device that records its requests and answers when the test tells it
+// to.
 type asked struct {
 	views chan engine.ArbiterView
 	poll  chan engine.Poll
@@ -146,9 +145,9 @@ func (a *asked) Run(ctx context.Context, poll engine.Poll) error {
 	return nil
 }
 
-// TestAChangeWaitsForTheDeviceWhereItDecides: the survivor of two nodes sees
-// nothing of the change until the device has spoken, or was silent for too long.
-func TestAChangeWaitsForTheDeviceWhereItDecides(t *testing.T) {
+// The survivor of two nodes sees the membership change only after the device has answered
+// or timed out.
+func TestMembershipChangeWaitsForADecisiveDeviceVote(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		answers bool
@@ -182,9 +181,9 @@ func TestAChangeWaitsForTheDeviceWhereItDecides(t *testing.T) {
 				synctest.Wait()
 				cut := time.Now()
 				l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst })
-				time.Sleep(10 * time.Second) // the bubble's clock: long after the ring has changed
+				time.Sleep(10 * time.Second) // simulated time; the ring has changed long before this
 				if x, ok := m.first(cut.Add(1), func(moment) bool { return true }); ok {
-					t.Fatalf("the change shows before the device has spoken: %+v", x)
+					t.Fatalf("the change is visible before the device has answered: %+v", x)
 				}
 				var ring messaging.RingID
 				for len(devices[1].views) > 0 {
@@ -204,8 +203,7 @@ func TestAChangeWaitsForTheDeviceWhereItDecides(t *testing.T) {
 	}
 }
 
-// stuck is a device that keeps the engine's turn, as a machine that does not
-// run it would.
+// stuck is a quorum device that blocks the engine, to imitate a paused process.
 type stuck struct{ hold chan chan struct{} }
 
 func (s *stuck) Entries() []messaging.CmapEntry               { return nil }
@@ -218,9 +216,9 @@ func (s *stuck) Observe(engine.ArbiterView) {
 	}
 }
 
-// A daemon that was stopped does not call itself quorate when it is asked before
-// it has noticed.
-func TestAStoppedDaemonIsNotQuorateWhenItWakes(t *testing.T) {
+// A daemon that was paused beyond its lease must not report quorum, even before its timers
+// have fired.
+func TestPausedDaemonIsNotQuorateWhenItResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &stuck{make(chan chan struct{}, 1)}
 		l := conformance.NewLab(t, 2)
@@ -248,8 +246,8 @@ func TestAStoppedDaemonIsNotQuorateWhenItWakes(t *testing.T) {
 		}
 		until := make(chan struct{})
 		s.hold <- until
-		go func() { _ = l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 2) }() // makes it observe
-		time.Sleep(500 * time.Millisecond)                                  // the bubble's clock
+		go func() { _ = l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 2) }() // makes the engine call Observe
+		time.Sleep(500 * time.Millisecond)                                  // simulated time
 		if !now() {
 			t.Error("not quorate within the lease")
 		}

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// withTwoLinks gives the nodes of a lab a second link each.
+// withTwoLinks gives each node of a lab a second link.
 func withTwoLinks(l *conformance.Lab, mode link.Mode) {
 	l.Tune = func(c *engine.Config) {
 		c.Links = append(c.Links, engine.Link{Number: 1, Local: second(c.Self), Port: 5406})
@@ -32,7 +32,7 @@ func withTwoLinks(l *conformance.Lab, mode link.Mode) {
 	l.TwoLinks(second)
 }
 
-// A talk is a group to which all nodes of a lab send, one message at a time.
+// A talk is a group in which all nodes of a lab send messages, one at a time.
 type talk struct {
 	t      *testing.T
 	l      *conformance.Lab
@@ -56,8 +56,8 @@ func newTalk(t *testing.T, l *conformance.Lab) *talk {
 	return k
 }
 
-// talkFor lets each node in turn send a message of size bytes, waits until all
-// have it, and pauses, until d is over.
+// talkFor makes the nodes take turns sending messages of size bytes for the duration d.
+// After each message, it waits until all nodes have received it and then pauses.
 func (k *talk) talkFor(d, pause time.Duration, size int) {
 	k.t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); {
@@ -89,11 +89,10 @@ func ringOf(t *testing.T, l *conformance.Lab) messaging.RingID {
 	return s.View.Ring
 }
 
-// Three nodes with two links talk all the time, while one link is lost, then the
-// other, one loses a third of its packets, and each is dead in one direction
-// somewhere. The ring stays the same, and a message waits for a few lost tokens
-// at most.
-func TestTwoLinksLoseOneAfterTheOtherAndTheRingStays(t *testing.T) {
+// Three nodes with two links send continuously while each link fails in turn, one link
+// loses a third of its packets, and each link fails in one direction. The ring must not
+// change, and a message may be delayed only by a few token retransmissions.
+func TestRingSurvivesAlternatingLinkFailures(t *testing.T) {
 	for name, mode := range map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { loseLinks(t, mode) })
@@ -145,9 +144,9 @@ func loseLinks(t *testing.T, mode link.Mode) {
 	}
 }
 
-// The way between two of three nodes takes ever smaller packets, or larger ones
-// again, without a word. Large messages go on, and the ring stays.
-func TestAPathMayShrinkAndGrowUnderLargeMessages(t *testing.T) {
+// The path MTU between two of three nodes shrinks and grows without ICMP errors. Large
+// messages must still be delivered, and the ring must not change.
+func TestLargeMessagesSurvivePathMTUChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.Hub.Delay = 50 * time.Microsecond

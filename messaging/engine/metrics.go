@@ -16,16 +16,16 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// collectPatience bounds how long a scrape waits for the engine's turn.
-const collectPatience = time.Second
+// collectTimeout limits how long a scrape waits for the engine.
+const collectTimeout = time.Second
 
-// A collector reads the engine's statistics when it is scraped.
+// A collector exports the engine's statistics to Prometheus.
 type collector struct {
 	e *Engine
 	d map[string]*prometheus.Desc
 }
 
-// Collector gives the metrics of the messaging layer.
+// Collector returns the Prometheus collector of the messaging layer.
 func (e *Engine) Collector() prometheus.Collector {
 	c := &collector{e: e, d: map[string]*prometheus.Desc{}}
 	for name, m := range metricHelp {
@@ -42,18 +42,18 @@ type metric struct {
 var metricHelp = map[string]metric{
 	"ring_members":                        {"Number of nodes in the ring.", nil},
 	"ring_id":                             {"Sequence number of the ring id.", []string{"representative"}},
-	"ring_state":                          {"1 for the state that the ring protocol is in.", []string{"state"}},
+	"ring_state":                          {"1 for the current state of the ring protocol.", []string{"state"}},
 	"ring_token_rotation_seconds":         {"Smoothed time of one token rotation while messages flow.", nil},
 	"ring_token_lost_total":               {"Tokens lost.", nil},
 	"ring_tokens_received_total":          {"Tokens accepted.", nil},
-	"ring_token_retransmits_total":        {"Tokens sent again.", nil},
-	"ring_packet_retransmits_total":       {"Message packets sent again for nodes that lacked them.", nil},
+	"ring_token_retransmits_total":        {"Tokens retransmitted.", nil},
+	"ring_packet_retransmits_total":       {"Message packets retransmitted to nodes that missed them.", nil},
 	"ring_packets_sent_total":             {"Message packets sent.", nil},
-	"ring_packets_received_total":         {"Message packets received, new ones.", nil},
+	"ring_packets_received_total":         {"Message packets received, not counting duplicates.", nil},
 	"ring_messages_delivered_total":       {"Ordered messages delivered.", nil},
 	"ring_membership_changes_total":       {"Rings formed.", nil},
-	"ring_consensus_timeouts_total":       {"Times that silent nodes were given up.", nil},
-	"ring_process_pauses_total":           {"Times that this process was not scheduled for long.", nil},
+	"ring_consensus_timeouts_total":       {"Consensus timeouts, after which unresponsive nodes are excluded.", nil},
+	"ring_process_pauses_total":           {"Long pauses in which this process was not scheduled.", nil},
 	"ring_queued_bytes":                   {"Bytes waiting to be sent.", nil},
 	"quorum_quorate":                      {"1 if this partition is quorate.", nil},
 	"quorum_votes":                        {"Votes by kind.", []string{"type"}},
@@ -61,30 +61,30 @@ var metricHelp = map[string]metric{
 	"link_up":                             {"1 if the peer is heard on the link.", []string{"node_id", "link", "address"}},
 	"link_downs_total":                    {"Times that a link went down.", nil},
 	"messaging_scheduling_delay_seconds":  {"Largest delay of this process's own timer since the last scrape.", nil},
-	"messaging_recorded_seconds":          {"How far back the recording of the ring's core goes.", nil},
-	"messaging_recorded_events":           {"Events that the recording of the ring's core holds.", nil},
+	"messaging_recorded_seconds":          {"Time span covered by the flight recorder.", nil},
+	"messaging_recorded_events":           {"Number of events in the flight recorder.", nil},
 	"messaging_packets_refused_total":     {"Packets refused before their content was read, by reason.", []string{"reason"}},
 	"messaging_transmit_packets_total":    {"UDP packets sent.", nil},
 	"messaging_transmit_bytes_total":      {"Bytes sent in UDP packets.", nil},
-	"messaging_transmit_errors_total":     {"Errors of sending.", nil},
+	"messaging_transmit_errors_total":     {"Send errors.", nil},
 	"messaging_receive_packets_total":     {"UDP packets received.", nil},
 	"messaging_receive_bytes_total":       {"Bytes received in UDP packets.", nil},
-	"messaging_receive_errors_total":      {"Errors of receiving.", nil},
+	"messaging_receive_errors_total":      {"Receive errors.", nil},
 	"cpg_groups":                          {"Process groups in the cluster.", nil},
 	"cpg_members":                         {"Members of all process groups.", nil},
-	"cpg_readers_cut_off_total":           {"Local members cut off because they did not read.", nil},
-	"messaging_protocol_violations_total": {"Messages of other nodes that do not obey the protocol.", nil},
-	"messaging_states_refused_total":      {"Members whose state could not be used in a synchronisation.", nil},
+	"cpg_readers_cut_off_total":           {"Local group members disconnected because they did not read their messages.", nil},
+	"messaging_protocol_violations_total": {"Messages from other nodes that violate the protocol.", nil},
+	"messaging_states_refused_total":      {"Sync messages that were rejected as invalid.", nil},
 }
 
-// Describe sends the descriptions.
+// Describe implements [prometheus.Collector].
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range c.d {
 		ch <- d
 	}
 }
 
-// A snapshot is what one scrape reads in the engine's turn.
+// A snapshot holds the values that one scrape copies from the engine.
 type snapshot struct {
 	core            totem.Stats
 	state           totem.State
@@ -100,10 +100,11 @@ type snapshot struct {
 	events          uint64
 }
 
-// Collect sends the metrics; none while the engine does not answer.
+// Collect implements [prometheus.Collector]. It sends no metrics if the engine does not
+// respond in time.
 func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	e := c.e
-	ctx, cancel := context.WithTimeout(context.Background(), collectPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 	defer cancel()
 	var s snapshot
 	err := e.call(ctx, func() {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/reload"
 )
 
-// seeds has one of each.
+// seeds returns one valid message of each type.
 func seeds(t testing.TB) (out [][]byte) {
 	for _, v := range []any{
 		&extra{Info: quorum.Info{Votes: 1, Expected: 3, Flags: 1, Tie: 2}, ConfVersion: 7, Name: "node1"},
@@ -31,7 +31,7 @@ func seeds(t testing.TB) (out [][]byte) {
 	return out
 }
 
-// FuzzMsgpack decodes what other nodes send in their sync and service messages.
+// FuzzMsgpack decodes arbitrary sync and service messages.
 func FuzzMsgpack(f *testing.F) {
 	for _, b := range seeds(f) {
 		f.Add(b)

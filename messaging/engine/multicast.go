@@ -14,18 +14,18 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// tellGroup tells the log that a multicast group does not reach a node, or does again.
+// tellGroup logs that multicast has stopped or resumed reaching a node.
 func (e *Engine) tellGroup(c *link.GroupChange) {
 	group := e.groupOf(c.Link)
 	if c.Reaches {
-		e.announce("notice", "TOTEM", "%s hears the multicast of this node on link %d (%s) again.", e.nameOf(c.Peer), c.Link, group)
+		e.announce("notice", "TOTEM", "%s receives multicast from this node on link %d (%s) again.", e.nameOf(c.Peer), c.Link, group)
 		return
 	}
-	why := "IGMP snooping without a querier, or a firewall?"
+	why := "Check for IGMP snooping without a querier, or a firewall."
 	if !group.Addr().IsMulticast() {
-		why = "A firewall that drops broadcasts?"
+		why = "Check for a firewall that drops broadcasts."
 	}
-	e.announce("warning", "TOTEM", "%s hears no multicast of this node on link %d (%s), but unicast, and gets a copy of each packet. %s Transport knet or udpu needs no multicast.",
+	e.announce("warning", "TOTEM", "%s hears no multicast of this node on link %d (%s), so it gets a unicast copy of each packet. %s Transport knet or udpu needs no multicast.",
 		e.nameOf(c.Peer), c.Link, group, why)
 }
 
@@ -37,8 +37,8 @@ func (e *Engine) groupOf(number int) netip.AddrPort {
 	return e.cfg.Links[i].Group
 }
 
-// unreachedKey is where the map says which nodes multicast does not reach. It is made
-// when it is read, and there only while there are any.
+// unreachedKey is the cmap key that lists the nodes that multicast does not reach. It is
+// computed on demand and is absent if there are no such nodes.
 const unreachedKey = "runtime.totem.multicast.unreached"
 
 func (e *Engine) unreachedEntries() []messaging.CmapEntry {

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A snooper is a switch that forwards nothing to a node that was sent to a group.
+// A snooper imitates a switch that does not forward multicast packets to one node.
 type snooper struct {
 	transport.Handler
 	drops *atomic.Bool
@@ -32,10 +32,10 @@ func (s snooper) Receive(batch []transport.Packet) {
 	s.Handler.Receive(batch)
 }
 
-// Node 3 gets nothing that is sent to the multicast group: from the start, and again
-// after that was mended for a while. There is one ring all the time, messages flow, and
-// the others say what is wrong, once each time.
-func TestARingOutlastsASwitchThatStopsMulticast(t *testing.T) {
+// Node 3 receives no multicast at first, then receives it for a while, and then loses it
+// again. The ring must stay intact and deliver messages, and the other nodes must log each
+// change once.
+func TestRingSurvivesASwitchThatDropsMulticast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var told []string
@@ -88,10 +88,10 @@ func TestARingOutlastsASwitchThatStopsMulticast(t *testing.T) {
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		lost := "warning node3 hears no multicast of this node on link 0 (239.192.0.1:5405), but unicast, "
-		back := "notice node3 hears the multicast of this node on link 0 (239.192.0.1:5405) again."
+		lost := "warning node3 hears no multicast of this node on link 0 (239.192.0.1:5405), so it gets a unicast copy "
+		back := "notice node3 receives multicast from this node on link 0 (239.192.0.1:5405) again."
 		if len(told) != 3 || !strings.HasPrefix(told[0], lost) || told[1] != back || told[2] != told[0] {
-			t.Errorf("told: %q", told)
+			t.Errorf("logged: %q", told)
 		}
 	})
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// One direction between two nodes stops working, though both reach the third.
-// The two of lower ids stay quorate together, and nothing moves any more; when
-// the direction works again all are one ring.
+// The path between two nodes fails in one direction, while both can reach the third. The
+// two nodes with the lower IDs keep quorum and their ring is stable. When the path works
+// again, all three form one ring.
 func TestAOneWayCutEndsInOneQuorateRing(t *testing.T) {
 	for _, cut := range [][2]messaging.NodeID{{1, 3}, {3, 1}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -51,9 +51,9 @@ func TestAOneWayCutEndsInOneQuorateRing(t *testing.T) {
 	}
 }
 
-// TestANodeThatGoesDeafBitByBitCostsTheOthersNoQuorum: it stops to hear one peer half a
-// second before the other, and must not part them by what it says of the first.
-func TestANodeThatGoesDeafBitByBitCostsTheOthersNoQuorum(t *testing.T) {
+// A node stops hearing one peer half a second before the other. Its report about the first
+// peer must not split the two healthy nodes.
+func TestNodeThatGraduallyStopsReceivingDoesNotSplitTheOthers(t *testing.T) {
 	for _, c := range []struct{ deaf, first, then messaging.NodeID }{{2, 3, 1}, {1, 2, 3}, {3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)

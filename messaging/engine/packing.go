@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/messaging/cpg"
 )
 
-// A packing makes the bodies of messages shorter, in the goroutine of who sends
-// them, and long again in that of who reads them: the ring has no part in it.
+// A packing holds the state for message compression. Senders compress and readers
+// decompress in their own goroutines, so the ring is not delayed.
 type packing struct {
-	packer           atomic.Pointer[compress.Packer] // nil packs nothing
+	packer           atomic.Pointer[compress.Packer] // nil disables compression
 	sent, read       packedCounters
 	packs, unpacking timing
 }
 
-// packedCounters count packed messages and their bodies' bytes, before and after.
+// packedCounters counts compressed messages and their sizes before and after compression.
 type packedCounters struct{ messages, original, packed atomic.Uint64 }
 
 func (c *packedCounters) add(original, packed int) {
@@ -30,7 +30,7 @@ func (c *packedCounters) add(original, packed int) {
 	c.packed.Add(uint64(packed))
 }
 
-// pack gives the body as it is to travel, and whether it is packed.
+// pack returns the body to send, and whether it is compressed.
 func (e *Engine) pack(body []byte) (out []byte, packed bool) {
 	packer := e.packing.packer.Load()
 	if packer == nil {
@@ -46,8 +46,8 @@ func (e *Engine) pack(body []byte) (out []byte, packed bool) {
 	return out, true
 }
 
-// unpack makes messages of packed ones. One that cannot be unpacked is left out:
-// no member in the cluster gets it.
+// unpack decompresses the messages in evs. It drops a message that cannot be decompressed,
+// as every other member does.
 func (m *member) unpack(evs []messaging.Event) []messaging.Event {
 	out := evs[:0]
 	for _, ev := range evs {
@@ -61,7 +61,7 @@ func (m *member) unpack(evs []messaging.Event) []messaging.Event {
 	return out
 }
 
-// badBody is the reason that the log has for messages that cannot be unpacked.
+// badBody is the key that rate-limits the logging of decompression errors.
 const badBody auth.Reason = "bad_body"
 
 func (e *Engine) unpack(p *cpg.Packed) messaging.Event {
@@ -70,7 +70,7 @@ func (e *Engine) unpack(p *cpg.Packed) messaging.Event {
 	now := e.cfg.Clock.Now()
 	if err != nil {
 		if e.seen.due(now, refusalKey{reason: badBody}) {
-			e.cfg.Log.Error("message left out", "node", uint32(p.From.Node), "error", err)
+			e.cfg.Log.Error("dropped a message that cannot be decompressed", "node", uint32(p.From.Node), "error", err)
 		}
 		return nil
 	}
@@ -88,8 +88,8 @@ func (m *member) Next(ctx context.Context) (messaging.Event, error) {
 	return evs[0], nil
 }
 
-// NextBatch waits for the next event and takes what else is there: at most count
-// events, and no more after size bytes.
+// NextBatch waits for the next event and returns it with any others that are queued. It
+// returns at most count events, and stops adding events once they reach size bytes.
 func (m *member) NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		evs, err := m.queue.batch(ctx, count, size)

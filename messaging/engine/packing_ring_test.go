@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// A node that packs and one that does not, as during a reload.
-func TestNodesUnderstandEachOtherWhoeverPacks(t *testing.T) {
+// One node compresses messages and the other does not, as happens during a reload.
+func TestNodesWithAndWithoutCompressionInteroperate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.Tune = func(c *engine.Config) {
@@ -52,7 +52,7 @@ func TestNodesUnderstandEachOtherWhoeverPacks(t *testing.T) {
 				conformance.Read(t, g, func(ev messaging.Event) bool {
 					m, ok := ev.(*messaging.Message)
 					if ok && !bytes.Equal(m.Body, body) {
-						t.Errorf("%d bytes came of %d", len(m.Body), len(body))
+						t.Errorf("got %d bytes from %d bytes of input", len(m.Body), len(body))
 					}
 					return ok
 				})

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/cpg"
 )
 
-func TestReaderGetsBodiesUnpackedAndNoneThatCannotBe(t *testing.T) {
+func TestReaderDecompressesMessagesAndDropsCorruptOnes(t *testing.T) {
 	packer, err := compress.New("zstd", 0, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestReaderGetsBodiesUnpackedAndNoneThatCannotBe(t *testing.T) {
 	if evs, err := m.NextBatch(t.Context(), 9, 1<<20); err != nil || len(evs) != 1 {
 		t.Errorf("%d events, %v", len(evs), err)
 	}
-	if strings.Count(log.String(), "message left out") != 1 {
+	if strings.Count(log.String(), "dropped a message that cannot be decompressed") != 1 {
 		t.Errorf("log %s", log.String())
 	}
 	m.queue.end(messaging.ErrClosed)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/auth"
 )
 
-// joins puts parts together that a member has sealed; an input is a list of them,
-// each behind its length. A packet that comes out is made of what came in, once.
+// joins reassembles the length-prefixed parts in data. It checks that each resulting
+// packet uses every input byte at most once.
 func joins(t testing.TB, data []byte) {
 	t.Helper()
 	var a assembly
@@ -33,11 +33,12 @@ func joins(t testing.TB, data []byte) {
 		out += len(packet)
 	}
 	if out > in {
-		t.Fatalf("%d bytes came out of %d", out, in)
+		t.Fatalf("got %d bytes from %d bytes of input", out, in)
 	}
 }
 
-// partSeeds are a packet in two parts, in order and not, and a single one.
+// partSeeds returns a packet in two parts, both in order and out of order, and a packet in
+// one part.
 func partSeeds() (out [][]byte) {
 	part := func(index, count byte, id uint32, text string) []byte {
 		b := []byte{byte(partHeader + len(text)), byte(auth.Data), index, count, 0}

@@ -15,39 +15,39 @@ import (
 	"github.com/quorate/quorate/messaging/cpg"
 )
 
-// Bounds of a member's queue. One message of the largest size always fits.
+// These constants limit a member's queue. A message of the maximum size always fits.
 const (
 	maxQueuedEvents = 1 << 17
 	maxQueuedBytes  = 4 * messaging.MaxMessage
-	eventOverhead   = 64 // bytes that an event counts beside its body
+	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// Bodies of messages that came whole in a packet lie in the memory of the batch
-// that it came in. Those that wait for a slow reader must not keep all of that:
-// from this many events on, bodies up to this size are copied.
+// The body of an unfragmented message points into the buffer of the batch in which it
+// arrived. To keep a slow reader from pinning those buffers, bodies of up to loneBody
+// bytes are copied once the queue has longQueue events.
 const (
 	longQueue = 1024
 	loneBody  = 8 << 10
 )
 
-// A member whose own queue is longer than this, in events or bytes, sends slower:
-// each message waits for it to be read, but no longer than crowdPatience, since who
-// does not read at all is to be cut off, not to wait for itself.
+// A member is throttled while its own queue exceeds crowdedEvents or crowdedBytes. Each
+// message then waits for the reader to catch up, but at most for crowdTimeout, so that a
+// member that never reads is disconnected instead of deadlocking.
 const (
 	crowdedEvents = 2048
 	crowdedBytes  = 8 << 20
-	crowdPatience = 100 * time.Millisecond
+	crowdTimeout  = 100 * time.Millisecond
 )
 
 // An eventQueue carries events from the engine to one reader.
 type eventQueue struct {
-	fresh  bool // belongs to the engine: the reader was not woken since the last push
+	fresh  bool // the reader has not been woken since the last push; guarded by the engine's turn
 	mu     sync.Mutex
 	events []messaging.Event // guarded by mu
 	bytes  int               // guarded by mu
-	err    error             // guarded by mu; why it ended
-	signal chan struct{}     // has room for one
-	thin   chan struct{}     // has room for one: the queue is not crowded any more
+	err    error             // guarded by mu; the reason why the queue was closed
+	signal chan struct{}     // wakes the reader; capacity 1
+	thin   chan struct{}     // signals that the queue is no longer crowded; capacity 1
 }
 
 func newEventQueue() *eventQueue {
@@ -58,7 +58,7 @@ func sizeOf(ev messaging.Event) int {
 	switch ev := ev.(type) {
 	case *messaging.Message:
 		return len(ev.Body) + eventOverhead
-	case *cpg.Packed: // what it will take once it is read
+	case *cpg.Packed: // count the size after decompression
 		return compress.Size(ev.Body) + eventOverhead
 	case *messaging.ConfigChange:
 		return eventOverhead * (1 + len(ev.Members) + len(ev.Joined) + len(ev.Left))
@@ -66,8 +66,8 @@ func sizeOf(ev messaging.Event) int {
 	return eventOverhead
 }
 
-// push adds an event, of which [eventQueue.wake] tells the reader; false means that
-// the queue is over its bound and has ended with ErrCutOff.
+// push adds an event without waking the reader. If the queue overflows, push closes it
+// with ErrCutOff and returns false.
 func (q *eventQueue) push(ev messaging.Event) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -87,7 +87,7 @@ func (q *eventQueue) push(ev messaging.Event) bool {
 	return true
 }
 
-// alone gives an event whose body keeps no other memory, unless that is long.
+// alone copies a small message, so that its body no longer pins a larger buffer.
 func alone(ev messaging.Event) messaging.Event {
 	switch m := ev.(type) {
 	case *messaging.Message:
@@ -102,7 +102,7 @@ func alone(ev messaging.Event) messaging.Event {
 	return ev
 }
 
-// wake tells the reader of what was pushed.
+// wake signals the reader that events were added.
 func (q *eventQueue) wake() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -130,14 +130,14 @@ func (q *eventQueue) wakeLocked() {
 	}
 }
 
-// batch takes the oldest events, waiting for one: at most count, and no more
-// after one has brought the bodies to size bytes.
+// batch waits for an event and returns the oldest ones. It returns at most count events,
+// and stops adding events once they reach size bytes.
 func (q *eventQueue) batch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		q.mu.Lock()
 		if q.err != nil {
 			err := q.err
-			q.wakeLocked() // for the next call
+			q.wakeLocked() // so that the next call does not block
 			q.mu.Unlock()
 			return nil, err
 		}
@@ -194,14 +194,14 @@ func (q *eventQueue) crowded() bool {
 	return q.crowdedLocked()
 }
 
-// len is how many events wait.
+// len returns the number of queued events.
 func (q *eventQueue) len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.events)
 }
 
-// ended tells why the queue has ended, or nil.
+// ended returns the reason why the queue was closed, or nil if it is open.
 func (q *eventQueue) ended() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()

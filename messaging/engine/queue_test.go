@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A reader that lags keeps its messages, not the batches of packets that they
-// came in.
-func TestMessagesThatWaitLongKeepNoBatches(t *testing.T) {
+// The messages queued for a slow reader must not pin the packet buffers in which they
+// arrived.
+func TestQueuedMessagesDoNotPinPacketBuffers(t *testing.T) {
 	q := newEventQueue()
 	var batches [][]byte
 	for range 3 * longQueue {
@@ -25,7 +25,7 @@ func TestMessagesThatWaitLongKeepNoBatches(t *testing.T) {
 		}
 	}
 	for _, b := range batches {
-		clear(b) // shows in a body that lies in it
+		clear(b) // this would corrupt a body that still points into b
 	}
 	kept := 0
 	evs, err := q.batch(t.Context(), len(batches), 1<<30)
@@ -35,12 +35,12 @@ func TestMessagesThatWaitLongKeepNoBatches(t *testing.T) {
 		}
 	}
 	if err != nil || len(evs) != len(batches) || kept > longQueue {
-		t.Errorf("%d of %d events lie in their batches, %v", kept, len(evs), err)
+		t.Errorf("%d of %d events still point into their batches, %v", kept, len(evs), err)
 	}
 }
 
-// What a step delivers wakes its reader once, and all of it is there then.
-func TestAReaderIsWokenOnceForAStep(t *testing.T) {
+// A step wakes a reader once, after all of the step's events have been queued.
+func TestReaderIsWokenOncePerStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newEventQueue()
 		got := make(chan int, 10)
@@ -60,12 +60,12 @@ func TestAReaderIsWokenOnceForAStep(t *testing.T) {
 		}
 		synctest.Wait()
 		if len(got) != 0 {
-			t.Error("it reads before it is woken")
+			t.Error("the reader got events before it was woken")
 		}
 		q.wake()
 		synctest.Wait()
 		if n := <-got; n != 5 {
-			t.Errorf("it has %d events at once", n)
+			t.Errorf("the reader got %d events in one batch", n)
 		}
 		cancel()
 		synctest.Wait()

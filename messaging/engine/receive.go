@@ -19,9 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// Receive opens a batch of packets and hands over those that pass. It runs in
-// the goroutine of a socket, so that the cost of opening does not fall on the
-// engine's.
+// Receive decrypts a batch of packets and passes the valid ones to the engine. It runs in
+// a socket's goroutine, so decryption does not delay the engine.
 func (e *Engine) Receive(batch []transport.Packet) {
 	now := e.cfg.Clock.Now()
 	b := &rxBatch{packets: make([]rxPacket, 0, len(batch))}
@@ -33,7 +32,7 @@ func (e *Engine) Receive(batch []transport.Packet) {
 	timed := e.opening.begin()
 	for _, p := range batch {
 		o, err := e.guard.Open(slab[len(slab):], now, p.Src.Addr(), p.Data)
-		if timed { // the first of the batch
+		if timed { // time only the first packet of the batch
 			timed = false
 			e.opening.note(e.cfg.Clock.Now() - now)
 		}
@@ -56,8 +55,8 @@ func (e *Engine) Receive(batch []transport.Packet) {
 		if o.NewBoot {
 			e.cfg.Log.Info("peer started", "node", uint32(o.From), "addr", p.Src.Addr().String())
 		}
-		// A peer counts as heard once the boots are proven in both directions:
-		// what is sent to it before would be lost, a commit token among it.
+		// A peer counts as up only after the handshake is complete in both directions.
+		// Until then it would drop our packets, which might include a commit token.
 		if !o.Proven || o.Kind == auth.Hello && !o.Believed {
 			continue
 		}
@@ -71,32 +70,32 @@ func (e *Engine) Receive(batch []transport.Packet) {
 	}
 }
 
-// TooBig reports that packets to dst must not be larger.
+// TooBig tells the engine that packets to dst must not exceed size bytes.
 func (e *Engine) TooBig(link int, dst netip.Addr, size int) { e.post(tooBig{link, dst, size}) }
 
-// Refused reports that a peer's kernel has nobody at its port.
+// Refused tells the engine that a peer's kernel answered "port unreachable".
 func (e *Engine) Refused(link int, dst netip.Addr) { e.post(refused{link, dst}) }
 
-// received takes in a batch: answers to hellos and life signs first, tokens last, since a token may
-// overtake the data that was sent before it.
+// received processes a batch of packets. It handles hellos and heartbeats first and tokens
+// last, because a token may overtake the data that was sent before it.
 func (e *Engine) received(b *rxBatch) {
-	for _, w := range b.wants { // ahead of what needs them to have arrived
+	for _, w := range b.wants { // the peer needs these before it accepts our other packets
 		e.hello(w.peer, w.link, w.src)
 	}
 	var from *peer
 	for i := range b.packets {
 		p := &b.packets[i]
-		// Packets of one peer come in trains: it is looked up and noted once.
+		// Consecutive packets usually come from the same peer, so look it up only once.
 		if i == 0 || p.recv.From != b.packets[i-1].recv.From || p.link != b.packets[i-1].link {
 			if from = e.heard(p); from != nil {
 				e.actLinks(e.links.Heard(p.recv.From, p.link))
-				if p.group { // as are all of a batch
+				if p.group { // this is the same for all packets of a batch
 					e.links.HeardGroup(p.recv.From, p.link)
 				}
 			}
 		}
 		if from == nil {
-			continue // not configured, or not yet: a reload is under way
+			continue // the node is not in the nodelist, or a reload is about to add it
 		}
 		if p.newBoot {
 			from.parts.clear()
@@ -121,7 +120,7 @@ func (e *Engine) received(b *rxBatch) {
 	e.step(nil)
 }
 
-// heardBeat takes in a heartbeat, and sends the answer that it may want.
+// heardBeat processes a heartbeat and sends a reply if it asks for one.
 func (e *Engine) heardBeat(from *peer, p *rxPacket) {
 	if b, ok := link.ParseBeat(p.recv.Packet); ok {
 		from.counts[p.link].of(&b).received(len(p.recv.Packet) + auth.Overhead)
@@ -129,8 +128,8 @@ func (e *Engine) heardBeat(from *peer, p *rxPacket) {
 	}
 }
 
-// heard finds the peer that sent a packet. A node that is not configured but has
-// the key becomes one where nodes may come unasked; nil otherwise.
+// heard returns the peer that sent a packet, or nil if it is unknown. Without a nodelist,
+// any node that has the key is added as a peer.
 func (e *Engine) heard(p *rxPacket) *peer {
 	if known := e.peers[p.recv.From]; known != nil || len(e.cfg.Nodes) > 0 || len(e.peers) >= maxPeers {
 		return known
@@ -138,8 +137,8 @@ func (e *Engine) heard(p *rxPacket) *peer {
 	return e.addPeer(p.recv.From, map[int]netip.Addr{p.link: p.src.Addr()})
 }
 
-// Refusals are logged once per reason and source in a while, so that a flood of
-// packets is no flood of lines.
+// Rejected packets are logged at most once per refusalEvery for each reason and source, so
+// that a flood of packets does not flood the log.
 const (
 	refusalEvery  = 10 * time.Second
 	maxRefusalLog = 256
@@ -168,15 +167,15 @@ func (l *refusalLog) due(now time.Duration, k refusalKey) bool {
 	return true
 }
 
-// explain tells an administrator what a refusal means, for those that point to
-// a fault of the configuration.
+// explain holds an explanation for each kind of rejected packet that suggests a
+// configuration error.
 var explain = map[auth.Reason]string{
 	auth.OtherCluster: "its authkey or totem.cluster_name differs from ours",
-	auth.BadVersion:   "it speaks another version of the protocol",
+	auth.BadVersion:   "it uses another version of the protocol",
 	auth.OwnID:        "another machine uses this node's id",
 	auth.UnknownNode:  "its node id or address is not in the nodelist",
-	auth.WrongLink:    "its address is that of another link of the node",
-	auth.BadSeal:      "the packet was changed on its way or forged",
+	auth.WrongLink:    "its address belongs to another link of that node",
+	auth.BadSeal:      "the packet was corrupted or forged",
 	auth.Malformed:    "not a packet of this protocol",
 }
 
@@ -194,7 +193,7 @@ func (e *Engine) refusal(now time.Duration, p transport.Packet, r *auth.Refusal)
 	e.cfg.Log.Warn("packet refused", "src", p.Src.String(), "node", uint32(r.From), "link", p.Link, "reason", string(r.Reason), "explanation", why)
 }
 
-// ringAddrs are the addresses of a node as corosync's map shows them.
+// ringAddrs formats a node's addresses as corosync does in cmap.
 func (e *Engine) ringAddrs(id messaging.NodeID) string {
 	var out strings.Builder
 	i := slices.IndexFunc(e.cfg.Nodes, func(n Node) bool { return n.ID == id })
@@ -209,7 +208,7 @@ func (e *Engine) ringAddrs(id messaging.NodeID) string {
 	return out.String()
 }
 
-// addrOf is the first address of a node.
+// addrOf returns the first address of a node.
 func (e *Engine) addrOf(id messaging.NodeID) string {
 	for _, n := range e.cfg.Nodes {
 		if n.ID == id {

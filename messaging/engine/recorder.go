@@ -21,17 +21,17 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// dumpKey makes the recording be written when it is set, as corosync's black box.
+// dumpKey is the cmap key that triggers a dump of the flight recorder, as in corosync.
 const dumpKey = "runtime.blackbox.dump_flight_data"
 
-// Names of recordings, as corosync names those of its black box.
+// Recordings are named like the files of corosync's black box.
 const (
 	dumpName = "fdata"
-	// maxDumps bounds the recordings that are kept.
+	// maxDumps is the number of recordings that are kept.
 	maxDumps = 8
 )
 
-// stepCore lets the ring take an event.
+// stepCore passes an event to the Totem core and updates the statistics and the lease.
 func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	before, lost := e.core.State(), uint64(0)
 	if _, ok := ev.(*totem.Timer); ok {
@@ -43,13 +43,13 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// recording gives the bytes of a file of what was recorded until now.
-// final tells whether the cores' state can be trusted.
+// recording serializes the flight recorder. If final is true, the cores' state is
+// consistent and is included.
 func (e *Engine) recording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: program(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }
 
-// program names this build.
+// program returns the version of this build.
 func program() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -64,7 +64,7 @@ func program() string {
 	return strings.Join(words, " ")
 }
 
-// Recording gives the bytes of a file of what the cores went through lately.
+// Recording returns the contents of the flight recorder in its file format.
 func (b *Bus) Recording(ctx context.Context) (file []byte, err error) {
 	if b.e.tape.Recorder() == nil {
 		return nil, errNoRecorder
@@ -73,10 +73,10 @@ func (b *Bus) Recording(ctx context.Context) (file []byte, err error) {
 	return file, err
 }
 
-var errNoRecorder = fmt.Errorf("%w: this daemon keeps no recording", messaging.ErrInvalid)
+var errNoRecorder = fmt.Errorf("%w: the flight recorder is disabled", messaging.ErrInvalid)
 
-// Dump writes a recording to a file and gives its path. The engine waits for a copy
-// of the memory, not for the disk.
+// Dump writes the flight recorder to a file and returns the path. The engine pauses only
+// while the data is copied, not while it is written.
 func (b *Bus) Dump(ctx context.Context) (string, error) {
 	if b.e.cfg.DumpDir == "" {
 		return "", errNoRecorder
@@ -88,7 +88,8 @@ func (b *Bus) Dump(ctx context.Context) (string, error) {
 	return b.e.writeDump(file)
 }
 
-// writeDump writes a recording, points the link at it and drops the oldest.
+// writeDump writes a recording, updates the symbolic link to it and deletes old
+// recordings.
 func (e *Engine) writeDump(file []byte) (string, error) {
 	dir := e.cfg.DumpDir
 	stamp := e.cfg.Clock.Wall().UTC().Format("2006-01-02T15:04:05.000")
@@ -98,16 +99,16 @@ func (e *Engine) writeDump(file []byte) (string, error) {
 	}
 	link := filepath.Join(dir, dumpName)
 	if err := os.Remove(link); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return path, fmt.Errorf("engine: name the recording: %w", err)
+		return path, fmt.Errorf("engine: link to the recording: %w", err)
 	}
 	if err := os.Symlink(filepath.Base(path), link); err != nil {
-		return path, fmt.Errorf("engine: name the recording: %w", err)
+		return path, fmt.Errorf("engine: link to the recording: %w", err)
 	}
 	e.cfg.Log.Info("recording written", "path", path, "bytes", len(file))
 	return path, dropDumps(dir)
 }
 
-// dropDumps keeps the newest recordings; their names sort by time.
+// dropDumps deletes all but the newest maxDumps recordings. Their names sort by time.
 func dropDumps(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -129,8 +130,8 @@ func dropDumps(dir string) error {
 	return nil
 }
 
-// dumpTrouble writes the recording when the engine ends in trouble or panics,
-// and lets the panic go on.
+// dumpTrouble writes a recording if the engine stops with an error or a panic. It then
+// resumes the panic.
 func (e *Engine) dumpTrouble() {
 	p := recover()
 	why, final := "", false
@@ -148,17 +149,17 @@ func (e *Engine) dumpTrouble() {
 	}
 }
 
-// dump writes the recording of an engine that ends, if it keeps one.
+// dump writes a recording while the engine stops, if recording is enabled.
 func (e *Engine) dump(why string, final bool) {
 	if e.cfg.DumpDir == "" || e.tape.Recorder() == nil {
 		return
 	}
 	if _, err := e.writeDump(e.recording(why, final)); err != nil {
-		e.cfg.Log.Error("recording not written", "error", err)
+		e.cfg.Log.Error("cannot write the recording", "error", err)
 	}
 }
 
-// recorded tells how far back the recording goes.
+// recorded returns the time span and the number of events in the flight recorder.
 func (e *Engine) recorded() (time.Duration, uint64) {
 	from, events := e.tape.Recorder().Span()
 	if events == 0 {

@@ -36,9 +36,9 @@ func readDump(t *testing.T, path string) *recorder.Recording {
 	return rec
 }
 
-// Each node of a running cluster writes down what it went through, among it a
-// death, and every recording can be played again.
-func TestWhatADaemonWentThroughCanBeReplayed(t *testing.T) {
+// Each node records a run that includes a node failure, and every recording can be
+// replayed.
+func TestRecordingCanBeReplayed(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -87,7 +87,7 @@ func TestWhatADaemonWentThroughCanBeReplayed(t *testing.T) {
 				t.Errorf("node %d: header %+v", id, rec.Header)
 			}
 			if !suspected || id == 2 && sent < 300 {
-				t.Errorf("node %d: the death is in it: %v, %d messages", id, suspected, sent)
+				t.Errorf("node %d: the recording contains the node failure: %v, %d messages", id, suspected, sent)
 			}
 			if st, err := os.Stat(path); err != nil || st.Mode().Perm() != 0o600 {
 				t.Errorf("others may read %v, %v", st, err)
@@ -123,7 +123,7 @@ func TestTheNewestRecordingsAreKept(t *testing.T) {
 	})
 }
 
-func TestADaemonWithoutARecorderSaysSo(t *testing.T) {
+func TestDumpFailsIfTheRecorderIsDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
 		l.Tune = func(c *engine.Config) { c.Recorder = -1; c.DumpDir = t.TempDir() }
@@ -136,7 +136,7 @@ func TestADaemonWithoutARecorderSaysSo(t *testing.T) {
 	})
 }
 
-// brokenRing cannot store ring numbers.
+// brokenRing is a RingStore that cannot save ring numbers.
 type brokenRing struct{}
 
 var errDisk = errors.New("disk is gone")
@@ -145,8 +145,8 @@ func (b *brokenRing) Load() (uint64, error) { return 0, nil }
 
 func (b *brokenRing) Save(uint64) error { return errDisk }
 
-// An engine that ends in trouble writes down how it came to it.
-func TestTroubleIsRecorded(t *testing.T) {
+// An engine that stops with an error writes a recording.
+func TestFatalErrorWritesARecording(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)

@@ -16,32 +16,32 @@ import (
 	"github.com/quorate/quorate/messaging/reload"
 )
 
-// Times of a reload.
+// These are the timeouts of a reload.
 const (
-	// readPatience bounds the reading of one node's own file: names of the
-	// nodelist may have to be resolved.
-	readPatience = 8 * time.Second
-	// roundPatience bounds the wait for the votes of all nodes.
-	roundPatience = 2 * readPatience
-	// Overlap is how long the old key and the old addresses are still accepted
-	// after a change, and new ones after an attempt that failed: nodes that part
-	// from the others right at the change find back within it.
+	// readTimeout limits how long a node may take to read its file, which can include
+	// resolving the names in the nodelist.
+	readTimeout = 8 * time.Second
+	// roundTimeout limits the wait for the votes of all nodes.
+	roundTimeout = 2 * readTimeout
+	// Overlap is how long the old key and addresses are still accepted after a reload, and
+	// the new ones after a failed reload. It lets a node that is partitioned during the
+	// reload rejoin.
 	Overlap = 10 * time.Second
 )
 
-// maxReloadText bounds what a Prepare says about a file, in bytes; a longer one
-// is compared by its digest alone.
+// maxReloadText limits the settings in a Prepare message, in bytes. Larger configurations
+// are compared only by their digests.
 const maxReloadText = cpg.MaxExtra - 16<<10
 
-// A reloading is the engine's part of reloads.
+// A reloading holds the engine's state for configuration reloads.
 type reloading struct {
 	core    *tape.Reload
-	draft   *Draft // staged
+	draft   *Draft // the staged configuration
 	answer  chan reloadAnswer
 	overlap clock.Timer
-	looked  time.Duration // when the file was read for a key that others use
-	sought  time.Duration // when the file was read for an address that this machine has
-	apply   chan struct{} // has room for one: Apply calls, one at a time
+	looked  time.Duration // when missedKey last read the file
+	sought  time.Duration // when seekAddress last read the file
+	apply   chan struct{} // a semaphore that serializes calls of Draft.Apply
 }
 
 type reloadAnswer struct {
@@ -49,7 +49,7 @@ type reloadAnswer struct {
 	err    error
 }
 
-// Reload makes all nodes change to what their files say now, or none.
+// Reload makes all nodes apply their configuration files. If one node cannot, none does.
 func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	answer := make(chan reloadAnswer, 1)
 	var failed error
@@ -81,7 +81,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	}
 }
 
-// actReload carries out actions of the reload's core.
+// actReload executes actions of the reload core.
 func (e *Engine) actReload(as []reload.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
@@ -89,7 +89,7 @@ func (e *Engine) actReload(as []reload.Action) {
 			e.showReload(true, nil)
 			e.read(func(d *Draft, err error) { e.vote(a, d, err) })
 		case *reload.Behind:
-			e.cfg.Log.Warn("another configuration runs on the other nodes: the file is read again", "node", uint32(a.Node), "digest", fmt.Sprintf("%x", a.Stamp.Digest))
+			e.cfg.Log.Warn("the other nodes run a different configuration; rereading the file", "node", uint32(a.Node), "digest", fmt.Sprintf("%x", a.Stamp.Digest))
 			e.read(func(d *Draft, err error) { e.follow(a, d, err) })
 		case *reload.Submit:
 			e.order(operation{Op: opReload, Reload: &a.Message})
@@ -103,17 +103,17 @@ func (e *Engine) actReload(as []reload.Action) {
 				e.reload.answer = nil
 			}
 		case *reload.Patience:
-			e.cfg.Clock.AfterFunc(roundPatience, func() {
+			e.cfg.Clock.AfterFunc(roundTimeout, func() {
 				e.post(func() { e.actReload(e.reload.core.Expired(a.Round)) })
 			})
 		case *reload.Differs:
-			e.cfg.Log.Error("this node runs another configuration than the others: make the files equal and reload", "node", uint32(a.Node))
+			e.cfg.Log.Error("this node's configuration differs from that of the other nodes: make the files equal and reload", "node", uint32(a.Node))
 			e.announce("error", "CFG", "The configuration of this node differs from that of node %d", a.Node)
 		}
 	}
 }
 
-// order multicasts an operation that nobody waits for.
+// order multicasts an operation without waiting for it.
 func (e *Engine) order(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
@@ -123,21 +123,21 @@ func (e *Engine) order(op operation) {
 	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
 }
 
-// read reads the file aside and hands it to then in the engine's turn.
+// read reads the configuration in the background, and then calls then with the turn held.
 func (e *Engine) read(then func(*Draft, error)) {
 	if e.cfg.Read == nil {
 		then(nil, fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid))
 		return
 	}
 	e.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(e.ended(), readPatience)
+		ctx, cancel := context.WithTimeout(e.ended(), readTimeout)
 		defer cancel()
 		d, err := e.cfg.Read(ctx)
 		e.post(func() { then(d, err) })
 	})
 }
 
-// result judges a draft and stages it where it can run.
+// result validates a draft and stages it if it is acceptable.
 func (e *Engine) result(d *Draft, err error) reload.Result {
 	if err != nil {
 		return reload.Result{Faults: faults(err)}
@@ -157,7 +157,7 @@ func (e *Engine) result(d *Draft, err error) reload.Result {
 	return res
 }
 
-// vote answers a round with what was read.
+// vote casts this node's vote in a reload, based on the file that it has read.
 func (e *Engine) vote(a *reload.Read, d *Draft, err error) {
 	if !e.reload.core.Wants(a.Round) {
 		return
@@ -169,21 +169,20 @@ func (e *Engine) vote(a *reload.Read, d *Draft, err error) {
 	e.actReload(e.reload.core.Read(a.Round, res))
 }
 
-// follow catches up with the other nodes.
+// follow applies a reload that this node missed.
 func (e *Engine) follow(a *reload.Behind, d *Draft, err error) {
 	if e.reload.core.Catching(*a) {
 		e.actReload(e.reload.core.Follow(*a, e.result(d, err)))
 	}
 }
 
-// keyEvery is the least time between two looks at the file for a key that others
-// use: anybody can send packets that seem to have another key.
+// keyEvery is the minimum interval between rereading the file to look for a new key. The
+// limit is needed because anyone can send packets that claim to use another key.
 const keyEvery = 5 * time.Second
 
-// missedKey looks whether the others have changed the key while this node was
-// away for longer than the old one was accepted. A node that is alone loses
-// nothing by taking the key that its own file has by now; one that is in a ring
-// keeps the ring's.
+// missedKey handles a packet with an unknown key. The other nodes may have changed the key
+// while this node was away for longer than Overlap. If this node is alone and its file has
+// that key, it switches to it. A node that shares a ring keeps the ring's key.
 func (e *Engine) missedKey(id uint64) {
 	now := e.cfg.Clock.Now()
 	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() || e.reload.looked != 0 && now-e.reload.looked < keyEvery {
@@ -194,19 +193,19 @@ func (e *Engine) missedKey(id uint64) {
 		if err != nil || d.Config.Key.ID() != id || len(e.ringSet) > 1 || e.reload.core.Open() {
 			return
 		}
-		e.cfg.Log.Warn("the other nodes have changed the key: the key that the file has now is used")
+		e.cfg.Log.Warn("the other nodes have changed the key; switching to the key in the file")
 		e.guard.Stage(d.Config.Key)
 		if err := e.guard.Switch(d.Config.Key); err != nil {
-			e.cfg.Log.Error("key not changed", "error", err)
+			e.cfg.Log.Error("cannot change the key", "error", err)
 			return
 		}
 		e.startOverlap()
 	})
 }
 
-// seekAddress lets a node that nobody can hear, since its addresses are not those
-// of its machine, take the ones that the mended file names: no reload on another
-// node reaches it.
+// seekAddress reloads the configuration if this node is alone, its machine lacks the
+// configured addresses, and the file has been corrected. A reload that is started on
+// another node could not reach it.
 func (e *Engine) seekAddress() {
 	now := e.cfg.Clock.Now()
 	alone := func() bool { return len(e.ringSet) == 1 && len(e.cfg.Nodes) > 1 && !e.reload.core.Open() }
@@ -215,34 +214,34 @@ func (e *Engine) seekAddress() {
 	}
 	e.reload.sought = now
 	e.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(e.ended(), readPatience)
+		ctx, cancel := context.WithTimeout(e.ended(), readTimeout)
 		defer cancel()
 		if !e.cfg.Stranded(ctx) {
 			return
 		}
 		e.post(func() {
 			if alone() {
-				e.cfg.Log.Warn("this machine does not have the node's address: the one that the file has now is used")
+				e.cfg.Log.Warn("this machine does not have the node's address; switching to the address in the file")
 				e.actReload(e.reload.core.Ask())
 			}
 		})
 	})
 }
 
-// commit lets the staged draft run.
+// commit applies the staged draft.
 func (e *Engine) commit(number uint64) {
 	d := e.reload.draft
 	e.reload.draft = nil
 	if d == nil {
-		e.fail(fmt.Errorf("engine: configuration %d was agreed on and is not here", number))
+		e.fail(fmt.Errorf("engine: configuration %d was committed but is not staged on this node", number))
 		return
 	}
 	if err := e.apply(d); err != nil {
-		e.fail(fmt.Errorf("engine: configuration %d was agreed on and does not run: %w", number, err))
+		e.fail(fmt.Errorf("engine: configuration %d was committed but cannot be applied: %w", number, err))
 		return
 	}
 	if err := d.Publish(); err != nil {
-		e.cfg.Log.Error("map not renewed", "error", err)
+		e.cfg.Log.Error("cannot update cmap", "error", err)
 	}
 	e.publish()
 	e.cfg.Log.Info("configuration reloaded", "number", number, "digest", d.Digest.String(), "changed", d.Report.Changed, "kept", d.Report.Kept)
@@ -265,8 +264,8 @@ func (e *Engine) commit(number uint64) {
 	}
 }
 
-// dropDraft forgets what was staged. What nodes send that run it is still
-// accepted for a while, since one may have parted from here with the decision.
+// dropDraft discards the staged draft. Its key and addresses are still accepted for a
+// while, because a node that was partitioned from this one may have applied it.
 func (e *Engine) dropDraft(reasons []string) {
 	e.reload.draft = nil
 	if len(reasons) > 0 {
@@ -297,13 +296,13 @@ func (e *Engine) endOverlap() {
 	}
 }
 
-// The values of config.reload_status, with corosync's numbers.
+// These are corosync's values for config.reload_status.
 const (
 	statusOK    = "1"
 	statusError = "2"
 )
 
-// showReload keeps the keys of the map that tell of a reload.
+// showReload updates the cmap keys that report the state of a reload.
 func (e *Engine) showReload(running bool, reasons []string) {
 	on := uint64(0)
 	if running {
@@ -319,7 +318,7 @@ func (e *Engine) showReload(running bool, reasons []string) {
 		status = statusError
 	}
 	e.setCmap(messaging.CmapEntry{Key: "config.reload_status", Type: "i32", Value: status})
-	const message = "config.reload_error_message" // corosync-cfgtool takes its presence for a failure
+	const message = "config.reload_error_message" // corosync-cfgtool reports a failure if this key exists
 	if len(reasons) == 0 {
 		e.cfg.Cmap.Delete(message)
 	} else {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// TestRemovedNodeThatWasCutOffStaysOut: it lives, and its packets have a key and
-// an address that were good a moment ago.
+// A node is removed from the nodelist while it is partitioned. It must stay out, although
+// its key and address were valid until recently.
 func TestRemovedNodeThatWasCutOffStaysOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
@@ -34,7 +34,7 @@ func TestRemovedNodeThatWasCutOffStaysOut(t *testing.T) {
 		}
 		ring := viewOf(t, l, 1).Ring
 		l.Hub.SetDrop(nil)
-		<-time.After(2 * engine.Overlap) // of the bubble's time
+		<-time.After(2 * engine.Overlap) // simulated time
 		l.Await(3, false, 3)
 		if v := viewOf(t, l, 1); v.Ring != ring || len(v.Nodes) != 2 {
 			t.Errorf("the ring changed from %s to %s, nodes %v", ring, v.Ring, v.Nodes)
@@ -42,10 +42,10 @@ func TestRemovedNodeThatWasCutOffStaysOut(t *testing.T) {
 	})
 }
 
-// TestNodeThatMissedTheDecisionFollows: the decisive vote does not reach a node
-// that parts from the others at that moment, for a moment or for so long that
-// the others no longer accept the old key.
-func TestNodeThatMissedTheDecisionFollows(t *testing.T) {
+// A node is partitioned just before the deciding vote reaches it. It returns either
+// quickly or after the others have stopped accepting the old key, and must catch up in
+// both cases.
+func TestNodeThatMissedAReloadCatchesUp(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })
 	}
@@ -61,14 +61,14 @@ func missTheDecision(t *testing.T, away time.Duration) {
 	gate := l.gate(2)
 	asked := make(chan error, 1)
 	go func() { asked <- l.reload(1) }()
-	<-time.After(500 * time.Millisecond) // of the bubble's time: all but node 2 have voted
+	<-time.After(500 * time.Millisecond) // by now, all nodes but node 2 have voted
 	cut := conformance.AddrOf(3)
 	l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == cut) != (dst == cut) })
 	close(gate)
 	l.Await(3, false, 3)
 	l.Await(1, true, 1, 2)
-	// Without node 3 the decision is put off or taken: both sides agree later
-	// on whatever it was.
+	// Without node 3, the reload either succeeds or must be retried. Both sides must agree
+	// on the result later.
 	if err := <-asked; err != nil && !errors.Is(err, messaging.ErrAgain) {
 		t.Fatal(err)
 	} else if err != nil {
@@ -79,16 +79,16 @@ func missTheDecision(t *testing.T, away time.Duration) {
 	if now := l.get(3, runs); now != "" {
 		t.Errorf("node 3 has changed alone: %q", now)
 	}
-	<-time.After(away) // of the bubble's time
+	<-time.After(away) // simulated time
 	l.Hub.SetDrop(nil)
 	awaitAll(l, 1, 2, 3)
-	<-time.After(2 * engine.Overlap) // of the bubble's time
+	<-time.After(2 * engine.Overlap) // simulated time
 	if now := l.get(3, runs); now != string(f.text()) {
 		t.Errorf("node 3 runs %q", now)
 	}
 	awaitAll(l, 1, 2, 3)
 	l.Kill(3)
 	if took := l.Await(1, true, 1, 2); took < time.Second {
-		t.Errorf("the death is noticed after %s: the new timers do not run", took)
+		t.Errorf("the death is noticed after %s: the new timers are not in effect", took)
 	}
 }

@@ -28,17 +28,17 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A file is what a node's corosync.conf and authkey say, for these tests.
+// A file represents a node's corosync.conf and authkey in these tests.
 type file struct {
 	nodes []messaging.NodeID
 	token time.Duration
-	net   byte // nodes are at 127.0.net.id
+	net   byte // the nodes' addresses are 127.0.net.id
 	key   byte
 	pair  bool   // two_node
-	fault string // the file is broken
+	fault string // if set, reading the file fails with this error
 }
 
-// runs is the key of the map that shows the file after a reload.
+// runs is the cmap key that shows which file the last reload applied.
 const runs = "totem.text"
 
 func (f file) text() []byte { return fmt.Appendf(nil, "%v %v %v %v", f.nodes, f.token, f.net, f.key) }
@@ -47,7 +47,7 @@ func (f file) addr(id messaging.NodeID) netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 0, f.net, byte(id)})
 }
 
-// put gives a configuration the values of the file.
+// put copies the file's values into a configuration.
 func (f file) put(t testing.TB, c *engine.Config) {
 	c.Nodes = nil
 	for _, id := range f.nodes {
@@ -62,14 +62,14 @@ func (f file) put(t testing.TB, c *engine.Config) {
 	c.Digest = sha256.Sum256(f.text())
 }
 
-// A fileLab is a lab whose nodes have files.
+// A fileLab is a lab whose nodes read their configuration from files.
 type fileLab struct {
 	*conformance.Lab
 	t     testing.TB
 	mu    sync.Mutex
 	files map[messaging.NodeID]file          // guarded by mu
-	gates map[messaging.NodeID]chan any      // guarded by mu; reading waits for them
-	bases map[messaging.NodeID]engine.Config // guarded by mu; as the nodes started
+	gates map[messaging.NodeID]chan any      // guarded by mu; reading a file blocks on the node's channel
+	bases map[messaging.NodeID]engine.Config // guarded by mu; the configurations that the nodes started with
 }
 
 func newFileLab(t testing.TB, f file, start ...messaging.NodeID) *fileLab {
@@ -143,7 +143,7 @@ func (l *fileLab) get(id messaging.NodeID, key string) string {
 	return es[0].Value
 }
 
-// expected waits until all these nodes' views expect so many votes.
+// expected waits until the given nodes report the given expected votes.
 func (l *fileLab) expected(votes uint32, ids ...messaging.NodeID) {
 	l.t.Helper()
 	for _, id := range ids {
@@ -166,7 +166,8 @@ func (l *fileLab) expected(votes uint32, ids ...messaging.NodeID) {
 	}
 }
 
-// reload asks a node, which may not have heard yet that the round before has ended.
+// reload requests a reload on a node. It retries if the node has not seen the previous
+// round end yet.
 func (l *fileLab) reload(id messaging.NodeID) error {
 	for tries := 0; ; tries++ {
 		_, err := l.Nodes[id].Bus.Reload(l.t.Context())
@@ -198,7 +199,7 @@ func TestReloadAddsANode(t *testing.T) {
 		l.write(f, 1, 2, 3, 4)
 		l.Start(4)
 		l.Await(4, false, 4)
-		l.Await(1, true, 1, 2, 3) // it may knock, and is not let in
+		l.Await(1, true, 1, 2, 3) // the new node is not admitted yet
 		report, err := l.Nodes[2].Bus.Reload(t.Context())
 		if err != nil || !slices.Equal(report.Changed, []string{string(f.text())}) {
 			t.Fatalf("%v, %v", report, err)
@@ -211,7 +212,7 @@ func TestReloadAddsANode(t *testing.T) {
 	})
 }
 
-func TestReloadGivesASingleNodeItsPartner(t *testing.T) {
+func TestReloadAddsASecondNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := three()
 		f.nodes = f.nodes[:1]
@@ -274,11 +275,11 @@ func TestReloadRemovesANodeThatIsDown(t *testing.T) {
 		if err != nil || len(s.View.Nodes) != 2 || len(s.Links) != 1 {
 			t.Errorf("node 2 still knows %v, %v, %v", s.View.Nodes, s.Links, err)
 		}
-		// It comes back with its old file, and stays out, from the first moment.
+		// The node returns with its old file and must never be admitted.
 		l.write(three(), 3)
 		l.Start(3)
 		l.Await(3, false, 3)
-		<-time.After(2 * engine.Overlap) // of the bubble's time
+		<-time.After(2 * engine.Overlap) // simulated time
 		l.Await(1, true, 1, 2)
 	})
 }
@@ -295,7 +296,7 @@ func TestReloadChangesTimersWhileMessagesFlow(t *testing.T) {
 		if err := l.reload(3); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * time.Second) // of the bubble's time
+		<-time.After(2 * time.Second) // simulated time
 		f.token = 5 * time.Second
 		l.write(f, 1, 2, 3)
 		if err := l.reload(1); err != nil {
@@ -332,7 +333,7 @@ func TestReloadOfABrokenFileChangesNothingAnywhere(t *testing.T) {
 				t.Errorf("%v, want %q", err, want)
 			}
 		}
-		// The third node's file differs: the keys are named.
+		// The third node's file differs, and the error names the keys that differ.
 		l.write(three(), 3)
 		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
 			t.Error(err)
@@ -369,21 +370,21 @@ func TestCrashOfTheInitiatorBetweenThePhasesChangesNothing(t *testing.T) {
 			_, err := bus.Reload(context.Background())
 			asked <- err
 		}()
-		<-time.After(500 * time.Millisecond) // of the bubble's time: all others have voted
+		<-time.After(500 * time.Millisecond) // by now, all other nodes have voted
 		if s := l.get(3, "config.reload_in_progress"); s != "1" {
 			t.Errorf("no reload is in progress on node 3: %q", s)
 		}
 		l.Kill(1)
 		if err := <-asked; !errors.Is(err, messaging.ErrClosed) {
-			t.Errorf("the caller hears %v", err)
+			t.Errorf("the caller got %v", err)
 		}
 		awaitAll(l, 2, 3)
 		close(gate)
-		<-time.After(30 * time.Second) // of the bubble's time
+		<-time.After(30 * time.Second) // simulated time
 		if two, three := l.get(2, runs), l.get(3, runs); two+three != "" {
 			t.Errorf("nodes 2 and 3 have changed: %q, %q", two, three)
 		}
-		if err := l.reload(2); err != nil { // the gate is open, node 1 is away
+		if err := l.reload(2); err != nil { // reading no longer blocks, and node 1 is down
 			t.Fatal(err)
 		}
 		if two, three := l.get(2, runs), l.get(3, runs); two != string(f.text()) || three != two {
@@ -392,7 +393,7 @@ func TestCrashOfTheInitiatorBetweenThePhasesChangesNothing(t *testing.T) {
 	})
 }
 
-func TestNodeThatReadsTooLongIsNotWaitedFor(t *testing.T) {
+func TestReloadTimesOutIfANodeReadsItsFileTooSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -409,7 +410,7 @@ func TestNodeThatReadsTooLongIsNotWaitedFor(t *testing.T) {
 	})
 }
 
-func TestReloadChangesTheKeyWithoutALossAndDropsTheOldOne(t *testing.T) {
+func TestReloadChangesTheKeyWithoutMessageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var text bytes.Buffer
@@ -428,24 +429,24 @@ func TestReloadChangesTheKeyWithoutALossAndDropsTheOldOne(t *testing.T) {
 		if err := l.reload(2); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * engine.Overlap) // of the bubble's time
+		<-time.After(2 * engine.Overlap) // simulated time
 		if n := fl.end(); n < 300 {
 			t.Errorf("only %d messages", n)
 		}
 		if now := viewOf(t, l, 1).Ring; now != ring {
 			t.Errorf("the ring changed from %s to %s", ring, now)
 		}
-		// A node with the old key stays out and the log says why.
+		// A node with the old key is not admitted, and the log says why.
 		l.Stop(3)
 		l.write(three(), 3)
 		l.Start(3)
 		l.Await(3, false, 3)
 		l.Await(1, true, 1, 2)
-		<-time.After(time.Second) // of the bubble's time
+		<-time.After(time.Second) // simulated time
 		mu.Lock()
 		defer mu.Unlock()
-		// Both sides refuse: node 3 does not know the new key, node 1 does not accept
-		// the old one any more.
+		// Both sides reject packets: node 3 does not know the new key, and node 1 no
+		// longer accepts the old one.
 		for _, self := range []string{"self=1", "self=3"} {
 			if !regexp.MustCompile(`msg="packet refused" ` + self + ` .*reason=other_cluster`).Match(text.Bytes()) {
 				t.Errorf("%s does not say that a node has another key", self)
@@ -463,7 +464,7 @@ func viewOf(t testing.TB, l *fileLab, id messaging.NodeID) messaging.QuorumView 
 	return s.View
 }
 
-func TestReloadMovesALinkWithoutALoss(t *testing.T) {
+func TestReloadMovesALinkWithoutMessageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -476,10 +477,10 @@ func TestReloadMovesALinkWithoutALoss(t *testing.T) {
 		if err := l.reload(1); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * engine.Overlap) // of the bubble's time
-		// The old addresses are cut off: nobody needs them any more.
+		<-time.After(2 * engine.Overlap) // simulated time
+		// Block the old addresses, which no node should need any more.
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src.As4()[2] == 9 || dst.As4()[2] == 9 })
-		<-time.After(5 * time.Second) // of the bubble's time
+		<-time.After(5 * time.Second) // simulated time
 		if n := fl.end(); n < 300 {
 			t.Errorf("only %d messages", n)
 		}
@@ -493,10 +494,9 @@ func TestReloadMovesALinkWithoutALoss(t *testing.T) {
 	})
 }
 
-// TestReloadMovesALinkThoughTheDecisionIsLateSomewhere: the decisive vote is lost
-// on its way to one node, which is still at its old address when the others have
-// moved, and has to get it from them.
-func TestReloadMovesALinkThoughTheDecisionIsLateSomewhere(t *testing.T) {
+// One node misses the deciding vote. It is still at its old address after the others have
+// moved, and must get the vote retransmitted from them.
+func TestReloadMovesALinkIfOneNodeGetsTheDecisionLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -508,17 +508,17 @@ func TestReloadMovesALinkThoughTheDecisionIsLateSomewhere(t *testing.T) {
 		gate := l.gate(2)
 		asked := make(chan error, 1)
 		go func() { asked <- l.reload(1) }()
-		<-time.After(500 * time.Millisecond) // of the bubble's time: all but node 2 have voted
+		<-time.After(500 * time.Millisecond) // by now, all nodes but node 2 have voted
 		var lost atomic.Int32
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool {
-			// The vote and the token after it, whichever address they are sent from.
+			// Drop the vote and the following token, from either address.
 			return src.As4()[3] == 2 && dst.As4()[3] == 3 && lost.Add(1) <= 2
 		})
 		close(gate)
 		if err := <-asked; err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * engine.Overlap) // of the bubble's time
+		<-time.After(2 * engine.Overlap) // simulated time
 		for id := messaging.NodeID(1); id <= 3; id++ {
 			if now := l.get(id, runs); now != string(f.text()) {
 				t.Errorf("node %d runs %q", id, now)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// A flow multicasts from all nodes until it is ended, and checks that each got
-// all messages in one order.
+// A flow multicasts from all nodes until it is stopped, and checks that every node
+// received all messages in the same order.
 type flow struct {
 	t      testing.TB
 	stop   chan struct{}
@@ -41,7 +41,7 @@ func startFlow(t testing.TB, l *fileLab, ids ...messaging.NodeID) *flow {
 		f.done.Go(func() { f.send(g, i) })
 		f.done.Go(func() { f.receive(g, i) })
 	}
-	<-time.After(time.Second) // of the bubble's time
+	<-time.After(time.Second) // simulated time
 	return f
 }
 
@@ -53,7 +53,7 @@ func (f *flow) send(g messaging.Group, i int) {
 			body = []byte("end")
 		case <-f.t.Context().Done(): // the test failed
 			return
-		case <-time.After(10 * time.Millisecond): // of the bubble's time
+		case <-time.After(10 * time.Millisecond): // simulated time
 		}
 		if err := g.Multicast(f.t.Context(), body); err != nil {
 			f.t.Error(err)
@@ -85,14 +85,14 @@ func (f *flow) receive(g messaging.Group, i int) {
 	}
 }
 
-// end stops the senders and tells how many messages all members saw alike.
+// end stops the senders and returns the number of messages that all members received.
 func (f *flow) end() int {
 	f.t.Helper()
 	close(f.stop)
 	f.done.Wait()
 	for i := range f.logs {
 		if !bytes.Equal(f.logs[i].Bytes(), f.logs[0].Bytes()) {
-			f.t.Errorf("members 0 and %d saw other messages or another order", i)
+			f.t.Errorf("members 0 and %d saw different messages or a different order", i)
 		}
 	}
 	return f.counts[0]

@@ -17,22 +17,22 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A RingFile is the ring sequence number in a file, as corosync keeps it:
-// `ringid_<node>` with eight bytes.
+// A RingFile stores the ring sequence number in corosync's format: eight bytes in the file
+// ringid_<node>.
 type RingFile struct {
 	path string
 	wall func() time.Time
 }
 
-// NewRingFile names the file of a node in the state folder. wall is asked only
-// where the file is lost.
+// NewRingFile returns the ring file of a node in the state directory. It calls wall only
+// if the file is missing or damaged.
 func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *RingFile {
 	return &RingFile{path: filepath.Join(dir, fmt.Sprintf("ringid_%d", self)), wall: wall}
 }
 
-// Load reads the number. Where it is lost it is made from the calendar, which only
-// grows: a ring id must never be used twice. Nothing tells a node that is new from
-// one whose disk was replaced, so a new one counts from there, too.
+// Load reads the number. If the file is missing or damaged, Load derives a number from the
+// current time, because a ring ID must never be reused. This also applies to a new node,
+// which cannot be distinguished from one whose disk was replaced.
 func (f *RingFile) Load() (uint64, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -44,14 +44,14 @@ func (f *RingFile) Load() (uint64, error) {
 		}
 	}
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
-		return 0, fmt.Errorf("engine: make the state folder: %w", err)
+		return 0, fmt.Errorf("engine: create the state directory: %w", err)
 	}
 	return uint64(max(f.wall().Unix(), 0)) << 8, nil
 }
 
-// Save replaces the file; the number is durable when it returns.
+// Save atomically replaces the file and syncs it.
 func (f *RingFile) Save(seq uint64) error {
-	// Purging what is left of the corosync package deletes the folder under a running node.
+	// Purging the corosync package deletes the directory, even while the node is running.
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
 		return fmt.Errorf("engine: save the ring id: %w", err)
 	}

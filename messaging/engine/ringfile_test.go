@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// A node whose ring number is lost must not count from the beginning again: it may
-// meet the others' ring under the id of one that it makes by itself, and neither
-// side would notice that these are two.
-func TestALostRingNumberIsMadeFromTheCalendar(t *testing.T) {
+// A node that has lost its ring number must not restart from zero. It could then create a
+// ring with the same ID as the other nodes' ring, and neither side would notice that the
+// rings differ.
+func TestLostRingNumberIsDerivedFromTheClock(t *testing.T) {
 	at := time.Unix(1_800_000_000, 0)
 	calendar := uint64(at.Unix()) << 8
 	for _, c := range []struct {
 		name string
-		file []byte // nil: none
+		file []byte // nil if the file does not exist
 		want uint64
 	}{
 		{"no file", nil, calendar},
@@ -51,7 +51,7 @@ func TestALostRingNumberIsMadeFromTheCalendar(t *testing.T) {
 	}
 }
 
-func TestARingNumberIsSavedAfterItsFolderHasGone(t *testing.T) {
+func TestRingNumberIsSavedAfterItsDirectoryIsDeleted(t *testing.T) {
 	f := NewRingFile(filepath.Join(t.TempDir(), "gone"), 7, time.Now)
 	if err := f.Save(12); err != nil {
 		t.Fatal(err)

@@ -5,21 +5,21 @@ package engine
 
 import "github.com/quorate/quorate/messaging/totem"
 
-// ringsAhead is how many ring numbers are made durable at the start, more than
-// the core asks for then.
+// ringsAhead is how many ring numbers are reserved at startup. It exceeds the core's first
+// reservation, so the core does not have to wait for another write.
 const ringsAhead = 1 << 13
 
-// A ringSave is the state of making ring numbers durable: one write at a time,
-// in a goroutine of its own, so that a slow disk never holds up the ring.
+// A ringSave tracks the persisting of ring numbers. Writes run one at a time in a separate
+// goroutine, so that a slow disk does not stall the ring.
 type ringSave struct {
-	durable uint64 // numbers up to here are
+	durable uint64 // the highest number that has been persisted
 	writing bool
-	wanted  uint64 // to write when the present write ends
+	wanted  uint64 // the number to write after the current write
 }
 
-// reserve makes ring numbers durable and then starts the ring. Meanwhile, which
-// may be long on a slow disk, the engine answers the others' hellos: to them a
-// daemon that was killed and restarted is alive again at once.
+// reserve persists a range of ring numbers and then starts the ring. That can take a while
+// on a slow disk, so the engine already answers hellos. The other nodes thus see at once
+// that a restarted daemon is alive.
 func (e *Engine) reserve(saved uint64) {
 	defer e.wg.Done()
 	err := e.cfg.Ring.Save(saved + ringsAhead)
@@ -33,7 +33,7 @@ func (e *Engine) reserve(saved uint64) {
 	})
 }
 
-// persist makes ring numbers durable meanwhile and tells the ring when they are.
+// persist writes a ring number in the background and notifies the core when it is durable.
 func (e *Engine) persist(seq uint64) {
 	s := &e.ringSave
 	if seq <= s.durable {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// Headers of IP and UDP, in bytes.
+// These are the sizes of the IP and UDP headers in bytes.
 const (
 	headers4 = 20 + 8
 	headers6 = 40 + 8
@@ -27,9 +27,9 @@ func headersOf(a netip.Addr) int {
 	return headers6
 }
 
-// adaptSizes takes over what the links know of the packets that pass. Larger
-// ones are cut from now on; once the search has ended the ring makes smaller
-// ones, which is cheaper.
+// adaptSizes applies the path MTUs that the link monitor has found. Larger packets are
+// split from now on. Once the search is complete, the ring creates smaller packets, which
+// is cheaper than splitting them.
 func (e *Engine) adaptSizes() {
 	if e.cfg.Link.MTU == 0 {
 		return
@@ -46,28 +46,28 @@ func (e *Engine) adaptSizes() {
 	}
 	if all && want != e.ringMTU {
 		e.ringMTU = want
-		e.cfg.Log.Info("size of packets changed", "bytes", want, "of", e.cfg.Totem.MTU)
+		e.cfg.Log.Info("packet size changed", "bytes", want, "of", e.cfg.Totem.MTU)
 		e.reconfigureRing(e.cfg.Totem)
 	}
 }
 
-// reconfigureRing changes the ring's limits, within what the links carry.
+// reconfigureRing applies a Totem configuration, with its MTU limited to the path MTU.
 func (e *Engine) reconfigureRing(c totem.Config) {
 	c.MTU = min(c.MTU, e.ringMTU)
 	e.step(&totem.Reconfigure{Config: c})
 }
 
-// A packet that is too large for a path is sent in parts, each sealed on its
-// own. A part begins with: kind u8 · index u8 · count u8 · 0 · id u32.
+// A packet that exceeds the path MTU is sent in separately encrypted parts. Each part
+// starts with this header: kind u8 · index u8 · count u8 · 0 · id u32.
 const (
 	partHeader = 8
-	// maxParts bounds the parts of one packet, maxPartial the packets of one peer
-	// of which parts are missing.
+	// maxParts limits the parts of one packet. maxPartial limits the incomplete packets
+	// that are kept for one peer.
 	maxParts   = 255
 	maxPartial = 64
 )
 
-// partsOf cuts a packet so that it passes on the narrowest path.
+// partsOf splits a packet into parts that fit the smallest path MTU.
 func (e *Engine) partsOf(o *outgoing) [][]byte {
 	if o.parts != nil {
 		return o.parts
@@ -101,8 +101,8 @@ func (e *Engine) partsOf(o *outgoing) [][]byte {
 	return o.parts
 }
 
-// An assembly keeps the parts of one peer's packets until all have come. A
-// packet that lacks parts makes room when maxPartial later ones have begun.
+// An assembly collects the parts of one peer's packets. An incomplete packet is dropped
+// after maxPartial later packets have begun to arrive.
 type assembly struct{ slots [maxPartial]*partial }
 
 type partial struct {
@@ -116,7 +116,7 @@ type partial struct {
 
 func (a *assembly) clear() { *a = assembly{} }
 
-// add takes in a part; it gives the packet when that was the last, else kind 0.
+// add stores a part. It returns the packet if it is now complete, and kind 0 otherwise.
 func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	if len(part) < partHeader {
 		return 0, nil
@@ -135,7 +135,7 @@ func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 		return 0, nil
 	}
 	if p.size += len(part) - partHeader; p.size > wire.MaxPacket {
-		*slot = nil // no packet is that large: a broken member's
+		*slot = nil // only a faulty peer sends a packet this large
 		return 0, nil
 	}
 	p.have[index] = true
@@ -150,7 +150,7 @@ func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	return p.kind, packet
 }
 
-// sizeTo is the largest packet of the ring that passes to a peer on a link.
+// sizeTo returns the largest ring packet that reaches a peer on a link without splitting.
 func (e *Engine) sizeTo(id messaging.NodeID, l int) int {
 	if p := e.peers[id]; p != nil && p.limit[l] != 0 {
 		return max(p.limit[l]-auth.Overhead, 0)

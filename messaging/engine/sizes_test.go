@@ -11,8 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// Parts of packets that are never complete, or larger than any packet, must not
-// pile up.
+// Incomplete and oversized packets must not accumulate in memory.
 func TestPartsOfPacketsTakeBoundedMemory(t *testing.T) {
 	var a assembly
 	part := func(id uint32, index, count byte, size int) []byte {
@@ -24,7 +23,7 @@ func TestPartsOfPacketsTakeBoundedMemory(t *testing.T) {
 	for id := range uint32(2 * maxPartial) {
 		for index := range byte(maxParts - 1) {
 			if kind, _ := a.add(part(id, index, maxParts, 1000)); kind != 0 {
-				t.Fatal("a packet of which a part is missing")
+				t.Fatal("got a packet although one of its parts is missing")
 			}
 		}
 	}

@@ -21,23 +21,23 @@ import (
 
 const statsPrefix = "stats."
 
-// maxMissed is how many delays of the own scheduling stats.schedmiss lists.
+// maxMissed is the number of scheduling delays that stats.schedmiss lists.
 const maxMissed = 10
 
-// A missed schedule is a delay of this process that was worth a warning.
+// A missed is a scheduling delay of this process that was long enough for a warning.
 type missed struct {
 	at    time.Time
 	delay time.Duration
 }
 
-// noteMissed remembers a delay of the own scheduling, the newest first.
+// noteMissed records a scheduling delay. The newest one comes first.
 func (e *Engine) noteMissed(delay time.Duration) {
 	e.missed = slices.Insert(e.missed, 0, missed{e.cfg.Clock.Wall(), delay})
 	e.missed = e.missed[:min(len(e.missed), maxMissed)]
 }
 
-// A statistic is one counter under corosync's name. Those of kind counter begin
-// anew when they are cleared.
+// A statistic is one value with its name in corosync. If counter is true, clearing the
+// statistics resets it.
 type statistic struct {
 	key     string
 	bits    int
@@ -45,7 +45,7 @@ type statistic struct {
 	counter bool
 }
 
-// statEntries are the statistics under corosync's names.
+// statEntries returns all statistics as cmap entries.
 func (e *Engine) statEntries() []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for _, s := range e.statistics() {
@@ -64,7 +64,7 @@ func (e *Engine) statEntries() []messaging.CmapEntry {
 	return out
 }
 
-// delayEntries tell of one delay as corosync does of those of its scheduling.
+// delayEntries formats a delay like an entry of corosync's stats.schedmiss.
 func delayEntries(key string, at time.Time, delay time.Duration) []messaging.CmapEntry {
 	return []messaging.CmapEntry{
 		cmap.Uint(key+"timestamp", 64, uint64(max(at.UnixMilli(), 0))),
@@ -115,14 +115,14 @@ func (e *Engine) statistics() []statistic {
 	return out
 }
 
-// knetName is the transport whose statistics corosync keeps in detail.
+// knetName is the transport for which corosync keeps detailed statistics.
 const knetName = "knet"
 
-// noneYet is what corosync shows as the least of times none of which was taken.
+// noneYet is the minimum time that corosync shows before there are any samples.
 const noneYet = 1<<64 - 1
 
-// handleStatistics are those of knet that belong to no link. Every packet is
-// sealed; what is compressed are messages, before they are put into packets.
+// handleStatistics returns the knet statistics that are not specific to a link. Every
+// packet is encrypted. The compression counters count messages rather than packets.
 func (e *Engine) handleStatistics() []statistic {
 	var tx, rx uint64
 	for _, p := range e.peers {
@@ -152,13 +152,13 @@ func (e *Engine) handleStatistics() []statistic {
 	return out
 }
 
-// timings are what is timed, by corosync's name for it.
+// timings returns the timed operations, keyed by corosync's names for them.
 func (e *Engine) timings() map[string]*timing {
 	return map[string]*timing{"tx_crypt": &e.sealing, "rx_crypt": &e.opening, "tx_compress": &e.packing.packs, "rx_compress": &e.packing.unpacking}
 }
 
-// linkStatistics are those of a link to a peer. Heartbeats stand where knet has
-// its pings; some of them are probes of the size of packets, which are answered.
+// linkStatistics returns the statistics of one link to a peer. Heartbeats are reported as
+// knet's pings.
 func linkStatistics(key string, up, mtu uint64, lat link.Latency, c *linkCounters) []statistic {
 	gauge := func(name string, bits int, v uint64) statistic {
 		return statistic{key: key + name, bits: bits, value: v}
@@ -196,14 +196,14 @@ func linkStatistics(key string, up, mtu uint64, lat link.Latency, c *linkCounter
 	return out
 }
 
-// linkCounters count what went over one link to and from one peer: messages,
-// heartbeats, answers to probes, and probes of sizes that may not pass.
+// linkCounters counts the traffic on one link to a peer: data, heartbeats, replies to
+// probes, and path MTU probes.
 type linkCounters struct {
 	ups, downs             uint64
 	data, ping, pong, pmtu packetCounters
 }
 
-// of gives the counters for a heartbeat.
+// of returns the counters that a heartbeat belongs to.
 func (c *linkCounters) of(b *link.Beat) *packetCounters {
 	switch {
 	case b.Ack != 0:
@@ -214,8 +214,8 @@ func (c *linkCounters) of(b *link.Beat) *packetCounters {
 	return &c.ping
 }
 
-// fail notes what the kernel did not take. What is too large counts as a probe of a
-// size: others are cut before.
+// fail records the packets that the kernel rejected. Oversized packets count as path MTU
+// probes, because all other packets are split before they are sent.
 func (c *linkCounters) fail(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }
@@ -234,7 +234,7 @@ func (c *linkCounters) sum() (out packetCounters) {
 type packetCounters struct {
 	rxPackets, rxBytes uint64
 	txPackets, txBytes uint64
-	// What the kernel did not take, at all or at once.
+	// These count the sends that failed and the sends that had to be retried.
 	txErrors, txRetries uint64
 }
 
@@ -256,17 +256,16 @@ func (c *linkCounters) changed(up bool) {
 	}
 }
 
-// statParts are the parts of the statistics that can be cleared, with the keys
-// that belong to them.
+// statParts maps each group of statistics that can be cleared to its key prefixes.
 var statParts = map[string][]string{
 	"totem": {"stats.srp.", "stats.pg."}, "knet": {"stats.knet."}, "ipc": {"stats.ipcs."}, "schedmiss": {"stats.schedmiss."}, "all": {statsPrefix},
 }
 
-// ClearStats begins counters anew.
+// ClearStats resets a group of counters.
 func (b *Bus) ClearStats(ctx context.Context, part string) error {
 	prefixes, ok := statParts[part]
 	if !ok {
-		return fmt.Errorf("%w: %q is no part of the statistics: use %s", messaging.ErrInvalid, part, strings.Join(slices.Sorted(maps.Keys(statParts)), ", "))
+		return fmt.Errorf("%w: %q is not a group of statistics: use %s", messaging.ErrInvalid, part, strings.Join(slices.Sorted(maps.Keys(statParts)), ", "))
 	}
 	return b.e.call(ctx, func() {
 		for _, s := range b.e.statistics() {
@@ -288,5 +287,5 @@ func (b *Bus) ClearStats(ctx context.Context, part string) error {
 	})
 }
 
-// clearKeys are the keys of the map that clear statistics when they are set.
+// clearKeys is the prefix of the cmap keys that clear statistics when they are set.
 const clearKeys = "stats.clear."

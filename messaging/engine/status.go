@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// ended is a context that ends with the engine.
+// ended returns a context that is canceled when the engine stops.
 func (e *Engine) ended() context.Context { return doneContext{e.done} }
 
-// doneContext makes a context of a channel.
+// doneContext is a context that is canceled when a channel is closed.
 type doneContext struct{ done <-chan struct{} }
 
 func (c doneContext) Deadline() (t time.Time, ok bool) { return t, false }
@@ -32,7 +32,7 @@ func (c doneContext) Err() error {
 	}
 }
 
-// Status describes the node as it is now.
+// Status returns the node's current state.
 func (b *Bus) Status(ctx context.Context) (messaging.Status, error) {
 	e := b.e
 	s := messaging.Status{Self: e.cfg.Self, Name: e.cfg.Name, ClusterName: e.cfg.ClusterName, Transport: e.cfg.Transport, Version: e.cfg.Version}
@@ -65,7 +65,7 @@ func (e *Engine) peerAddr(id messaging.NodeID, number int) string {
 	return ""
 }
 
-// Cmap reads keys by prefix; those of statistics are made at the call.
+// Cmap returns the keys that have the given prefix. Statistics are computed on demand.
 func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, error) {
 	if !strings.HasPrefix(prefix, statsPrefix[:5]) {
 		out := b.e.cfg.Cmap.Prefix(prefix)
@@ -110,6 +110,6 @@ func (e *Engine) setCmapStr(key, v string) { e.setCmap(cmap.Str(key, v)) }
 
 func (e *Engine) setCmap(entry messaging.CmapEntry) {
 	if err := e.cfg.Cmap.Set(entry); err != nil {
-		e.cfg.Log.Debug("key not set", "key", entry.Key, "error", err)
+		e.cfg.Log.Debug("cannot set cmap key", "key", entry.Key, "error", err)
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// timedEvery is how many calls there are for one that is timed: to read the clock
-// costs about as much as to seal a small packet.
+// timedEvery is the sampling interval: one call in this many is timed. Reading the clock
+// costs about as much as encrypting a small packet.
 const timedEvery = 64
 
-// A timing sums up how long calls took. It is safe for concurrent use.
+// A timing accumulates the durations of calls. It is safe for concurrent use.
 type timing struct {
 	calls atomic.Uint64
 
@@ -22,7 +22,7 @@ type timing struct {
 	sum, least, max time.Duration // guarded by mu
 }
 
-// begin tells whether the call that begins is to be timed, which the first is.
+// begin counts a call and reports whether to time it. The first call is always timed.
 func (t *timing) begin() bool { return t.calls.Add(1)%timedEvery == 1 }
 
 func (t *timing) note(d time.Duration) {
@@ -42,8 +42,8 @@ func (t *timing) clear() {
 	t.count, t.sum, t.least, t.max = 0, 0, 0, 0
 }
 
-// statistics are average, greatest and least time in nanoseconds under a key of
-// corosync's.
+// statistics returns the average, maximum and minimum duration in nanoseconds, with key as
+// the prefix of their names.
 func (t *timing) statistics(key string) []statistic {
 	t.mu.Lock()
 	defer t.mu.Unlock()

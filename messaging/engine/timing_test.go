@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-func TestTimingMeasuresSomeCallsAndForgets(t *testing.T) {
+func TestTimingSamplesCallsAndCanBeCleared(t *testing.T) {
 	var x timing
 	show := func() string {
 		var out []uint64
 		for _, s := range x.statistics("k_") {
 			out = append(out, s.value)
 		}
-		return fmt.Sprint(out) // average, greatest, least
+		return fmt.Sprint(out) // average, maximum, minimum
 	}
 	none := fmt.Sprint([]uint64{0, 0, noneYet})
 	if got := show(); got != none {

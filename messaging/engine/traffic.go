@@ -18,27 +18,28 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// packetTypes is one more than the largest type of the ring's packets.
+// packetTypes is one more than the highest ring packet type.
 const packetTypes = int(wire.TypeHoldCancel) + 1
 
-// A traffic counts what the ring says, and what becomes of its tokens: from
-// outside the core, which need not know who asks.
+// A traffic counts ring packets and lost tokens. It observes the Totem core from outside,
+// so the core needs no code for these statistics.
 type traffic struct {
 	rx, tx  [packetTypes]uint64
-	lost    [totem.Recovery + 1]uint64 // tokens, by the state that missed them
-	tokenAt time.Duration              // the last one came
-	warned  time.Duration              // warnings since
-	taken   uint64                     // tokens that the core accepted
-	gaps    tokengap.Record            // between them
-	advised time.Duration              // the last advice about the timeout; 0 for none yet
-	// What consensus timeouts and errors of sending there were when the ring was
-	// formed that is there now.
+	lost    [totem.Recovery + 1]uint64 // lost tokens, by protocol state
+	tokenAt time.Duration              // when the last token arrived
+	warned  time.Duration              // number of warnings since the last token
+	taken   uint64                     // number of tokens that the core accepted
+	gaps    tokengap.Record            // the intervals between accepted tokens
+	advised time.Duration              // when a token timeout was last suggested, or 0
+	// consensus and errors are the numbers of consensus timeouts and send errors at the
+	// time the current ring was formed.
 	consensus, errors uint64
-	// Ordered messages by what they are for: of all nodes, and of this one.
+	// services counts the delivered messages by kind, and own counts those that this node
+	// sent.
 	services, own [serviceKinds]uint64
 }
 
-// typeAt is where the type stands in a packet of the ring.
+// typeAt is the offset of the type in a ring packet.
 const typeAt = 1
 
 func count(counts *[packetTypes]uint64, packet []byte) {
@@ -47,7 +48,8 @@ func count(counts *[packetTypes]uint64, packet []byte) {
 	}
 }
 
-// stepped takes note of an event that the core took in the state before.
+// stepped updates the counters after the core has processed an event. The arguments before
+// and lost are the core's previous state and number of lost tokens.
 func (t *traffic) stepped(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
 	late := false
 	switch ev := ev.(type) {
@@ -69,8 +71,8 @@ func (t *traffic) stepped(now time.Duration, before totem.State, lost uint64, ev
 	}
 }
 
-// tookToken notes the gap before a token if the core took it: another copy of an
-// earlier one says nothing of the ring.
+// tookToken records the interval before a token if the core accepted it. Duplicates of
+// earlier tokens do not show that the ring is working.
 func (t *traffic) tookToken(now time.Duration, before totem.State, taken uint64) {
 	if taken != t.taken && before == totem.Operational {
 		t.gaps.Token(now)
@@ -78,7 +80,7 @@ func (t *traffic) tookToken(now time.Duration, before totem.State, taken uint64)
 	t.taken = taken
 }
 
-// formed takes note of a ring.
+// formed saves the error counters when a new ring is formed.
 func (e *Engine) formed() {
 	e.traffic.consensus = e.core.Stats().ConsensusLost
 	if e.wire != nil {
@@ -86,7 +88,7 @@ func (e *Engine) formed() {
 	}
 }
 
-// warnOfToken tells the log that the token is long in coming.
+// warnOfToken logs a warning while the token is overdue.
 func (e *Engine) warnOfToken() {
 	t, every := &e.traffic, e.cfg.TokenWarning
 	if every <= 0 || len(e.ringSet) < 2 || e.core.State() != totem.Operational {
@@ -99,13 +101,13 @@ func (e *Engine) warnOfToken() {
 	t.warned = silence / every
 }
 
-// Above these corosync's tools speak of a firewall, or of a broken network card.
+// Above these limits, corosync's tools suggest a firewall or a broken network card.
 const (
 	maxGathers    = 3
 	maxSendErrors = 30
 )
 
-// trafficStatistics are the statistics that traffic counts.
+// trafficStatistics returns the statistics that are kept in e.traffic.
 func (e *Engine) trafficStatistics() []statistic {
 	t, s := &e.traffic, e.core.Stats()
 	var out []statistic
@@ -133,19 +135,18 @@ func (e *Engine) trafficStatistics() []statistic {
 	gauge("firewall_enabled_or_nic_failure", 8, blocked)
 	gauge("time_since_token_last_received", 64, uint64((e.cfg.Clock.Now()-t.tokenAt)/time.Millisecond))
 	gauge("avg_backlog_calc", 32, uint64(s.QueuedMessages))
-	gauge("avg_token_workload", 32, 0) // a token goes on in the step that takes it
+	gauge("avg_token_workload", 32, 0) // a token is forwarded in the step that receives it
 	return out
 }
 
-// A serviceKind is what an ordered message is for, in the terms of corosync's
-// services.
+// A serviceKind classifies an ordered message by the corosync service that would send it.
 type serviceKind int
 
 const (
 	cpgJoin serviceKind = iota
 	cpgLeave
 	cpgMessage
-	syncMessage // members, votes and the version of the configuration at once
+	syncMessage // carries the members, votes and configuration version together
 	voteInfo
 	voteChange
 	cfgKill
@@ -153,8 +154,7 @@ const (
 	serviceKinds
 )
 
-// ordered counts a message of the total order; op is what it is if it is the
-// engine's own.
+// ordered counts a delivered message.
 func (e *Engine) ordered(from messaging.NodeID, kind serviceKind) {
 	e.traffic.services[kind]++
 	if from == e.cfg.Self {
@@ -162,7 +162,7 @@ func (e *Engine) ordered(from messaging.NodeID, kind serviceKind) {
 	}
 }
 
-// orderedGroup counts a message of the groups.
+// orderedGroup counts a delivered message of the process group layer.
 func (e *Engine) orderedGroup(from messaging.NodeID, body []byte) {
 	switch cpg.KindOf(body) {
 	case cpg.KindMcast:
@@ -176,21 +176,21 @@ func (e *Engine) orderedGroup(from messaging.NodeID, body []byte) {
 	}
 }
 
-// opKinds tell what the engine's own messages are.
+// opKinds maps the engine's own operations to service kinds.
 var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService is one of corosync's services as the map lists it: its number
-// and which of our messages are its messages.
+// A corosyncService describes one of corosync's services for cmap. For each of the
+// service's message numbers, messages lists our corresponding kinds.
 type corosyncService struct {
 	id       uint64
 	name     string
 	messages [][]serviceKind
 }
 
-// services are those that this daemon has. Messages that it has no need of stand
-// with no kind.
+// services lists the services that this daemon provides. A corosync message that has no
+// equivalent here has an empty list of kinds.
 var services = []corosyncService{
 	{0, "cmap", [][]serviceKind{{syncMessage}}},
 	{1, "cfg", [][]serviceKind{{}, {cfgKill}, {}, {cfgReload}, {}}},
@@ -199,10 +199,10 @@ var services = []corosyncService{
 	{5, "votequorum", [][]serviceKind{{syncMessage, voteInfo}, {voteChange}, {}, {}}},
 }
 
-// servicesPrefix is where the map counts the messages of each service.
+// servicesPrefix is the prefix of the cmap keys that count each service's messages.
 const servicesPrefix = "runtime.services."
 
-// serviceEntries are the keys about services that are made when they are read.
+// serviceEntries computes the cmap keys below servicesPrefix.
 func (e *Engine) serviceEntries() []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for _, s := range services {
@@ -219,7 +219,7 @@ func (e *Engine) serviceEntries() []messaging.CmapEntry {
 	return out
 }
 
-// listServices says in the map which services there are.
+// listServices stores the list of services in cmap.
 func (e *Engine) listServices() {
 	for _, s := range services {
 		key := fmt.Sprintf("internal_configuration.service.%d.", s.id)
@@ -228,17 +228,17 @@ func (e *Engine) listServices() {
 	}
 }
 
-// listTriggers puts the keys into the map that do something when they are set.
+// listTriggers creates the cmap keys that trigger an action when they are set.
 func (e *Engine) listTriggers() {
 	for _, key := range []string{dumpKey, "runtime.blackbox.dump_state", gatherKey} {
 		e.setCmapStr(key, "no")
 	}
 }
 
-// cpgService is the number of the service that clients in groups use.
+// cpgService is corosync's number for the process group service.
 const cpgService = 2
 
-// clientEntries are the statistics of the clients that are in groups.
+// clientEntries returns the statistics of each local group member.
 func (e *Engine) clientEntries() []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for id, m := range e.members {
@@ -260,10 +260,10 @@ func (e *Engine) clientEntries() []messaging.CmapEntry {
 	return out
 }
 
-// maxProcname is how much of a program's name the kernel keeps.
+// maxProcname is the longest process name that the kernel stores.
 const maxProcname = 15
 
-// procname is the name of a process, or nothing where it cannot be told.
+// procname returns the name of a process, or "" if it is unknown.
 func procname(pid uint32) string {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
 	if err != nil {

@@ -11,35 +11,36 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// queueLen bounds the events that wait for their turn.
+// queueLen limits the number of events that wait for the turn.
 const queueLen = 4096
 
-// A turn is the right to touch the engine's state: one goroutine at a time has
-// it. An event is handled by the goroutine that brings it where the turn is free
-// and nothing waits, which saves waking another for each packet of a quiet ring;
-// else it waits in a channel for the goroutine of Run. So events of one source
-// keep their order, and each is handled whole before the next.
+// A turn is the lock on the engine's state. If the turn is free and no event is waiting,
+// the goroutine that has an event handles it itself, which avoids waking another goroutine
+// for each packet on an idle ring. Otherwise the event waits in a channel for Run's
+// goroutine. Either way, events from one source keep their order, and each is handled
+// completely before the next.
 type turn struct {
-	free    chan struct{} // holds one while nobody has the turn
-	waiting atomic.Int64  // events in the channel, or taken from it and not handled yet
+	free    chan struct{} // holds a value while the turn is free
+	waiting atomic.Int64  // number of events that were enqueued and are not fully handled
 	in      chan any
-	upset   chan struct{} // has room for one: an event handled elsewhere ended the engine
-	open    bool          // belongs to who has the turn; Run has begun and not ended
+	upset   chan struct{} // tells Run that an event handled in another goroutine stopped the engine
+	open    bool          // Run is accepting events; guarded by the turn
 }
 
 func newTurn() turn {
 	return turn{free: make(chan struct{}, 1), in: make(chan any, queueLen), upset: make(chan struct{}, 1)}
 }
 
-// post has an event handled, now or in its turn; it waits while the channel is
-// full. It must not be called with something locked that the engine needs.
+// post handles an event now, or enqueues it. It blocks while the channel is full, so the
+// caller must not hold a lock that the engine needs.
 func (e *Engine) post(ev any) {
 	if !e.handleHere(ev) {
 		_ = e.enqueue(context.Background(), ev)
 	}
 }
 
-// handleHere handles an event in the caller's goroutine if it is its turn.
+// handleHere handles an event in the caller's goroutine if the turn is free, and reports
+// whether it did.
 func (e *Engine) handleHere(ev any) bool {
 	t := &e.turn
 	if t.waiting.Load() > 0 {
@@ -58,16 +59,16 @@ func (e *Engine) handleHere(ev any) bool {
 	e.handle(ev)
 	if e.trouble != nil {
 		t.open = false
-		t.upset <- struct{}{} // there is room: it is sent once
+		t.upset <- struct{}{} // does not block, because it is sent only once
 	}
 	return true
 }
 
-// take waits for the turn, pass gives it up.
+// take acquires the turn, and pass releases it.
 func (t *turn) take() { <-t.free }
 func (t *turn) pass() { t.free <- struct{}{} }
 
-// enqueue leaves an event to the goroutine of Run.
+// enqueue passes an event to Run's goroutine.
 func (e *Engine) enqueue(ctx context.Context, ev any) error {
 	e.turn.waiting.Add(1)
 	select {
@@ -82,9 +83,9 @@ func (e *Engine) enqueue(ctx context.Context, ev any) error {
 	}
 }
 
-// serve handles events until ctx is done or the engine is in trouble. Nobody has
-// had a turn before; and it keeps the turn then, so that what ends the engine is
-// the caller's alone.
+// serve handles events until ctx is canceled or the engine fails. The caller holds the
+// turn before and after the call, so it can start and stop the engine without
+// interference.
 func (e *Engine) serve(ctx context.Context) {
 	t := &e.turn
 	t.open = true
@@ -111,7 +112,7 @@ func (e *Engine) serve(ctx context.Context) {
 	}
 }
 
-// call runs f in the engine's turn and waits for it.
+// call runs f with the turn held and waits for it to finish.
 func (e *Engine) call(ctx context.Context, f func()) error {
 	if e.handleHere(f) {
 		return nil
@@ -130,13 +131,13 @@ func (e *Engine) call(ctx context.Context, f func()) error {
 	}
 }
 
-// Healthy comes back once the engine has had a turn, for a watchdog.
+// Healthy returns once the engine has handled an event. The systemd watchdog uses it.
 func (e *Engine) Healthy(ctx context.Context) error {
 	return e.call(ctx, func() {})
 }
 
-// dumpPanic writes the recording when an event panics outside of Run and lets the
-// panic go on.
+// dumpPanic writes a recording if an event panics outside Run's goroutine. It then resumes
+// the panic.
 func (e *Engine) dumpPanic() {
 	if p := recover(); p != nil {
 		e.dump(fmt.Sprintf("panic: %v", p), false)

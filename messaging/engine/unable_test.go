@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// Nodes that are heard and never agree are most often behind a firewall: after the
-// fourth time in a row the log says so, once.
-func TestNodesThatNeverAgreeAreWarnedOf(t *testing.T) {
+// If nodes hear each other but never reach consensus, the usual cause is a firewall. The
+// log says so once, after the fourth consecutive timeout.
+func TestRepeatedConsensusTimeoutsLogAWarning(t *testing.T) {
 	core, err := totem.New(totem.DefaultConfig(1, 3))
 	if err != nil {
 		t.Fatal(err)

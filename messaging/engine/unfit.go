@@ -10,29 +10,28 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A node whose own state was refused tries again after firstRetry, then after twice
-// as long each time, up to lastRetry.
+// A node whose own sync message was rejected retries after firstRetry. The delay doubles
+// each time, up to lastRetry.
 const (
 	firstRetry = time.Second
 	lastRetry  = time.Minute
 )
 
-// unfitness is about members whose state was refused in a synchronisation.
+// unfitness tracks the members whose sync messages were rejected.
 type unfitness struct {
-	known map[messaging.NodeID]bool // and have not been in a whole one since
-	retry time.Duration             // the last pause of this node, 0 while it is fit
+	known map[messaging.NodeID]bool // members that have not completed a synchronization since
+	retry time.Duration             // this node's last retry delay, or 0 if its message was accepted
 }
 
-// refuse parts from a member whose state the synchronisation could not use. All
-// members have read the same bytes and do the same. To them it is as if the member
-// had fallen silent: its votes and clients go with it, and the ring lets it in again
-// after pauses that grow. The member itself is not quorate from here on, whatever it
-// may count, and goes alone.
+// refuse excludes a member whose sync message is invalid. All members have read the same
+// bytes and make the same decision. They treat the member like a lost node: its votes and
+// clients are removed, and the ring readmits it with backoff. The member itself loses
+// quorum, whatever its votes, and forms a ring of its own.
 func (e *Engine) refuse(id messaging.NodeID, why string) {
 	e.stats.refused++
 	if !e.unfit.known[id] {
 		e.unfit.known[id] = true
-		e.cfg.Log.Error("state of a member refused: the ring goes on without it", "node", uint32(id), "reason", why)
+		e.cfg.Log.Error("rejected a member's sync message; the ring continues without that member", "node", uint32(id), "reason", why)
 	}
 	if id != e.cfg.Self {
 		e.todo = append(e.todo, &totem.Exclude{Nodes: []messaging.NodeID{id}})
@@ -45,14 +44,14 @@ func (e *Engine) refuse(id messaging.NodeID, why string) {
 	ring := e.ring
 	e.cfg.Clock.AfterFunc(e.unfit.retry, func() {
 		e.post(func() {
-			if e.ring == ring { // nobody else has made another
+			if e.ring == ring { // no other ring has been formed meanwhile
 				e.step(&totem.ForceGather{})
 			}
 		})
 	})
 }
 
-// fit notes members whose state was understood.
+// fit records that a member's sync message was accepted.
 func (e *Engine) fit(id messaging.NodeID) {
 	delete(e.unfit.known, id)
 	if id == e.cfg.Self {
@@ -60,8 +59,9 @@ func (e *Engine) fit(id messaging.NodeID) {
 	}
 }
 
-// ofRound tells whether an event belongs to the synchronisation of one ring: it must
-// not reach the next, which a single step may install right behind the last word.
+// ofRound reports whether an event belongs to the synchronization of one ring. Such an
+// event must not reach the next ring, which can be installed in the same step that
+// delivers the last sync message.
 func ofRound(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

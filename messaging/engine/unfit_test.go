@@ -20,15 +20,15 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// What clients ask for while a synchronisation runs waits at their node, up to a bound
-// for all of them together.
-func TestWhatWaitsForASynchronisationIsBounded(t *testing.T) {
+// Client requests are queued at their node during a synchronization, up to a limit that
+// all clients share.
+func TestRequestsQueuedDuringSynchronizationAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
-		l.Tune = func(c *engine.Config) { c.Name = strings.Repeat("x", cpg.MaxExtra) } // the first does not end
+		l.Tune = func(c *engine.Config) { c.Name = strings.Repeat("x", cpg.MaxExtra) } // the first synchronization never completes
 		l.Start(1)
 		defer l.StopAll()
-		time.Sleep(time.Second) // the bubble's clock
+		time.Sleep(time.Second) // simulated time
 		bus := l.Nodes[1].Bus
 		send := func(size int) error {
 			g, err := bus.Join(t.Context(), "g")
@@ -60,9 +60,9 @@ func TestWhatWaitsForASynchronisationIsBounded(t *testing.T) {
 	})
 }
 
-// A member whose state nobody can read stalls the others no longer than a member
-// that dies, is not quorate itself, and comes back once it is well.
-func TestAMemberWithoutAReadableStateIsLeftOut(t *testing.T) {
+// A member with an undecodable sync message delays the others no longer than a dead member
+// would. It loses quorum, and rejoins once its message is valid.
+func TestMemberWithInvalidSyncMessageIsExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var text bytes.Buffer
@@ -71,7 +71,7 @@ func TestAMemberWithoutAReadableStateIsLeftOut(t *testing.T) {
 		broken := true
 		l.Tune = func(c *engine.Config) {
 			if c.Self == 3 && broken {
-				c.Name = strings.Repeat("x", cpg.MaxExtra) // its state does not decode
+				c.Name = strings.Repeat("x", cpg.MaxExtra) // its sync message cannot be decoded
 			}
 		}
 		l.Start(1)
@@ -85,7 +85,7 @@ func TestAMemberWithoutAReadableStateIsLeftOut(t *testing.T) {
 		l.Start(3)
 		defer l.StopAll()
 		for range 60 {
-			time.Sleep(time.Second) // the bubble's clock
+			time.Sleep(time.Second) // simulated time
 			began := time.Now()
 			if err := g.Multicast(t.Context(), []byte("x")); err != nil {
 				t.Fatal(err)
@@ -105,7 +105,7 @@ func TestAMemberWithoutAReadableStateIsLeftOut(t *testing.T) {
 		}
 		mu.Lock()
 		if n := strings.Count(text.String(), `msg="state of a member refused`); n < 2 || n > 3 || !strings.Contains(text.String(), "node=3 reason=\"cpg: malformed message") {
-			t.Errorf("%d lines of the log tell of it:\n%s", n, text.String())
+			t.Errorf("the log mentions it %d times:\n%s", n, text.String())
 		}
 		mu.Unlock()
 		l.Stop(3)

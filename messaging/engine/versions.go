@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// protocolPrefix is where the map says which versions of the messaging protocol
-// the ring uses and the nodes speak. It is made when it is read.
+// protocolPrefix is the prefix of the cmap keys that show the ring's protocol version and
+// the versions that each node supports. The keys are computed on demand.
 const protocolPrefix = "runtime.protocol."
 
 func (e *Engine) protocolEntries() []messaging.CmapEntry {
@@ -34,8 +34,9 @@ func (e *Engine) protocolEntries() []messaging.CmapEntry {
 	return out
 }
 
-// tooOld says why a node has no version of the protocol in common with this one,
-// and which of the two to upgrade; nothing where it has, or was not met yet.
+// tooOld explains why a node has no protocol version in common with this one, and which of
+// the two needs an upgrade. It returns "" if they are compatible or the node's versions
+// are unknown.
 func (e *Engine) tooOld(id messaging.NodeID) string {
 	theirs := e.guard.Speaks(id)
 	if !theirs.Valid() {
@@ -44,7 +45,7 @@ func (e *Engine) tooOld(id messaging.NodeID) string {
 	return e.guard.Speaks(e.cfg.Self).Refusal(e.nameOf(id), theirs)
 }
 
-// nameOf is what people call a node.
+// nameOf returns a node's name for use in messages.
 func (e *Engine) nameOf(id messaging.NodeID) string {
 	name := e.names[id]
 	if i := slices.IndexFunc(e.cfg.Nodes, func(n Node) bool { return n.ID == id }); i >= 0 {
@@ -53,12 +54,12 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// keepApart tells the log of a node that is too old or too new, and the ring that
-// it is not heard: others may hear both, and have to choose.
+// keepApart logs a node that is too old or too new, and reports it to the ring as down.
+// Other nodes that are compatible with both must then choose between the two.
 func (e *Engine) keepApart(id messaging.NodeID) {
 	why := e.tooOld(id)
 	if why == "" {
-		return // upgraded meanwhile
+		return // the node has been upgraded meanwhile
 	}
 	e.cfg.Log.Warn("node refused", "node", uint32(id), "reason", string(auth.NoProtocol), "explanation", e.nameOf(id)+" "+why)
 	e.step(&totem.SuspectDown{Nodes: []messaging.NodeID{id}})

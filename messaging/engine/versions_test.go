@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// releases lets the nodes of a lab be of several releases.
+// releases lets each node of a lab support its own range of protocol versions.
 func releases(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
 	speak := map[messaging.NodeID]protocol.Range{}
 	l.Tune = func(c *engine.Config) {
@@ -27,7 +27,7 @@ func releases(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
 	return speak
 }
 
-// wantKeys compares a part of a node's map.
+// wantKeys checks a node's cmap keys that have the given prefix.
 func wantKeys(t *testing.T, l *conformance.Lab, id messaging.NodeID, prefix string, want map[string]string) {
 	t.Helper()
 	es, err := l.Nodes[id].Bus.Cmap(t.Context(), prefix)
@@ -43,8 +43,8 @@ func wantKeys(t *testing.T, l *conformance.Lab, id messaging.NodeID, prefix stri
 	}
 }
 
-// Three nodes are upgraded one after the other. The ring keeps to the version of
-// the oldest until all can do more.
+// Three nodes are upgraded one at a time. The ring uses the old protocol version until all
+// nodes support the new one.
 func TestARingIsUpgradedNodeByNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -61,7 +61,7 @@ func TestARingIsUpgradedNodeByNode(t *testing.T) {
 				wantKeys(t, l, id, "runtime.protocol.", want)
 			}
 		}
-		l.StartAll() // of this release
+		l.StartAll() // all nodes run this release
 		together("1", "1..1", "1..1", "1..1")
 		for i, want := range []struct {
 			version string
@@ -80,9 +80,9 @@ func TestARingIsUpgradedNodeByNode(t *testing.T) {
 	})
 }
 
-// A node that is too old stays out, and all sides say what to do: in the map, and
-// where they say whom they wait for. Upgraded it comes in.
-func TestANodeThatIsTooOldIsRefusedInWords(t *testing.T) {
+// A node that is too old is not admitted. Both sides explain what to do, in cmap and in
+// the list of missing nodes. After an upgrade, the node joins.
+func TestNodeThatIsTooOldIsRejectedWithAnExplanation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		speak := releases(l)
@@ -91,7 +91,7 @@ func TestANodeThatIsTooOldIsRefusedInWords(t *testing.T) {
 		defer l.StopAll()
 		l.Await(1, true, 1, 2)
 		l.Await(3, false, 3)
-		time.Sleep(time.Minute) // the bubble's clock
+		time.Sleep(time.Minute) // simulated time
 		l.Await(1, true, 1, 2)
 		wantKeys(t, l, 1, "runtime.protocol.", map[string]string{
 			"runtime.protocol.version": "3", "runtime.protocol.node.1": "2..3", "runtime.protocol.node.2": "2..3", "runtime.protocol.node.3": "1..1",
@@ -109,9 +109,9 @@ func TestANodeThatIsTooOldIsRefusedInWords(t *testing.T) {
 	})
 }
 
-// Two nodes have nothing in common, and the third gets on with either. That ends
-// in one ring, which stays, as with a link that does not work.
-func TestWhoGetsOnWithBothStaysWithOne(t *testing.T) {
+// Two nodes have no common version, and the third is compatible with both. As with a
+// broken link, the result is one stable ring of two nodes.
+func TestNodeCompatibleWithTwoIncompatiblePeersJoinsOne(t *testing.T) {
 	for _, middle := range []messaging.NodeID{1, 2, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)
@@ -127,7 +127,7 @@ func TestWhoGetsOnWithBothStaysWithOne(t *testing.T) {
 			}
 			l.StartAll()
 			defer l.StopAll()
-			time.Sleep(20 * time.Second) // the bubble's clock
+			time.Sleep(20 * time.Second) // simulated time
 			with := messaging.NodeID(1)
 			if middle == 1 {
 				with = 2

@@ -25,10 +25,10 @@ type noRings struct{}
 func (noRings) Load() (uint64, error) { return 0, nil }
 func (noRings) Save(uint64) error     { return nil }
 
-// A ring that is left before its votes were counted is not named with the members
-// of the one before: a view of ring 8 of nodes 1 and 3 must not say "ring 8, node 1
-// alone" at node 1 and "ring 8, node 3 alone" at node 3.
-func TestAViewNamesTheRingThatItsVotesAreOf(t *testing.T) {
+// A ring that ends before its votes are counted must not be published with the members of
+// the previous ring. Otherwise nodes 1 and 3 could both report that they are the only
+// member of ring 8.
+func TestViewNamesTheRingWhoseVotesWereCounted(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {
 		t.Fatal(err)

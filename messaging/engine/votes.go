@@ -20,36 +20,35 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// extra is the part of a sync message that is not the groups': votes, and what
-// the nodes compare.
+// extra is the engine's part of a sync message. It holds the node's votes and the settings
+// that nodes compare.
 type extra struct {
 	Info        quorum.Info
 	ConfVersion uint64
-	// Name is what the node calls itself, for clusters without names in a
-	// nodelist.
+	// Name is the node's own name, which is used if the nodelist has no names.
 	Name string
-	// Stamp tells which configuration the node runs.
+	// Stamp identifies the configuration that the node is running.
 	Stamp reload.Stamp
 }
 
-// maxName bounds the name that a node gives itself.
+// maxName limits the length of the name that a node reports for itself.
 const maxName = 255
 
-// An operation is an ordered message of the engine itself.
+// An operation is a message that the engine itself sends through the ring.
 type operation struct {
 	Op    uint8
 	Node  messaging.NodeID
 	Value uint32
-	Ask   uint64 // the origin's, to answer its caller
-	// Ring is the number of the ring for which opWindow was meant.
+	Ask   uint64 // lets the sending node find the caller that is waiting for the result
+	// Ring is the sequence number of the ring that an opWindow applies to.
 	Ring uint64
-	// Info is what opInfo tells.
+	// Info is the payload of opInfo.
 	Info *quorum.Info
-	// Reload is the message of opReload.
+	// Reload is the payload of opReload.
 	Reload *reload.Message
 }
 
-// The operations.
+// These are the values of operation.Op.
 const (
 	opExpected  = 1
 	opVotes     = 2
@@ -72,7 +71,7 @@ func encodeMsgpack(v any) ([]byte, error) {
 
 func encodeExtra(x extra) ([]byte, error) { return encodeMsgpack(&x) }
 
-// decodeMsgpack decodes into fixed structs of numbers.
+// decodeMsgpack decodes a message of at most cpg.MaxExtra bytes.
 func decodeMsgpack(b []byte, v any) error {
 	if len(b) > cpg.MaxExtra {
 		return fmt.Errorf("engine: decode %T: %d bytes", v, len(b))
@@ -83,7 +82,7 @@ func decodeMsgpack(b []byte, v any) error {
 	return nil
 }
 
-// synced takes what all members told about themselves.
+// synced processes the sync messages of all members.
 func (e *Engine) synced(s *cpg.Synced) {
 	infos, stamps := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]reload.Stamp{}
 	e.arbitration.denied = false
@@ -138,12 +137,12 @@ func (e *Engine) actQuorum(as []quorum.Action) {
 	e.publish()
 }
 
-// service carries out an ordered operation.
+// service executes an operation that the ring has delivered.
 func (e *Engine) service(s *cpg.Service) {
 	var op operation
 	if err := decodeMsgpack(s.Body, &op); err != nil {
 		e.stats.protests++
-		e.cfg.Log.Error("operation not understood", "node", uint32(s.From), "error", err)
+		e.cfg.Log.Error("cannot decode an operation", "node", uint32(s.From), "error", err)
 		return
 	}
 	if kind, ok := opKinds[op.Op]; ok {
@@ -187,9 +186,9 @@ func (e *Engine) service(s *cpg.Service) {
 	}
 }
 
-// publish makes the present view known to watchers and to cmap. It is that of the
-// ring whose votes were counted last: of one that formed since, and of one that was
-// left before its members had told each other their votes, it says nothing.
+// publish sends the current view to the watchers and to cmap. The view describes the last
+// ring whose votes were counted. A ring whose synchronization is in progress, or was
+// interrupted, is never published.
 func (e *Engine) publish() {
 	r := e.votes.Result()
 	r.Quorate = e.valid() && r.Quorate && !e.arbitration.denied
@@ -213,7 +212,7 @@ func (e *Engine) publish() {
 		}
 	}
 	slices.SortFunc(v.Nodes, func(a, b messaging.Node) int { return cmp.Compare(a.ID, b.ID) })
-	// The keys come first: whoever is woken by the view may read them at once.
+	// Update the keys first, because a watcher may read them as soon as it is woken.
 	e.publishVotes(r)
 	e.publishDevice(r)
 	if len(e.countedSet) > 0 {
@@ -226,8 +225,9 @@ func (e *Engine) publish() {
 	e.observe()
 }
 
-// publishVotes keeps runtime.votequorum of cmap. The status of wait_for_all is
-// there only where that is asked for: clients take its presence for the option.
+// publishVotes updates the cmap keys below runtime.votequorum. The key wait_for_all_status
+// is set only if the option is enabled, because clients infer the option from its
+// presence.
 func (e *Engine) publishVotes(r quorum.Result) {
 	const prefix = "runtime.votequorum."
 	bit := func(on bool) uint64 {
@@ -254,7 +254,7 @@ func (e *Engine) announceQuorum(v messaging.QuorumView) {
 	}
 }
 
-// publishMembers keeps runtime.members of cmap.
+// publishMembers updates the cmap keys below runtime.members.
 func (e *Engine) publishMembers(c *totem.ConfChange) {
 	for _, id := range c.Members {
 		key := fmt.Sprintf("runtime.members.%d.", id)
@@ -269,7 +269,7 @@ func (e *Engine) publishMembers(c *totem.ConfChange) {
 		e.setCmapStr(key+"ip", e.ringAddrs(id))
 		e.setCmapUint(key+"join_count", 32, joins)
 		e.setCmapStr(key+"status", "joined")
-		// corosync 2's key, which crmsh 4 still asks for.
+		// crmsh 4 still reads this key of corosync 2.
 		e.setCmapStr(fmt.Sprintf("runtime.totem.pg.mrp.srp.members.%d.ip", id), e.ringAddrs(id))
 	}
 	for _, entry := range e.cfg.Cmap.Prefix("runtime.members.") {
@@ -280,7 +280,7 @@ func (e *Engine) publishMembers(c *totem.ConfChange) {
 	}
 }
 
-// A viewBox holds the newest view and wakes those who wait for another one.
+// A viewBox holds the latest view and wakes the goroutines that wait for a change.
 type viewBox struct {
 	mu      sync.Mutex
 	view    messaging.QuorumView // guarded by mu
@@ -290,7 +290,7 @@ type viewBox struct {
 
 func (b *viewBox) init() { b.changed = make(chan struct{}) }
 
-// set stores a view and tells the one before. An equal view changes nothing.
+// set stores a view and returns the previous one. Storing an equal view has no effect.
 func (b *viewBox) set(v messaging.QuorumView) (was messaging.QuorumView) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// waitingKey is where the map says whom quorum waits for. It is made when it is
-// read, and there only while there is no quorum.
+// waitingKey is the cmap key that lists the nodes that are missing for quorum. It is
+// computed on demand and exists only while there is no quorum.
 const waitingKey = "runtime.votequorum.waiting_for"
 
 func (e *Engine) waitingEntries() []messaging.CmapEntry {
@@ -25,8 +25,8 @@ func (e *Engine) waitingEntries() []messaging.CmapEntry {
 	return nil
 }
 
-// waitingFor names the configured nodes that are missing where there is no quorum,
-// and says of each what is known of it.
+// waitingFor lists the configured nodes that are missing from the ring, each with the
+// likely reason. It returns "" if the ring has quorum.
 func (e *Engine) waitingFor() string {
 	v, _, _ := e.current()
 	if v.Quorate {
@@ -41,7 +41,7 @@ func (e *Engine) waitingFor() string {
 	return strings.Join(out, ", ")
 }
 
-// absence says why a node may not be on the ring.
+// absence describes why a node is not in the ring.
 func (e *Engine) absence(id messaging.NodeID) string {
 	if why := e.tooOld(id); why != "" {
 		return why
@@ -58,13 +58,13 @@ func (e *Engine) absence(id messaging.NodeID) string {
 		met = met || e.peers[id].counts[l.Link].ups > 0
 	}
 	if !met {
-		return "not heard since the start of this node"
+		return "not heard since this node started"
 	}
 	return "no link since " + e.cfg.Clock.Wall().Add(-silence).Format(time.DateTime)
 }
 
-// unable warns, once until there is a ring, when the nodes fail to agree again and
-// again.
+// unable logs a warning if consensus has timed out repeatedly. It warns only once until
+// the next ring is formed.
 func (e *Engine) unable() {
 	if e.core.Stats().ConsensusLost-e.traffic.consensus == maxGathers+1 {
 		e.announce("warning", "TOTEM", "Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state). "+

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// A node without quorum says whom it waits for, and what it knows of each.
-func TestANodeWithoutQuorumSaysWhomItWaitsFor(t *testing.T) {
+// A node without quorum lists the missing nodes and the likely reason for each.
+func TestNodeWithoutQuorumListsTheMissingNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		defer l.StopAll()
@@ -32,7 +32,7 @@ func TestANodeWithoutQuorumSaysWhomItWaitsFor(t *testing.T) {
 		}
 		l.Start(1)
 		l.Await(1, false, 1)
-		const never = "node2 (not heard since the start of this node), node3 (not heard since the start of this node)"
+		const never = "node2 (not heard since this node started), node3 (not heard since this node started)"
 		if got := waits("runtime.votequorum."); got != never {
 			t.Errorf("after the start %q", got)
 		}
@@ -46,7 +46,7 @@ func TestANodeWithoutQuorumSaysWhomItWaitsFor(t *testing.T) {
 		self := conformance.AddrOf(1)
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == self) != (dst == self) })
 		l.Await(1, false, 1)
-		time.Sleep(time.Minute) // the bubble's clock
+		time.Sleep(time.Minute) // simulated time
 		since := cut.Format(time.DateTime)
 		if got, want := waits(""), "node2 (no link since "+since+"), node3 (no link since "+since+")"; got != want {
 			t.Errorf("after the cut %q, want %q", got, want)

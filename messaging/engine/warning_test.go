@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-func TestTokenThatIsLongInComingIsTold(t *testing.T) {
+func TestOverdueTokenIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var told []string
@@ -39,7 +39,7 @@ func TestTokenThatIsLongInComingIsTold(t *testing.T) {
 		l.StartAll()
 		defer l.StopAll()
 		l.Await(1, true, 1, 2, 3)
-		time.Sleep(10 * time.Second) // the bubble's clock
+		time.Sleep(10 * time.Second) // simulated time
 		mu.Lock()
 		quiet := slices.Clone(told)
 		mu.Unlock()
@@ -49,7 +49,7 @@ func TestTokenThatIsLongInComingIsTold(t *testing.T) {
 		defer mu.Unlock()
 		want := []string{"notice Token has not been received in 5", "notice Token has not been received in 1"}
 		if len(quiet) > 0 || cmp.Diff(want, told[:min(len(told), 2)]) != "" {
-			t.Errorf("told at rest: %q, without a network: %q", quiet, told)
+			t.Errorf("logged on an idle ring: %q; logged without a network: %q", quiet, told)
 		}
 	})
 }
