@@ -178,7 +178,11 @@ func (t *transitions) unexpectedResult(what string, e event) {
 		what = "change in recurring result: "
 	}
 	// A monitor fails at most once per interval, so only short intervals need backoff.
-	if e.failed() && !e.found() && history.Millis(e.interval) < time.Second {
+	repeatedFailure := e.failed() && !e.found() && history.Millis(e.interval) < time.Second
+	// A node stops a connection on its own when another node takes the remote node over. Without
+	// fencing, the two sides of a partition would take it from each other as fast as they can.
+	ownStop := e.op == "stop" && e.key.TransitionID == -1
+	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
 		return
 	}
