@@ -186,7 +186,11 @@ func (e *executor) report(res lrmd.Result) {
 		e.w.logf(e.m, "result of %s %s/%v: %s", op.Resource, op.Action, op.Interval,
 			fmt.Sprint("exit ", int(res.ExitCode), " ", res.Status, " ", res.ExitReason))
 	}
+	activeAt := e.w.activeAt
 	e.w.reported(e.m, res)
+	if e.w.isEndlessReconnect(res.Op) {
+		e.w.activeAt = activeAt
+	}
 	if e.watcher != nil {
 		e.watcher(res)
 	}

@@ -5,6 +5,7 @@ package stack
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
@@ -185,4 +186,17 @@ func (s *session) poll() {
 		}
 	}
 	c.after(linkPoll, s.poll)
+}
+
+// isEndlessReconnect reports whether an operation belongs to the attempts to reach a remote node
+// that stays off after the last fault. With reconnect_interval, the administrator has asked for
+// these attempts to go on forever, so they do not keep a run from ending.
+func (w *world) isEndlessReconnect(op lrmd.Op) bool {
+	if !w.script.done() || w.now <= w.faultsUntil {
+		return false
+	}
+	return slices.ContainsFunc(w.cfg.remotes, func(l Line) bool {
+		name := l.text("name", "far")
+		return name == op.Resource && l.has("reconnect") && !w.machine(name).on
+	})
 }
