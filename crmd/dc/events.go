@@ -24,6 +24,7 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.writer.runCallbacks(true)
 	d.transitions.invalidate("the CIB was replaced")
 	d.states.forgetWritten()
+	d.states.rescanMigrations()
 	d.states.writeIdentity()
 	d.states.syncQuorum()
 	d.states.syncNodeStates()

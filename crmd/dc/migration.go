@@ -6,6 +6,7 @@ package dc
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -25,12 +26,18 @@ import (
 // the migration. The DC therefore deletes the target's history of the resource, which makes the
 // scheduler probe it there before starting it anywhere.
 
+// unprobedAttr is the attribute of a source's node_state that lists the migrations whose target's
+// history could not be deleted yet, as RESOURCE=TARGET separated by spaces. It passes that duty on to
+// the next DC.
+const unprobedAttr = "unprobed_migrations"
+
 // A migration is a live migration whose source was lost.
 type migration struct {
 	resource string
 	source   string // node UUID
 	target   string // node name
 	fenced   bool   // the source has been fenced, or has lost its record of the migration
+	listed   bool   // the source's unprobedAttr has the migration
 }
 
 // migrationInterrupted records that a node was lost while it ran a migrate_to. The CIB may hold no
@@ -43,7 +50,7 @@ func (s *nodeStates) migrationInterrupted(resource, source, target string) {
 }
 
 // migrationSourceFenced handles the migrations away from a fenced node. Call it before erasing the
-// node's history, so that a new DC finds either the migration or a target that needs a probe.
+// node's history, so that a new DC finds the migration, [unprobedAttr] or a target that needs a probe.
 func (s *nodeStates) migrationSourceFenced(uuid string) {
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
@@ -86,6 +93,7 @@ func (s *nodeStates) findErasedMigrations() {
 	if !s.scanned {
 		s.scanned = true
 		for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
+			s.readUnprobed(state)
 			for rsc := range document.All(state, "lrm_resource") {
 				s.noteMigration(document.ID(state), document.ID(rsc), migrateTo(rsc))
 			}
@@ -125,16 +133,52 @@ func (s *nodeStates) targetKnows(m migration, record *etree.Element) bool {
 func (s *nodeStates) reprobeTargets() {
 	s.findErasedMigrations()
 	var waiting []migration
+	var changed []string // the sources whose unprobedAttr is out of date
 	for _, m := range s.migrations {
 		if !m.fenced || s.Root == nil {
 			waiting = append(waiting, m)
 			continue
 		}
-		if done := s.reprobe(m); !done {
+		done := s.reprobe(m)
+		if done && m.listed || !done && !m.listed {
+			changed = append(changed, m.source)
+		}
+		if !done {
+			m.listed = true
 			waiting = append(waiting, m)
 		}
 	}
 	s.migrations = waiting
+	slices.Sort(changed)
+	for _, source := range slices.Compact(changed) {
+		s.writeUnprobed(source)
+	}
+}
+
+// readUnprobed takes over the migrations that a DC has listed in a node's state.
+func (s *nodeStates) readUnprobed(state *etree.Element) {
+	for entry := range strings.FieldsSeq(document.Get(state, unprobedAttr)) {
+		resource, target, _ := strings.Cut(entry, "=")
+		m := migration{resource: resource, source: document.ID(state), target: target, fenced: true}
+		s.migrations = slices.DeleteFunc(s.migrations, func(o migration) bool { return o == m })
+		m.listed = true
+		s.migrations = append(s.migrations, m)
+	}
+}
+
+// writeUnprobed updates [unprobedAttr] in the state of a source.
+func (s *nodeStates) writeUnprobed(source string) {
+	if s.NodeState(source) == nil {
+		return
+	}
+	var entries []string
+	for _, m := range s.migrations {
+		if m.listed && m.source == source {
+			entries = append(entries, m.resource+"="+m.target)
+		}
+	}
+	state := document.New("node_state", "id", source, unprobedAttr, strings.Join(entries, " "))
+	s.writer.writeStatus("migrations from "+source, state)
 }
 
 // reprobe deletes the target's history of a resource if it says that the resource is stopped. It
@@ -176,4 +220,12 @@ func (s *nodeStates) controllerOf(name string) (node *peer.Node, remote string) 
 		return holders[0], remote
 	}
 	return nil, remote
+}
+
+// rescanMigrations makes the DC search the CIB for migrations again, because it has been replaced.
+func (s *nodeStates) rescanMigrations() {
+	s.scanned = false
+	for i := range s.migrations {
+		s.migrations[i].listed = false
+	}
 }

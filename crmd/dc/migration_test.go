@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/messaging"
+)
+
+func TestNextDCProbesTheTargetOfAFencedMigrationSource(t *testing.T) {
+	const (
+		target = `<node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="vm">` +
+			`<lrm_rsc_op id="vm_last_0" operation="stop" call-id="5" rc-code="0" op-status="0"/>` +
+			`</lrm_resource></lrm_resources></lrm></node_state>`
+		source = `<node_state id="3" uname="node3"><lrm id="3"><lrm_resources><lrm_resource id="vm">` +
+			`<lrm_rsc_op id="vm_migrate_to_0" operation="migrate_to" migrate_target="node2" call-id="-1" op-status="-1"/>` +
+			`</lrm_resource></lrm_resources></lrm></node_state>`
+		note = `unprobed_migrations="vm=node2"`
+	)
+
+	// The source is fenced while the target has not joined, so the probe has to wait.
+	first := controllerWith(t, target+source)
+	first.states.remoteDown("3", nil)
+	before, _, erased := strings.Cut(writesOf(first.Take()), view.StatePath("3", "lrm"))
+	if !erased || !strings.Contains(before, note) {
+		t.Fatalf("the migration is not noted before the source's history is erased:\n%s", before)
+	}
+
+	second := controllerWith(t, target+`<node_state id="3" uname="node3" `+note+`/>`)
+	second.states.reprobeTargets()
+	if got := writesOf(second.Take()); got != "" {
+		t.Fatalf("the next DC writes before the target has joined:\n%s", got)
+	}
+	n := second.Peers.Get(2)
+	n.Name, n.Ring, n.Member = "node2", true, messaging.MemberID{Node: 2, Client: 1}
+	id := second.joins.round.Offer([]messaging.MemberID{n.Member})
+	second.joins.round.Request(n.Member, id)
+	second.joins.round.Finalize(n.Member)
+	second.joins.round.Confirm(n.Member, id)
+	second.states.reprobeTargets()
+	got := writesOf(second.Take())
+	_, after, deleted := strings.Cut(got, view.HistoryPath("2", "vm"))
+	if !deleted || !strings.Contains(after, `unprobed_migrations=""`) {
+		t.Errorf("the next DC must delete the target's history and then the note, but writes:\n%s", got)
+	}
+}
