@@ -4,6 +4,8 @@
 package dc
 
 import (
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
@@ -25,8 +27,26 @@ func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {
 	state := document.New("node_state", "id", n.UUID(), "uname", n.Name)
 	document.Add(state, "lrm", "id", n.UUID())
 	j.writer.writeStatus("state of "+n.Name, state)
-	replace := cib.Request{Op: cib.OpReplace, XPath: view.StatePath(n.UUID(), "lrm"), Data: report.LRM}
+	replace := cib.Request{Op: cib.OpReplace, XPath: view.StatePath(n.UUID(), "lrm"), Data: withLocks(report.LRM, j.NodeState(n.UUID()))}
 	j.writer.writeThen("history of "+n.Name, replace, nil)
+}
+
+// withLocks adds to a reported history the shutdown locks that only the node's state in the CIB has.
+// The member would have kept them too if it had written the history itself.
+func withLocks(reported []byte, state *etree.Element) []byte {
+	lrm, err := document.Parse(reported)
+	list := document.Child(lrm, "lrm_resources")
+	if err != nil || list == nil {
+		return reported
+	}
+	locks := history.NewNode(document.ID(state), document.Get(state, "uname"))
+	locks.KeepLocks(state)
+	for _, r := range locks.Resources() {
+		if document.ChildWith(list, "lrm_resource", "id", r.ID) == nil {
+			list.AddChild(r.Element())
+		}
+	}
+	return document.Compact(lrm)
 }
 
 // showsActivity reports whether a reported history has a resource that may be active.
