@@ -147,6 +147,9 @@ func (t *transitions) runDone(r *run, done transition.Done) {
 	level := step.Info
 	if done.Status == "Terminated" {
 		level = step.Warn
+		t.terminated++
+	} else {
+		t.terminated = 0
 	}
 	t.Log(level, fmt.Sprintf("Transition %d (Complete=%d, Pending=%d, Fired=%d, Skipped=%d, Incomplete=%d, Source=%s): %s",
 		r.id, done.Completed, done.Pending, done.Fired, done.Skipped, done.Incomplete, r.source, done.Status), "why", done.Why)

@@ -4,8 +4,17 @@
 package dc
 
 import (
+	"time"
+
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/transition"
+)
+
+// A transition is terminated if it ends with actions that could not run although nothing aborted it.
+// No event is certain to follow, so the DC plans again after a delay that doubles each time.
+const (
+	retryTerminated = 2 * time.Second
+	maxDoublings    = 9
 )
 
 // schedule requests a scheduler run.
@@ -55,12 +64,18 @@ func (t *transitions) abort(why string) {
 }
 
 // armRecheck sets the timer for the next periodic scheduler run: after cluster-recheck-interval, or
-// earlier if the scheduler expects its result to change with time.
+// earlier if the scheduler expects its result to change with time or the last transition was terminated.
 func (t *transitions) armRecheck() {
 	wait := t.Options.Duration("cluster-recheck-interval")
 	if !t.recheckBy.IsZero() {
 		if until := t.recheckBy.Sub(t.Now.Wall) + recheckFloor; wait == 0 || until < wait {
 			wait = max(until, recheckFloor)
+		}
+	}
+	if t.terminated > 0 {
+		retry := retryTerminated << min(t.terminated-1, maxDoublings)
+		if wait == 0 || retry < wait {
+			wait = retry
 		}
 	}
 	if wait > 0 {

@@ -39,6 +39,8 @@ type transitions struct {
 	notBefore time.Duration // the earliest time for the next scheduler run
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
 
+	terminated int // the number of consecutive transitions that left actions undone without an abort
+
 	computing  step.Token // the scheduler run in progress, or 0
 	stale      bool       // that run was canceled
 	staleRuns  int        // the number of consecutive canceled runs
