@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	// token is the token timeout on which the tests base the durations of their faults.
+	// token is the unit in which the tests measure the durations of their faults. It is an upper bound on the token
+	// timeout: the daemon's default for three nodes is 900 ms.
 	token = 1125 * time.Millisecond
 	// formLimit is the time that connected nodes may take to form a ring on a busy
 	// machine.

@@ -94,8 +94,9 @@ func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Dur
 	return nil
 }
 
-// rest is how long a ring must last to count as stable.
-const rest = 3 * token
+// rest is how long a ring must last to count as stable. It includes the 3 s that a joining node waits before it
+// displaces a member.
+const rest = 3*time.Second + 2*token
 
 // oneWay cuts the given directions and checks that the rings become stable with at
 // least the given number of quorate nodes.
