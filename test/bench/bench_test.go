@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/test/bench"
 )
 
-// aMoment is the time of all decisions.
-var aMoment = time.Unix(1, 0)
+// fixedNow is the current time for all scheduler runs.
+var fixedNow = time.Unix(1, 0)
 
-// text generates a case's CIB.
-func text(b *testing.B, c bench.Case) []byte {
+// cibText generates the CIB of a benchmark case.
+func cibText(b *testing.B, c bench.Case) []byte {
 	b.Helper()
 	t, err := os.ReadFile(c.Generate(b, "../.."))
 	if err != nil {
@@ -27,40 +27,40 @@ func text(b *testing.B, c bench.Case) []byte {
 	return t
 }
 
-// BenchmarkSchedule is the decision alone.
+// BenchmarkSchedule measures only the scheduler.
 func BenchmarkSchedule(b *testing.B) {
 	for _, c := range bench.Cases {
 		b.Run(c.Name, func(b *testing.B) {
-			root, err := document.Parse(text(b, c))
+			root, err := document.Parse(cibText(b, c))
 			if err != nil {
 				b.Fatal(err)
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				r, err := sched.Schedule(sched.Input{CIB: root, Now: aMoment, Sanitized: true})
+				r, err := sched.Schedule(sched.Input{CIB: root, Now: fixedNow, Sanitized: true})
 				if err != nil || len(r.Graph.Synapses) == 0 {
-					b.Fatalf("no decision: %v", err)
+					b.Fatalf("the scheduler failed or produced no actions: %v", err)
 				}
 			}
 		})
 	}
 }
 
-// BenchmarkSimulate is all that crm_simulate --simulate does but for printing:
-// reading, status, decision, execution, status.
+// BenchmarkSimulate measures everything that crm_simulate --simulate does except printing: it parses the CIB,
+// unpacks the status, schedules, executes the graph and unpacks the status again.
 func BenchmarkSimulate(b *testing.B) {
 	for _, c := range bench.Cases {
 		b.Run(c.Name, func(b *testing.B) {
-			t := text(b, c)
+			t := cibText(b, c)
 			b.ReportAllocs()
 			for b.Loop() {
 				root, err := document.Parse(t)
 				if err != nil {
 					b.Fatal(err)
 				}
-				r, err := simulate.Simulate(root, simulate.Options{Now: aMoment, Clock: aMoment, Simulate: true, Pending: true, Sanitized: true})
+				r, err := simulate.Simulate(root, simulate.Options{Now: fixedNow, Clock: fixedNow, Simulate: true, Pending: true, Sanitized: true})
 				if err != nil || !r.Complete || len(r.Result.Graph.Synapses) == 0 {
-					b.Fatalf("not carried out: %v", err)
+					b.Fatalf("the simulation did not complete: %v", err)
 				}
 			}
 		})

@@ -11,17 +11,17 @@ import (
 	"testing"
 )
 
-// generator writes a CIB; it lies beside the module.
+// generator is the path of the CIB generator, relative to the module's parent directory.
 const generator = "shared/bench/gen-cib"
 
 // A Case is a synthetic cluster.
 type Case struct {
 	Name string
-	Args string // of the generator
+	Args string // the command-line arguments for the generator
 }
 
-// Cases are the clusters that are measured: first those that take a peer a
-// second or a few, then those that take it half a minute.
+// Cases lists the clusters to benchmark. Pacemaker needs a few seconds at most for the first ones, and about half a
+// minute for the last ones.
 var Cases = []Case{
 	{"16Nodes100Clones", "--nodes 16 --clones 100"},
 	{"16Nodes100Promotable", "--nodes 16 --promotable 100"},
@@ -35,13 +35,13 @@ var Cases = []Case{
 	{"16Nodes1000Clones", "--nodes 16 --clones 1000"},
 }
 
-// Generate writes the case's CIB into a file of the benchmark's own. root is the
-// folder of the module.
+// Generate writes the case's CIB to a temporary file and returns the file's path. root is the module's root
+// directory.
 func (c Case) Generate(b *testing.B, root string) (path string) {
 	b.Helper()
 	program := filepath.Join(root, "..", generator)
 	if _, err := os.Stat(program); err != nil {
-		b.Skipf("no generator of CIBs beside the module: %v", err)
+		b.Skipf("the CIB generator was not found next to the module: %v", err)
 	}
 	path = filepath.Join(b.TempDir(), "cib.xml")
 	file, err := os.Create(path)
@@ -52,7 +52,7 @@ func (c Case) Generate(b *testing.B, root string) (path string) {
 	cmd := exec.CommandContext(b.Context(), "python3", append([]string{program}, strings.Fields(c.Args)...)...)
 	cmd.Stdout = file
 	if err := cmd.Run(); err != nil {
-		b.Skipf("the generator of CIBs does not run: %v", err)
+		b.Skipf("cannot run the CIB generator: %v", err)
 	}
 	return path
 }

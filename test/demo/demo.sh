@@ -2,18 +2,17 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Shows a cluster at work on this machine: three nodes with folders of their
-# own, a web service, the loss of the node that runs it. For root each node is
-# a network namespace and the service has a floating address (netns.sh);
-# otherwise, or with DEMO_PLAIN=1, the nodes are loopback addresses (plain.sh).
-# KEEP=1 leaves the cluster running; "demo.sh stop FOLDER" ends it.
+# Runs a demonstration on this machine: three nodes serve a web page, and then the active node loses power. When
+# run as root, each node is a network namespace and the service has a floating address (netns.sh). Otherwise, or
+# with DEMO_PLAIN=1, the nodes use loopback addresses (plain.sh). KEEP=1 leaves the cluster running, and "demo.sh
+# stop DIRECTORY" stops it.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
 bin=$(cd "${BIN:-$top/bin}" && pwd)
 
-# What the nodes and everything they start inherit: our programs, our agents.
+# The nodes and their child processes use the programs and agents of this source tree.
 export PATH=$bin:$PATH QUORATE_PROGRAM=$bin/quorate OCF_RA_PATH=$top/agents/scripts/ocf
 unset QUORATE_NODE QUORATE_ROOT
 
@@ -24,54 +23,54 @@ note() { printf '   %s\n' "$*"; }
 indent() { sed 's/^./   &/'; }
 ms() { echo $(($(date +%s%N) / 1000000)); }
 
-# on NODE TOOL…: a tool as on that node.
+# on NODE TOOL… runs a tool against the given node.
 on() {
 	local node=$1
 	shift
 	QUORATE_ROOT=$dir/node$node "$bin/quorate" "$@"
 }
 
-# processes FOLDER: the processes of the nodes below it, also what their agents
+# processes DIRECTORY lists the processes of the nodes under a directory, including those that their agents
 # started.
 processes() {
 	grep -lsz -e "^QUORATE_ROOT=$1/" -e "^QUORATE_ROOT=$1\$" -e "^$1\$" /proc/[0-9]*/environ /proc/[0-9]*/cmdline |
 		cut -d/ -f3 | sort -un | grep -vx $$
 }
 
-# slay FOLDER: kill -9 until there is none of them.
-slay() {
+# kill_all DIRECTORY sends SIGKILL to the processes of the nodes under a directory until none is left.
+kill_all() {
 	local pids
 	for _ in 1 2 3 4 5; do
-		pids=$(processes "$1" || true) # grep minds that processes end while it looks
+		pids=$(processes "$1" || true) # grep fails if a process exits during the scan
 		if [ -z "$pids" ]; then return; fi
 		# shellcheck disable=SC2086
 		kill -9 $pids 2>/dev/null || true
 	done
 }
 
-# crash NODE: a power failure. Everything ends at once, unannounced.
+# crash NODE simulates a power failure: the node loses its network and all its processes without warning.
 crash() {
 	lost=$(ms)
 	touch "$dir/lost"
 	unplug "$1"
-	slay "$dir/node$1"
+	kill_all "$dir/node$1"
 }
 
 cleanup() {
 	set +e
 	trap '' INT TERM HUP PIPE
-	for i in 1 2 3; do slay "$dir/node$i"; done
+	for i in 1 2 3; do kill_all "$dir/node$i"; done
 	net_down
 	rm -rf "$dir"
 }
 
-# fetch brings the page into a file, or fails soon.
+# fetch downloads the web page to a file, with a short timeout.
 fetch() {
 	in_client timeout 0.25 bash -c "exec 3<>/dev/tcp/$host/$port && printf 'GET / HTTP/1.0\r\nHost: demo\r\n\r\n' >&3 && cat <&3" 2>/dev/null |
 		tr -d '\r' | sed '1,/^$/d' >"$dir/page" && [ -s "$dir/page" ]
 }
 
-# until_true SECONDS WHAT COMMAND…: waits, showing that it waits.
+# until_true SECONDS LABEL COMMAND… retries a command until it succeeds, and prints dots while it waits.
 until_true() {
 	local limit=$(($(ms) + $1 * 1000)) what=$2 tick=0 now
 	shift 2
@@ -79,7 +78,7 @@ until_true() {
 	until "$@" >/dev/null 2>&1; do
 		now=$(ms)
 		if [ "$now" -gt "$limit" ]; then
-			printf '\n   gave up; the logs end with:\n'
+			printf '\n   timed out; the logs end with:\n'
 			tail -n 20 "$dir"/node*/log
 			exit 1
 		fi
@@ -107,7 +106,7 @@ configure_node() {
 
 start_node() {
 	local root=$dir/node$1
-	rm -rf "$root/run" # as a boot does
+	rm -rf "$root/run" # a reboot clears /run
 	QUORATE_ROOT=$root become_in_node "$1" setsid "$bin/quorate" run --root "$root" --metrics "$net.$1:9664" \
 		>>"$root/log" 2>&1 </dev/null &
 	disown
@@ -132,8 +131,8 @@ $(first_member)
 END
 }
 
-# story tells what the logs of the nodes say about the time since the loss.
-story() {
+# timeline prints the main events that the surviving nodes logged after the power failure.
+timeline() {
 	for i in 1 2 3; do
 		if [ "$i" != "$active" ]; then sed "s/^/node$i /" "$dir/node$i/log"; fi
 	done | awk -v lost=$((lost % 86400000)) '
@@ -156,15 +155,14 @@ story() {
 		}' | sort -n -s -k 1,1
 }
 
-# decision prints what the policy engine made of the inputs that were saved since
-# the loss, by replaying them.
+# decision replays the scheduler inputs that were saved after the power failure, and prints the resulting actions.
 decision() {
 	local input summary
 	for input in "$dir"/node["$survivor$third"]/var/lib/pacemaker/pengine/pe-*.bz2; do
 		if [ ! "$input" -nt "$dir/lost" ]; then continue; fi
 		summary=$(on "$survivor" crm_simulate -S -x "$input" | sed -n '/^Transition Summary/,/^$/p' | grep '\*' || true)
 		if [ -z "$summary" ]; then continue; fi
-		note "what was decided, as crm_simulate of ${input##*/} says again:"
+		note "the scheduler's decisions, replayed by crm_simulate from ${input##*/}:"
 		indent <<<"$summary"
 	done
 }
@@ -186,11 +184,11 @@ choose_form() {
 	# shellcheck source=test/demo/plain.sh
 	. "$here/plain.sh"
 	net_up
-	note "without namespaces, hence without a floating address ($why)"
+	note "running without network namespaces, so there is no floating address ($why)"
 }
 
 if [ "${1:-}" = stop ]; then
-	dir=$(cd "${2:?the folder of the demo}" && pwd)
+	dir=$(cd "${2:?specify the directory of the demo}" && pwd)
 	read -r form owner <"$dir/form"
 	# shellcheck source=test/demo/netns.sh
 	. "$here/$form.sh"
@@ -200,7 +198,7 @@ fi
 
 dir=$(mktemp -d "${TMPDIR:-/tmp}/quorate-demo.XXXXXX")
 # shellcheck disable=SC2317
-net_down() { :; } # until a form is chosen
+net_down() { :; } # replaced when choose_form sources netns.sh or plain.sh
 trap cleanup EXIT
 trap 'exit 130' INT TERM HUP
 trap 'exit 141' PIPE
@@ -214,14 +212,14 @@ case $host in *:*) port=${host#*:} host=${host%:*} ;; esac
 for i in 1 2 3; do configure_node $i; done
 began=$(ms)
 for i in 1 2 3; do start_node $i; done
-for i in 1 2 3; do until_true 30 "node$i sees all three" all_online $i; done
+for i in 1 2 3; do until_true 30 "node$i sees all three nodes" all_online $i; done
 note "the cluster formed in $(($(ms) - began)) ms"
 
-say "A web service: a group, kept together on one node"
+say "Configuring a web service as a resource group"
 on 1 crm_attribute -n stonith-enabled -v false
 web_group | on 2 cibadmin -C -o resources -p
-until_true 20 "the page answers at $url" fetch
-until_true 20 "the cluster has nothing left to do" idle 3
+until_true 20 "waiting for the web page at $url" fetch
+until_true 20 "waiting for the cluster to become idle" idle 3
 active=$(runs_on 1 site | tr -dc 0-9)
 on 3 crm_mon -1 | indent
 
@@ -229,17 +227,17 @@ say "The page"
 indent <"$dir/page"
 survivor=$((active % 3 + 1)) third=$(((active + 1) % 3 + 1))
 
-say "node$active loses its power"
+say "node$active loses power"
 crash "$active"
-until_true 30 "the page is fetched again and again" fetch
+until_true 30 "waiting for the web page to come back" fetch
 back=$(ms)
-note "the page was away for $((back - lost)) ms; now it says:"
+note "the page was unavailable for $((back - lost)) ms; it now reads:"
 indent <"$dir/page"
 
 say "What moved, and why"
-until_true 20 "the cluster has nothing left to do" idle "$survivor"
-note "the group web moved from node$active to $(runs_on "$survivor" site), as the logs tell (ms after the power loss):"
-story | indent
+until_true 20 "waiting for the cluster to become idle" idle "$survivor"
+note "the group web moved from node$active to $(runs_on "$survivor" site); the logs show these events (ms after the power loss):"
+timeline | indent
 decision
 show_address "$survivor" "$third"
 on "$survivor" crm_mon -1r | indent
@@ -259,7 +257,7 @@ if [ "${KEEP:-}" = 1 ]; then
 	note "move it:    QUORATE_ROOT=$dir/node1 $bin/quorate crm_resource --move -r web"
 	note "logs:       $dir/node*/log"
 	look_more
-	note "end it:     $here/demo.sh stop $dir"
+	note "stop it:     $here/demo.sh stop $dir"
 else
 	say "Cleaning up"
 fi

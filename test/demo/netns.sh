@@ -2,21 +2,21 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The form for root: each node is a network namespace on a bridge, which is in
-# the namespace of the client, so that nothing changes in the network of this
-# machine. Sourced by demo.sh; plain.sh has the same functions.
+# The network setup for root. Each node is a network namespace on a bridge. The bridge is in
+# the client's namespace, so this machine's own network is not changed.
+# demo.sh sources this file or plain.sh, which defines the same functions.
 
 spaces=quorate-${owner:-$$}
 client=$spaces-client
 
-# net_up builds the network, or says why it cannot and leaves nothing.
+# net_up creates the network. On failure it prints the reason and removes what it created.
 net_up() {
 	net=203.0.113 url=http://203.0.113.100/
 	if ! command -v ip >/dev/null; then
 		echo "iproute2 is not installed"
 		return 1
 	fi
-	ip netns add "$client" 2>&1 || return 1 # a name of others is never removed
+	ip netns add "$client" 2>&1 || return 1 # if the name is taken, do not remove that namespace
 	if ! { bridge && plug 1 && plug 2 && plug 3; } 2>&1; then
 		net_down
 		return 1
@@ -31,7 +31,7 @@ bridge() {
 		ip netns exec "$client" true
 }
 
-# plug NODE: a new network for the node, as after a boot: no address of before.
+# plug NODE recreates a node's namespace, so that the node has no leftover addresses, as after a reboot.
 plug() {
 	local space=$spaces-node$1
 	ip -n "$client" link delete "port$1" 2>/dev/null || true
@@ -44,7 +44,7 @@ plug() {
 		ip -n "$space" link set eth0 up
 }
 
-# unplug NODE: its cable.
+# unplug NODE disconnects a node's network cable.
 unplug() { ip -n "$client" link set "port$1" down; }
 
 net_down() {
@@ -59,13 +59,13 @@ describe() {
 	note "in $client; files below $dir"
 }
 
-# become_in_node NODE COMMAND…: this shell becomes a command in the node's network.
+# become_in_node NODE COMMAND… replaces this shell with a command in the node's network.
 become_in_node() {
 	local space=$spaces-node$1
 	shift
 	exec ip netns exec "$space" "$@"
 }
-# in_client: a command in the network of the client.
+# in_client COMMAND… runs a command in the client's network.
 in_client() { ip netns exec "$client" "$@"; }
 
 first_member() {
@@ -80,9 +80,9 @@ first_member() {
 END
 }
 
-# show_address NODE…: their addresses; the floating one is on one of them.
+# show_address NODE… prints the nodes' addresses, including the floating address.
 show_address() {
-	note "the addresses, as ip says:"
+	note "ip reports these addresses:"
 	local i
 	for i in "$@"; do
 		ip -n "$spaces-node$i" -4 -o address show dev eth0 | sed -n "s/.* inet \([^ ]*\).*/     node$i  \1/p"

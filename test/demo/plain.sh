@@ -2,18 +2,18 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The rootless form: the nodes are folders and loopback addresses. The page is
-# served at an address that every node has, so that there is none to move.
-# Sourced by demo.sh; netns.sh has the same functions.
+# The network setup for ordinary users. Each node is a directory and a loopback address.
+# Every node can bind the web page's address, so there is no floating address to move.
+# demo.sh sources this file or netns.sh, which defines the same functions.
 
 net_up() { net=127.77.$(($$ % 254 + 1)) url=http://$net.100:18077/; }
 net_down() { :; }
 
 describe() { note "nodes at $net.1 to $net.3, files below $dir"; }
 
-# become_in_node NODE COMMAND…: this shell becomes a command in the node's network.
+# become_in_node NODE COMMAND… replaces this shell with a command in the node's network.
 become_in_node() { shift && exec "$@"; }
-# in_client: a command in the network of the client.
+# in_client COMMAND… runs a command in the client's network.
 in_client() { "$@"; }
 
 unplug() { :; }

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// What the page on access control lists has root and users do is done in its order, and
-// what it says is refused is refused with its words.
-func TestAccessControlListsBindAsTheirPageSays(t *testing.T) {
+// This test runs the commands of docs/operations/access.md in order. It also checks that the commands that the page
+// lists as denied fail with the documented messages.
+func TestAccessControlManualPage(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/access.md")
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestAccessControlListsBindAsTheirPageSays(t *testing.T) {
 <primitive id="db" class="ocf" provider="heartbeat" type="Dummy"><instance_attributes id="db-ia"><nvpair id="db-pw" name="password" value="CANARY"/></instance_attributes></primitive>`)
 	c.awaitIdle()
 	c.onAll("useradd --groups haclient carol")
-	said := 0
+	userCommands := 0
 	for _, s := range steps(string(page)) {
 		if s.who == "root@all" {
 			c.onAll(s.line)
@@ -35,20 +35,20 @@ func TestAccessControlListsBindAsTheirPageSays(t *testing.T) {
 			t.Errorf("%s$ %v", s.who, r)
 		}
 		if strings.Contains(r.Stdout, "CANARY") && !strings.Contains(s.line, "--show-access") {
-			t.Errorf("%s sees a password by %s", s.who, s.line)
+			t.Errorf("user %s can see a password with %s", s.who, s.line)
 		}
 		if s.who != "root" {
-			said++
+			userCommands++
 		}
 	}
 	for _, row := range refusals(string(page)) {
 		if r := c.as(one, row[0], row[1]); r.Code != 4 || !strings.Contains(r.Stdout+r.Stderr, row[2]) {
-			t.Errorf("%s$ %v\nand not %q", row[0], r, row[2])
+			t.Errorf("%s$ %v\nwant exit code 4 and the message %q", row[0], r, row[2])
 		}
-		said++
+		userCommands++
 	}
-	if said < 15 {
-		t.Errorf("the page has only %d commands of users", said)
+	if userCommands < 15 {
+		t.Errorf("found only %d commands for unprivileged users on the page", userCommands)
 	}
 }
 
@@ -59,7 +59,7 @@ func (c *cluster) onAll(line string) {
 	}
 }
 
-// as runs a line as a user who has just logged in.
+// as runs a shell command as the given user, with the user's current groups.
 func (c *cluster) as(n *lab.Node, user, line string) lab.Result {
 	c.t.Helper()
 	if user == "root" {
@@ -68,7 +68,7 @@ func (c *cluster) as(n *lab.Node, user, line string) lab.Result {
 	return c.try(n, "runuser", "-u", user, "--", "/bin/sh", "-c", line)
 }
 
-// A step is a command of a page, after a prompt as root@all#, root# or alice$.
+// A step is a command on a manual page. It follows a prompt such as root@all#, root# or alice$.
 type step struct{ who, line string }
 
 func steps(page string) []step {
@@ -83,14 +83,14 @@ func steps(page string) []step {
 			if ok && who != "" && who != prompt {
 				list = append(list, step{who, command})
 			} else if len(list) > 0 {
-				list[len(list)-1].line += line // of its standard input
+				list[len(list)-1].line += line // a line without a prompt continues the previous command
 			}
 		}
 	}
 	return list
 }
 
-// refusals lists the rows of the table of them: user, command, words.
+// refusals parses the page's table of denied commands. Each row has a user, a command and a message.
 func refusals(page string) [][3]string {
 	_, table, _ := strings.Cut(page, "| who | command | what it says |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")

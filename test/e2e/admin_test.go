@@ -12,18 +12,18 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Row 5: what the tutorial does with a running cluster, in its order.
-func TestStandbyMoveAndClearBehaveAsTheTutorialSays(t *testing.T) {
+// This test follows the steps that the tutorial performs on a running cluster.
+func TestStandbyMoveAndClearFollowTheTutorial(t *testing.T) {
 	c := startedCluster(t, 3)
 	first := c.startWeb(noFencing)
 	one := c.Node(1)
 	client := c.Fetch(floating)
 	defer client.Stop()
 
-	// Standby moves the group away; online does not bring it back, for a group
-	// that runs elsewhere as well stays there.
+	// Standby moves the group away. Bringing the node back online does not move the group back, because the node is
+	// no better than the current one.
 	c.run(one, "crm_standby", "-v", "on", "-N", first.Name)
-	second := c.moved(first, settleTimeout)
+	second := c.awaitMove(first, settleTimeout)
 	c.awaitStatus(one, settleTimeout, "the group is started on "+second.Name, webRuns(second))
 	if out := c.run(one, "crm_mon", "-1"); !strings.Contains(out, "Node "+first.Name+": standby") {
 		t.Errorf("crm_mon -1 does not show the standby node:\n%s", out)
@@ -31,49 +31,47 @@ func TestStandbyMoveAndClearBehaveAsTheTutorialSays(t *testing.T) {
 	if out := c.run(one, "crm_standby", "-G", "-N", first.Name); !strings.Contains(out, "value=on") {
 		t.Errorf("crm_standby -G: %s", out)
 	}
-	// The group has stickiness now: without, the nodes are equal and it could be
-	// anywhere.
+	// Give the group stickiness. Without it all nodes score the same, and the group could run anywhere.
 	c.run(one, "crm_attribute", "-t", "rsc_defaults", "-n", "resource-stickiness", "-v", "50")
 	c.run(one, "crm_standby", "-D", "-N", first.Name)
 	c.awaitOnline(c.members()...)
-	c.stays(second, 2*time.Second)
+	c.staysOn(second, 2*time.Second)
 
-	// A location score of the same size as the stickiness of one member does not
-	// move a group of three; a larger one does.
+	// A location score equal to one member's stickiness does not move a group of three, but a much larger score
+	// does.
 	c.locate(one, first, 50)
-	c.stays(second, 2*time.Second)
+	c.staysOn(second, 2*time.Second)
 	c.locate(one, first, 1000)
-	c.arrives(first)
+	c.awaitWebOn(first)
 	c.run(one, "cibadmin", "-D", "-o", "constraints", "-X", `<rsc_location id="prefer"/>`)
-	c.stays(first, 2*time.Second)
+	c.staysOn(first, 2*time.Second)
 
-	// Move adds a constraint and says so; clear takes it away, and the group
-	// stays where it is.
+	// A move adds a constraint. Clearing the constraint leaves the group where it is.
 	third := c.other(first, second)
 	c.run(one, "crm_resource", "--move", "-r", "web", "-N", third.Name)
-	c.arrives(third)
+	c.awaitWebOn(third)
 	if out := c.run(one, "cibadmin", "-Q", "-o", "constraints"); !strings.Contains(out, `id="cli-prefer-web"`) {
-		t.Errorf("the move left no constraint:\n%s", out)
+		t.Errorf("the move did not create a constraint:\n%s", out)
 	}
 	c.run(one, "crm_resource", "--clear", "-r", "web")
 	if out := c.run(one, "cibadmin", "-Q", "-o", "constraints"); strings.Contains(out, "cli-") {
-		t.Errorf("the constraint survived the clear:\n%s", out)
+		t.Errorf("--clear did not remove the constraint:\n%s", out)
 	}
-	c.stays(third, 2*time.Second)
+	c.staysOn(third, 2*time.Second)
 
-	// A ban moves it away and keeps it away.
+	// A ban moves the group off the node and keeps it off.
 	c.run(one, "crm_resource", "--ban", "-r", "web", "-N", third.Name)
-	now := c.moved(third, settleTimeout)
+	now := c.awaitMove(third, settleTimeout)
 	c.awaitStatus(one, settleTimeout, "the group is started on "+now.Name, webRuns(now))
 	c.run(one, "crm_resource", "--clear", "-r", "web")
-	c.stays(now, 2*time.Second)
+	c.staysOn(now, 2*time.Second)
 
-	c.figure("planned moves: longest time without the page", client.Longest().Duration())
+	c.figure("planned moves: longest downtime", client.Longest().Duration())
 	c.maintenance(now)
 }
 
-// maintenance: while the cluster is in maintenance nothing is stopped or
-// monitored; after it all goes on.
+// maintenance checks that the cluster does not recover a stopped service in maintenance mode, and that it manages
+// the resources again afterwards.
 func (c *cluster) maintenance(active *lab.Node) {
 	c.t.Helper()
 	c.run(active, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
@@ -84,9 +82,9 @@ func (c *cluster) maintenance(active *lab.Node) {
 		return nil
 	})
 	c.run(active, "systemctl", "stop", lab.WebUnit)
-	nobody := c.nobody(serverThing)
-	lab.Until(c.t, settleTimeout, "the server is stopped by hand", nobody)
-	lab.For(c.t, 3*time.Second, "nobody starts the server", nobody)
+	notHeld := c.notHeld(serverThing)
+	lab.Until(c.t, settleTimeout, "the server is stopped manually", notHeld)
+	lab.For(c.t, 3*time.Second, "the cluster does not restart the server", notHeld)
 	c.run(active, "systemctl", "start", lab.WebUnit)
 	c.run(active, "crm_attribute", "-n", "maintenance-mode", "-D")
 	c.awaitStatus(active, settleTimeout, "managed again", func(s *lab.Status) error {
@@ -97,15 +95,15 @@ func (c *cluster) maintenance(active *lab.Node) {
 	})
 }
 
-// locate gives the group a preference for a node.
+// locate sets the web group's location preference for a node.
 func (c *cluster) locate(by, node *lab.Node, score int) {
 	c.t.Helper()
 	c.run(by, "cibadmin", "-M", "-c", "-o", "constraints", "-X",
 		fmt.Sprintf(`<rsc_location id="prefer" rsc="web" node="%s" score="%d"/>`, node.Name, score))
 }
 
-// stays tells that the group does not leave a node for a while.
-func (c *cluster) stays(on *lab.Node, period time.Duration) {
+// staysOn checks that the web group remains on a node for the given period.
+func (c *cluster) staysOn(on *lab.Node, period time.Duration) {
 	c.t.Helper()
 	lab.For(c.t, period, "the group stays on "+on.Name, func() error {
 		if h := c.witness.Holders(addressThing); len(h) != 1 || h[0] != on.Name {
@@ -115,27 +113,27 @@ func (c *cluster) stays(on *lab.Node, period time.Duration) {
 	})
 }
 
-// arrives waits until the group runs on a node.
-func (c *cluster) arrives(on *lab.Node) {
+// awaitWebOn waits until the web group runs on a node.
+func (c *cluster) awaitWebOn(on *lab.Node) {
 	c.t.Helper()
 	lab.Until(c.t, settleTimeout, "the group moves to "+on.Name, func() error {
 		if h := c.holder(settleTimeout); h != on {
-			return fmt.Errorf("it is on %s", h.Name)
+			return fmt.Errorf("the web group runs on %s", h.Name)
 		}
 		return nil
 	})
 	c.awaitStatus(on, settleTimeout, "the group is started on "+on.Name, webRuns(on))
 }
 
-// Row 5: a primitive that is restarted, disabled and enabled by hand.
-func TestResourceIsRestartedStoppedAndStartedByHand(t *testing.T) {
+// This test restarts, disables and enables a primitive with crm_resource.
+func TestManualRestartStopAndStart(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing, dummy("solo"))
 	before := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
 	c.run(active, "crm_resource", "--restart", "-r", "webserver")
 	c.awaitStatus(active, settleTimeout, "restarted", webRuns(active))
 	if after := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit); after == before {
-		t.Errorf("the server is the same process after the restart: %s", after)
+		t.Errorf("the server still has the same PID after the restart: %s", after)
 	}
 	c.run(active, "crm_resource", "--meta", "-r", "solo", "-p", "target-role", "-v", "Stopped")
 	c.awaitStatus(active, settleTimeout, "solo is stopped", func(s *lab.Status) error { return s.Stopped("solo") })
@@ -152,8 +150,7 @@ func TestResourceIsRestartedStoppedAndStartedByHand(t *testing.T) {
 	c.cloneRunsEverywhere(active)
 }
 
-// cloneRunsEverywhere adds a clone to what is configured, and bans it from a
-// node.
+// cloneRunsEverywhere adds a clone, and checks that it runs on every node from which it is not banned.
 func (c *cluster) cloneRunsEverywhere(by *lab.Node) {
 	c.t.Helper()
 	c.run(by, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="all">`+dummy("each")+`</clone>`)

@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// servers are the web server of the tests in each class of resource that can run
-// one, in place of the systemd unit.
+// servers defines the test web server in each resource class that can replace its systemd unit.
 var servers = map[string]string{
-	"OCF agent of Debian": `<primitive id="webserver" class="ocf" provider="heartbeat" type="nginx">
+	"Debian's OCF agent": `<primitive id="webserver" class="ocf" provider="heartbeat" type="nginx">
   <instance_attributes id="webserver-params"><nvpair id="webserver-config" name="configfile" value="/etc/labweb.conf"/></instance_attributes>
   <operations><op id="webserver-monitor" name="monitor" interval="2s" timeout="20s"/></operations>
 </primitive>`,
@@ -47,9 +46,8 @@ status) if running; then exit 0; else exit 3; fi ;;
 esac
 `
 
-// Row 2 with the web server as another class of resource, and a planned move
-// back and forth of each.
-func TestWebServerAsAnyClassOfResource(t *testing.T) {
+// This test runs the web group with the server in each resource class, and moves the group once for each.
+func TestWebServerRunsInEveryResourceClass(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		if err := n.WriteFile("/etc/init.d/"+lab.WebUnit, 0o755, initScript); err != nil {
@@ -67,24 +65,24 @@ func TestWebServerAsAnyClassOfResource(t *testing.T) {
 			first := sub.holder(settleTimeout)
 			sub.awaitStatus(first, settleTimeout, "the group is started", webRuns(first))
 			sub.run(first, "crm_standby", "-v", "on", "-N", first.Name)
-			second := sub.moved(first, settleTimeout)
+			second := sub.awaitMove(first, settleTimeout)
 			sub.awaitStatus(second, settleTimeout, "the group is started elsewhere", webRuns(second))
 			sub.run(first, "crm_standby", "-D", "-N", first.Name)
 			if out := sub.run(second, "crm_mon", "-1"); strings.Contains(out, "Failed Resource Actions") {
-				t.Errorf("something failed:\n%s", out)
+				t.Errorf("crm_mon reports failed actions:\n%s", out)
 			}
 			sub.run(second, "cibadmin", "-R", "-o", "resources", "-X", "<resources/>")
-			sub.gone()
+			sub.awaitWebStopped()
 		})
 	}
 }
 
-// gone waits until nobody holds anything of the web group.
-func (c *cluster) gone() {
+// awaitWebStopped waits until no node runs any part of the web group.
+func (c *cluster) awaitWebStopped() {
 	c.t.Helper()
-	lab.Until(c.t, settleTimeout, "all of it is stopped", func() error {
+	lab.Until(c.t, settleTimeout, "the web group is stopped", func() error {
 		for _, thing := range []lab.Thing{addressThing, mountThing, serverThing} {
-			if err := c.nobody(thing)(); err != nil {
+			if err := c.notHeld(thing)(); err != nil {
 				return err
 			}
 		}

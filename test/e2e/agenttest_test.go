@@ -14,12 +14,12 @@ var (
 	//go:embed testdata/power.py
 	powerServer string
 	//go:embed testdata/power.sh
-	powerDoubles string
+	fakeFenceDevices string
 )
 
 const testTarget = "iqn.2026-01.org.example:t"
 
-// debianAgents are agents of resource-agents with their arguments, and what they need first.
+// debianAgents lists agents from the resource-agents package, each with its arguments and a setup command.
 var debianAgents = []struct{ args, before string }{
 	{args: "Dummy"},
 	{args: "dummypy state=/run/dummypy"},
@@ -57,7 +57,7 @@ func (c *cluster) testAgent(t *testing.T, args string) {
 	}
 }
 
-func TestDebiansResourceAgentsPassTheirTest(t *testing.T) {
+func TestDebiansResourceAgentsPassAgentTest(t *testing.T) {
 	needServers(t)
 	c := recipeCluster(t)
 	for _, a := range debianAgents {
@@ -66,14 +66,14 @@ func TestDebiansResourceAgentsPassTheirTest(t *testing.T) {
 	}
 }
 
-func TestDebiansFenceAgentsPassTheirTest(t *testing.T) {
+func TestDebiansFenceAgentsPassAgentTest(t *testing.T) {
 	needServers(t)
 	c := freshMachines(t)
 	device := c.Node(2)
 	if err := device.WriteFile("/root/power.py", 0o644, powerServer); err != nil {
 		t.Fatal(err)
 	}
-	c.run(device, "sh", "-ec", powerDoubles)
+	c.run(device, "sh", "-ec", fakeFenceDevices)
 	c.awaitOutput(device, "ss -lntu", ":443", ":623")
 	const web = " username=admin password=secret ssl_insecure=1 ipport=443"
 	for _, args := range []string{

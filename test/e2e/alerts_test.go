@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// awaitOutput runs a line until it prints all that is wanted.
+// awaitOutput retries a shell command until its output contains all the wanted strings.
 func (c *cluster) awaitOutput(n *lab.Node, line string, wanted ...string) {
 	c.t.Helper()
 	step := strings.Join(append([]string{line}, wanted...), "\n# shows: ")
@@ -31,7 +31,7 @@ func (c *cluster) installProgram(path, text string) {
 	}
 }
 
-// notified is a Stateful that writes down the notifications it gets.
+// notified is an agent that behaves like Stateful and also logs the notifications that it receives.
 const notified = `if [ "$1" = notify ]; then
 	set -- $OCF_RESKEY_CRM_meta_notify_type $OCF_RESKEY_CRM_meta_notify_operation
 	echo $1-$2 $(printenv OCF_RESKEY_CRM_meta_notify_$2_uname) "(promoted:" $OCF_RESKEY_CRM_meta_notify_promoted_uname")" >>/run/notified
@@ -39,7 +39,7 @@ else
 	exec quorate ocf Stateful "$1"
 fi`
 
-func TestAlertsAndClonesHearOfALostNode(t *testing.T) {
+func TestLostNodeTriggersAlertsAndCloneNotifications(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.configure(one, options{}, fenceDevice)
@@ -69,7 +69,7 @@ location sensors-home sensors inf: node1`)
 	c.awaitOutput(one, "cat /run/notified", "post-stop node3 (promoted: node3)", "pre-promote node2", "post-promote node2")
 	c.run(one, "crm", "-w", "resource", "stop", "page")
 	if s, err := one.Status(t.Context()); err != nil || len(s.Failures) > 0 || c.try(one, "pgrep", "-f", "^crm_mon").Code == 0 {
-		t.Errorf("an operation failed, or crm_mon is left: %v %+v", err, s)
+		t.Errorf("an operation failed, or a crm_mon process is still running: %v %+v", err, s)
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Row 10: bad input costs a clear error, loses nothing and kills no daemon.
+// The tests in this file check that bad input produces a clear error, loses no data and crashes no daemon.
 
 func TestNodeWithAnotherKeyStaysOutAndSaysWhy(t *testing.T) {
 	c := newCluster(t, 3)
@@ -28,7 +28,7 @@ func TestNodeWithAnotherKeyStaysOutAndSaysWhy(t *testing.T) {
 	c.key = right
 	c.start(c.members()...)
 	c.awaitOnline(c.Node(1), c.Node(2))
-	lab.For(t, 3*time.Second, "the stranger stays out", func() error {
+	lab.For(t, 3*time.Second, "the node with the wrong key stays out of the cluster", func() error {
 		s, err := c.Node(1).Status(t.Context())
 		if err == nil && !slices.Equal(s.Online(), []string{"node1", "node2"}) {
 			err = fmt.Errorf("online: %v", s.Online())
@@ -36,12 +36,12 @@ func TestNodeWithAnotherKeyStaysOutAndSaysWhy(t *testing.T) {
 		return err
 	})
 	if s, err := odd.Status(t.Context()); err == nil && s.Summary.DC.Quorum {
-		t.Error("the node with the other key has quorum")
+		t.Error("the node with the wrong key has quorum")
 	}
 	if log := c.Node(1).Journal(t.Context(), "-t", "messagingd") + odd.Journal(t.Context(), "-t", "messagingd"); !containsAny(log, "key", "authentic", "seal", "digest") {
-		t.Errorf("no log tells of packets with another key:\n%s", log)
+		t.Errorf("no log mentions packets with a wrong key:\n%s", log)
 	}
-	// With the right key it joins.
+	// The node joins once it has the correct key.
 	c.stop(odd)
 	c.configureNode(odd, lab.CorosyncConf(3))
 	c.start(odd)
@@ -52,24 +52,24 @@ func containsAny(text string, words ...string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(text, w) })
 }
 
-func TestUnusableConfigurationIsRefusedWithItsPlace(t *testing.T) {
+func TestInvalidConfigurationErrorNamesTheFile(t *testing.T) {
 	c := newCluster(t, 3)
 	odd := c.Node(3)
 	c.start(c.Node(1), c.Node(2))
 	for _, bad := range []struct {
 		name  string
 		do    func() error
-		words []string // any of them
+		words []string // the log must contain at least one of these
 	}{
 		{"brace missing", func() error {
 			return odd.WriteFile("/etc/corosync/corosync.conf", 0o644, "totem {\n\tversion: 2\n")
 		}, []string{"corosync.conf:", "brace", "line 1"}},
 		{"no such file", func() error { return os.Remove(odd.Root() + "/etc/corosync/corosync.conf") }, []string{"ConditionPathExists", "corosync.conf"}},
-		{"a folder", func() error {
+		{"a directory", func() error {
 			name := odd.Root() + "/etc/corosync/corosync.conf"
 			return errors.Join(os.Remove(name), os.Mkdir(name, 0o755))
 		}, []string{"corosync.conf"}},
-		{"key for everybody", func() error {
+		{"world-readable key", func() error {
 			c.configureNode(odd, lab.CorosyncConf(3))
 			return odd.WriteFile("/etc/corosync/authkey", 0o644, string(c.key))
 		}, []string{"authkey", "mode"}},
@@ -84,10 +84,10 @@ func TestUnusableConfigurationIsRefusedWithItsPlace(t *testing.T) {
 		r := c.try(odd, "systemctl", "start", "corosync.service")
 		log := odd.Journal(t.Context())
 		if out := c.try(odd, "systemctl", "is-active", "corosync.service").Stdout; r.Code == 0 && strings.TrimSpace(out) == "active" && c.try(odd, "corosync-quorumtool", "-s").Code == 0 {
-			t.Errorf("%s: messaging runs: %s", bad.name, r)
+			t.Errorf("%s: messagingd started despite the bad configuration: %s", bad.name, r)
 		}
 		if !containsAny(log, bad.words...) {
-			t.Errorf("%s: the log says none of %q:\n%s", bad.name, bad.words, tail(log, 20))
+			t.Errorf("%s: the log contains none of %q:\n%s", bad.name, bad.words, tail(log, 20))
 		}
 		c.try(odd, "systemctl", "stop", "corosync.service", "quorate-messagingd.service")
 		c.try(odd, "systemctl", "reset-failed")
@@ -102,8 +102,8 @@ func tail(text string, n int) string {
 	return strings.Join(all[max(0, len(all)-n):], "\n")
 }
 
-// sameProcesses remembers the daemons of all nodes; the function that it returns
-// complains of each that is another process by then.
+// sameProcesses records the PIDs of all daemons. It returns a function that fails the test if any daemon has been
+// restarted since.
 func (c *cluster) sameProcesses() func() {
 	before := map[string][]int{}
 	for _, n := range c.members() {
@@ -117,7 +117,7 @@ func (c *cluster) sameProcesses() func() {
 			for _, d := range daemons() {
 				who := d.name + " on " + n.Name
 				if now := n.Processes(d.name); !slices.Equal(now, before[who]) {
-					c.t.Errorf("%s was process %v and is %v", who, before[who], now)
+					c.t.Errorf("%s was restarted: its PID changed from %v to %v", who, before[who], now)
 				}
 			}
 		}
@@ -127,7 +127,7 @@ func (c *cluster) sameProcesses() func() {
 func TestBadRequestsChangeNothing(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	unharmed := c.sameProcesses()
+	checkNoRestarts := c.sameProcesses()
 	configuration := func() string { return c.run(active, "cibadmin", "-Q", "-o", "configuration") }
 	before := configuration()
 	const big = `printf '<primitive id="big" class="ocf" provider="heartbeat" type="Dummy" description="' >/tmp/big.xml
@@ -136,7 +136,7 @@ head -c 200000000 /dev/zero | tr '\0' x >>/tmp/big.xml; printf '"/>' >>/tmp/big.
 	for _, bad := range []struct {
 		name string
 		argv []string
-		code int // 0: any but 0
+		code int // the expected exit code; 0 accepts any failure
 	}{
 		{"broken XML", []string{"cibadmin", "-C", "-o", "resources", "-X", `<primitive id="n4"`}, 78},
 		{"empty file", []string{"cibadmin", "-C", "-o", "resources", "-x", "/dev/null"}, 78},
@@ -157,28 +157,28 @@ head -c 200000000 /dev/zero | tr '\0' x >>/tmp/big.xml; printf '"/>' >>/tmp/big.
 			t.Errorf("%s: exit code %d, want %d: %s", bad.name, r.Code, bad.code, tail(r.String(), 5))
 		}
 		if strings.TrimSpace(r.Stderr+r.Stdout) == "" || strings.Contains(r.Stderr, "goroutine ") {
-			t.Errorf("%s: no clear word of what is wrong: %s", bad.name, tail(r.String(), 5))
+			t.Errorf("%s: got no error message, or a panic: %s", bad.name, tail(r.String(), 5))
 		}
 		t.Logf("%s: %d in %v: %s", bad.name, r.Code, time.Since(began).Round(time.Millisecond), tail(r.Stderr, 1))
 	}
 	if after := configuration(); after != before {
 		t.Errorf("the configuration changed: %s", firstDifference(before, after))
 	}
-	unharmed()
-	c.stays(active, time.Second)
+	checkNoRestarts()
+	c.staysOn(active, time.Second)
 	c.sameCIB()
 }
 
-// doubles are agents that misbehave, by type.
-var doubles = map[string]string{
+// badAgents maps the type of each misbehaving agent to its start action.
+var badAgents = map[string]string{
 	"Hangs":  `start) sleep 1000;;`,
 	"Shouts": `start) head -c 100000000 /dev/zero | tr '\0' x; echo; head -c 100000000 /dev/zero | tr '\0' y >&2; : >/run/Shouts;;`,
 	"Forks":  `start) (trap '' TERM; sleep 1000) & (trap '' TERM; setsid sleep 1000) & wait;;`,
 }
 
-func (c *cluster) installDoubles() {
+func (c *cluster) installBadAgents() {
 	c.t.Helper()
-	for name, actions := range doubles {
+	for name, actions := range badAgents {
 		script := "#!/bin/sh\ncase $1 in\n" + actions + `
 stop) rm -f /run/` + name + `;;
 monitor) [ -e /run/` + name + ` ] || exit 7;;
@@ -194,9 +194,9 @@ esac
 	}
 }
 
-func TestAgentsThatHangOrShoutHurtOnlyThemselves(t *testing.T) {
+func TestHangingOrNoisyAgentsDoNotAffectOtherResources(t *testing.T) {
 	c := newCluster(t, 3)
-	c.installDoubles()
+	c.installBadAgents()
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
 	var bad strings.Builder
@@ -204,8 +204,8 @@ func TestAgentsThatHangOrShoutHurtOnlyThemselves(t *testing.T) {
 		fmt.Fprintf(&bad, `<primitive id="%s" class="ocf" provider="lab" type="%s"><operations><op id="%[1]s-start" name="start" interval="0" timeout="3s"/></operations></primitive>`, strings.ToLower(name), name)
 	}
 	active := c.startWeb(noFencing, bad.String())
-	unharmed := c.sameProcesses()
-	c.awaitStatus(active, settleTimeout, "the agents that hang have failed everywhere, the one that shouts runs", func(s *lab.Status) error {
+	checkNoRestarts := c.sameProcesses()
+	c.awaitStatus(active, settleTimeout, "the hanging agents have failed on every node, and the noisy agent is started", func(s *lab.Status) error {
 		failed := map[string]int{}
 		for _, f := range s.Failures {
 			failed[f.Op]++
@@ -221,12 +221,12 @@ func TestAgentsThatHangOrShoutHurtOnlyThemselves(t *testing.T) {
 	if out := c.run(active, "crm_mon", "-1"); !strings.Contains(out, "hangs start on") || !strings.Contains(out, "Timed Out") {
 		t.Errorf("crm_mon -1 does not say that the start timed out:\n%s", out)
 	}
-	lab.Until(t, settleTimeout, "nothing is left of what was killed", func() error {
+	lab.Until(t, settleTimeout, "the child processes of the killed agents are gone", func() error {
 		for _, n := range c.members() {
-			// One that left its process group by setsid may live on, as with the
-			// real stack; of the others each must be gone.
+			// A process that left its process group with setsid may survive, as it does under Pacemaker. All others
+			// must be gone.
 			if left := len(n.Processes("sleep")); left > 1 {
-				return fmt.Errorf("%d on %s", left, n.Name)
+				return fmt.Errorf("%d processes remain on %s", left, n.Name)
 			}
 		}
 		return nil
@@ -234,12 +234,12 @@ func TestAgentsThatHangOrShoutHurtOnlyThemselves(t *testing.T) {
 	for _, n := range c.members() {
 		for _, p := range n.Processes("lrmd") {
 			if mb := residentMB(p); mb > 100 {
-				t.Errorf("lrmd on %s has %d MB after an agent printed 200 MB", n.Name, mb)
+				t.Errorf("lrmd on %s uses %d MB of memory after an agent printed 200 MB", n.Name, mb)
 			}
 		}
 	}
-	unharmed()
-	c.stays(active, time.Second)
+	checkNoRestarts()
+	c.staysOn(active, time.Second)
 }
 
 func residentMB(pid int) int {
@@ -256,32 +256,32 @@ func residentMB(pid int) int {
 	return 0
 }
 
-func TestFullDiskRefusesWritesAndLosesNone(t *testing.T) {
+func TestFullDiskRejectsWritesWithoutLosingData(t *testing.T) {
 	c := newCluster(t, 3)
 	small := c.Node(2)
-	// A disk of 8 MB under the state, owned as the packaging has it.
+	// Put the state directory on an 8 MB file system, with its original owner and mode.
 	c.run(small, "sh", "-c", `d=/var/lib/pacemaker; cp -a $d /tmp/state && mount -t tmpfs -o size=8m tmpfs $d && cp -a /tmp/state/. $d/ && chown --reference=/tmp/state $d && chmod --reference=/tmp/state $d`)
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
 	active := c.startWeb(noFencing)
 	c.run(small, "crm_attribute", "-n", "before", "-v", "1")
-	unharmed := c.sameProcesses()
+	checkNoRestarts := c.sameProcesses()
 	c.try(small, "sh", "-c", "dd if=/dev/zero of=/var/lib/pacemaker/full bs=4096 2>/dev/null")
 	ctx, cancel := context.WithTimeout(t.Context(), toolTimeout)
 	defer cancel()
 	r := small.Exec(ctx, "crm_attribute", "-n", "during", "-v", "1")
 	if ctx.Err() != nil {
-		t.Errorf("a write with the disk full hangs: %s", r)
+		t.Errorf("a write hangs while the disk is full: %s", r)
 	}
-	t.Logf("a write with the disk full: %s", r)
+	t.Logf("result of a write while the disk is full: %s", r)
 	if r.Code == 0 {
-		t.Error("a write that cannot be durable on its node was acknowledged")
+		t.Error("a write was acknowledged although its node could not store it")
 	}
 	if log := small.Journal(t.Context(), "-t", "cibd"); !containsAny(log, "no space left", "full") {
 		t.Errorf("the log does not say that the disk is full:\n%s", tail(log, 10))
 	}
-	c.stays(active, time.Second)
-	unharmed()
+	c.staysOn(active, time.Second)
+	checkNoRestarts()
 	c.run(small, "rm", "/var/lib/pacemaker/full")
 	lab.Until(t, settleTimeout, "writes are possible again", func() error {
 		if r := c.try(small, "crm_attribute", "-n", "after", "-v", "1"); r.Code != 0 {

@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// All nodes lose power, and with it what was not synced, while each of them writes. Each
-// then starts by itself, so that only its own disk can have what it acknowledged.
+// All nodes lose power while they are writing to the CIB, and lose the data that was not synced. Each node then
+// starts alone, so the writes that it acknowledged can come only from its own disk.
 func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	c := newCluster(t, 2)
-	const folder = "/var/lib/pacemaker/cib"
-	volumes := c.volumes(folder, "ext4", "xfs")
+	const dir = "/var/lib/pacemaker/cib"
+	volumes := c.volumes(dir, "ext4", "xfs")
 	c.boot(c.members()...)
 	c.awaitOnline(c.members()...)
 	acked := []*lines{{}, {}}
@@ -27,7 +27,7 @@ func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	for i, n := range c.members() {
 		writers.Go(func() { n.Output(t.Context(), acked[i], "sh", "-c", writer(n.Name, 5000)) })
 	}
-	lab.Until(t, formTimeout, "a flood of writes", func() error {
+	lab.Until(t, formTimeout, "each node has acknowledged 100 writes", func() error {
 		if got := min(len(acked[0].all()), len(acked[1].all())); got < 100 {
 			return fmt.Errorf("%d writes", got)
 		}
@@ -53,17 +53,18 @@ func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	}
 }
 
-// volumes turns the members off and gives each a file system of its kind for a folder.
-func (c *cluster) volumes(folder string, kinds ...string) []*lab.Volume {
+// volumes powers the nodes off and mounts a new file system on dir in each. kinds has one file system type for each
+// node.
+func (c *cluster) volumes(dir string, kinds ...string) []*lab.Volume {
 	known, _ := os.ReadFile("/proc/filesystems")
 	_, err := os.Stat("/dev/loop-control")
 	var list []*lab.Volume
 	for i, n := range c.members() {
 		if err != nil || !strings.Contains(string(known), "\t"+kinds[i]+"\n") || c.try(n, "which", "mkfs."+kinds[i]).Code != 0 {
-			c.t.Skipf("loop devices, mkfs.%s and %[1]s in the kernel are needed", kinds[i])
+			c.t.Skipf("this test requires loop devices, mkfs.%s and kernel support for %[1]s", kinds[i])
 		}
 		n.Kill()
-		v, err := n.NewVolume(c.t.Context(), kinds[i], folder)
+		v, err := n.NewVolume(c.t.Context(), kinds[i], dir)
 		c.t.Cleanup(func() {
 			if err := v.Remove(context.Background()); err != nil {
 				c.t.Error(err)

@@ -18,7 +18,7 @@ import (
 //go:embed testdata/containers.sh
 var containerHost string
 
-// containerHosts returns three nodes on which an engine has the image localhost/shop.
+// containerHosts returns a three-node cluster with the given container engine and the image localhost/shop.
 func containerHosts(t *testing.T, engine string) *cluster {
 	t.Helper()
 	needServers(t)
@@ -35,18 +35,18 @@ func containerHosts(t *testing.T, engine string) *cluster {
 	return c
 }
 
-func TestBundlesWorkAsTypedAndRecover(t *testing.T) {
+func TestBundlesManualPageAndRecovery(t *testing.T) {
 	for _, engine := range []string{"podman", "docker"} {
 		t.Run(engine, func(t *testing.T) {
 			c := containerHosts(t, engine)
 			c.typePage("bundles", "podman", engine)
 			c.noFailures(c.Node(1))
-			c.troubleBundles(engine)
+			c.injectBundleFailures(engine)
 		})
 	}
 }
 
-func (c *cluster) troubleBundles(engine string) {
+func (c *cluster) injectBundleFailures(engine string) {
 	serve := func() {
 		c.awaitLine(c.other(), "curl -sm 2 'http://198.51.100.{100,101,102,110}/'", "^shop-0\nshop-1\nshop-2\nclosed today\n")
 		c.awaitIdle()
@@ -57,11 +57,11 @@ func (c *cluster) troubleBundles(engine string) {
 		}
 		return ids
 	}
-	const ofHost = -1 // as many as the host has replicas
+	const ofHost = -1 // stands for the number of replicas on the host
 	first := "shop-" + engine + "-0"
 	for _, row := range []struct {
 		line, failure string
-		remade        int // containers
+		recreated     int // the number of containers that must be recreated
 	}{
 		{"grep shop-0 /srv/shop/shop-0/index.html && crm -w resource refresh", "", 0},
 		{"crm_attribute -N shop-0 -n rack -v a && crm configure show shop-0 | grep :remote", "", 0},
@@ -74,8 +74,8 @@ func (c *cluster) troubleBundles(engine string) {
 		{"crm_resource --restart -r shop -N $(uname -n) && ! crm configure show | grep cli-ban", "", ofHost},
 	} {
 		before, host, began := containers(), c.ByName(c.witness.Holders(addressThing)[0]), time.Now()
-		if row.remade == ofHost {
-			row.remade = len(strings.Fields(c.run(host, engine, "ps", "-qf", "name=shop")))
+		if row.recreated == ofHost {
+			row.recreated = len(strings.Fields(c.run(host, engine, "ps", "-qf", "name=shop")))
 		}
 		if err := c.typeStep(host, "root", row.line); err != nil {
 			c.t.Fatal(err)
@@ -84,24 +84,24 @@ func (c *cluster) troubleBundles(engine string) {
 		if serve(); row.failure == "" {
 			c.noFailures(host)
 		} else {
-			c.figure(row.line+": to all replicas serving", time.Since(began))
+			c.figure(row.line+": time until all replicas serve again", time.Since(began))
 		}
-		if fresh := slices.DeleteFunc(containers(), func(id string) bool { return slices.Contains(before, id) }); len(fresh) != row.remade {
-			c.t.Fatalf("%s: %d containers were made again, want %d", row.line, len(fresh), row.remade)
+		if fresh := slices.DeleteFunc(containers(), func(id string) bool { return slices.Contains(before, id) }); len(fresh) != row.recreated {
+			c.t.Fatalf("%s: %d containers were recreated, want %d", row.line, len(fresh), row.recreated)
 		}
 	}
 	host := c.ByName(c.witness.Holders(addressThing)[0])
 	c.run(host, "crm", "-w", "configure", "location", "beside", "notice", "1000:", host.Name)
 	host.Kill()
-	serve() // three replicas on two hosts
+	serve() // the three replicas now run on two hosts
 	if r := c.Fence().Records(); len(r) != 1 || r[0].Node != host.Name {
-		c.t.Errorf("fenced: %+v", r)
+		c.t.Errorf("got fencing operations %+v, want one for the failed host", r)
 	}
 }
 
 func TestBundleWithAPromotedReplicaInPodman(t *testing.T) {
 	t.Run("host network", func(t *testing.T) { promotedReplica(t, "host", `ip-range-start="198.51.100.101" host-netmask="24"`) })
-	t.Run("control port alone", func(t *testing.T) { promotedReplica(t, "bridge", "") })
+	t.Run("control port only", func(t *testing.T) { promotedReplica(t, "bridge", "") })
 }
 
 func promotedReplica(t *testing.T, network, addresses string) {
@@ -135,11 +135,11 @@ func promotedReplica(t *testing.T, network, addresses string) {
 	c.run(one, "crm_resource", "--cleanup", "-r", "box")
 	c.awaitIdle()
 	if out := c.run(one, "crm_mon", "-1"); strings.Contains(out, "Failed") || c.run(host, "podman", "ps", "-q") != before {
-		t.Errorf("a clean-up left a failure, or restarted the container:\n%s", out)
+		t.Errorf("the cleanup left a failure or restarted the container:\n%s", out)
 	}
 	host.Kill()
 	c.awaitLine(c.other(), "crm_mon -1", "OFFLINE")
 	if promoted(c.other()) == host || len(c.Fence().Records()) != 1 {
-		t.Errorf("fenced: %+v", c.Fence().Records())
+		t.Errorf("want one fencing operation and a promotion on another node; got fencing operations %+v", c.Fence().Records())
 	}
 }

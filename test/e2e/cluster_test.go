@@ -19,33 +19,32 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// What a cluster may take, on a machine that does other things too. What it
-// ought to take is asserted where it is measured.
+// These timeouts are generous because the machine may be busy. Tests that measure speed have their own limits.
 const (
 	formTimeout   = 60 * time.Second
 	settleTimeout = 30 * time.Second
 	toolTimeout   = 20 * time.Second
 )
 
-// What there may be only one of.
+// Each of these must be present on at most one node at a time.
 var (
 	addressThing = lab.FloatingAddress(floating)
 	mountThing   = lab.MountedOn(lab.WebRoot)
 	serverThing  = lab.ListeningOn(80)
 )
 
-// A cluster is the lab while a test uses it.
+// A cluster is one test's view of the lab.
 type cluster struct {
 	*lab.Lab
 	t   *testing.T
 	key []byte
-	// size is the number of nodes configured; later ones stay off.
+	// size is the number of configured nodes. The lab's other nodes stay powered off.
 	size    int
 	witness *lab.Witness
 }
 
-// newCluster boots the first size nodes with a configuration and starts the
-// witness. Nothing of the stack runs yet.
+// newCluster configures and boots the first size nodes, and starts the witness. It does not start the cluster
+// daemons.
 func newCluster(t *testing.T, size int, quorum ...string) *cluster {
 	t.Helper()
 	c := &cluster{Lab: machines(t), t: t, key: lab.NewKey(), size: size}
@@ -62,7 +61,7 @@ func newCluster(t *testing.T, size int, quorum ...string) *cluster {
 	return c
 }
 
-// startedCluster is newCluster with the stack started and all nodes online.
+// startedCluster is like newCluster, but also starts the daemons and waits until all nodes are online.
 func startedCluster(t *testing.T, size int, quorum ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, size, quorum...)
@@ -81,16 +80,15 @@ func (c *cluster) configureNode(n *lab.Node, conf string) {
 	}
 }
 
-// finish ends a test: the logs of a failed one are kept, and no test may have
-// seen anything twice.
+// finish fails the test if the witness saw a resource active on two nodes. It saves the logs of a failed test.
 func (c *cluster) finish() {
 	if c.witness != nil {
 		c.witness.Stop()
 		for _, s := range c.witness.Doubles() {
-			c.t.Errorf("twice: %v", s)
+			c.t.Errorf("active on more than one node: %v", s)
 		}
 		if g := c.witness.Gap(); g > 10*lab.WitnessPeriod {
-			c.t.Logf("the witness did not look for %v", g)
+			c.t.Logf("the witness had a sampling gap of %v", g)
 		}
 	}
 	if !c.t.Failed() {
@@ -101,8 +99,8 @@ func (c *cluster) finish() {
 			c.t.Log(s)
 		}
 	}
-	dir := filepath.Join(logFolder(), strings.ReplaceAll(c.t.Name(), "/", "_"))
-	// The test's own context has ended by now.
+	dir := filepath.Join(logDir(), strings.ReplaceAll(c.t.Name(), "/", "_"))
+	// The test's own context is already canceled during cleanup.
 	ctx, cancel := context.WithTimeout(context.Background(), toolTimeout)
 	defer cancel()
 	if err := c.SaveLogs(ctx, dir); err != nil {
@@ -111,15 +109,14 @@ func (c *cluster) finish() {
 	c.t.Log("logs: ", dir)
 }
 
-func logFolder() string {
+func logDir() string {
 	if dir := os.Getenv("E2E_LOGS"); dir != "" {
 		return dir
 	}
 	return filepath.Join(os.TempDir(), "quorate-e2e-logs")
 }
 
-// units are the systemd units that make a node a member: those of Quorate, or
-// those of the stack to compare with.
+// units returns the systemd units that start a cluster node. $E2E_UNITS overrides them, for testing another stack.
 func units() []string {
 	if u := os.Getenv("E2E_UNITS"); u != "" {
 		return strings.Fields(u)
@@ -127,10 +124,10 @@ func units() []string {
 	return []string{"quorate.target"}
 }
 
-// start starts the stack on nodes at once.
+// start starts the cluster daemons on the nodes concurrently.
 func (c *cluster) start(nodes ...*lab.Node) { c.systemctl("start", nodes...) }
 
-// stop stops it, the resource manager first.
+// stop stops the cluster daemons on the nodes, the resource manager first.
 func (c *cluster) stop(nodes ...*lab.Node) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), formTimeout)
@@ -159,7 +156,7 @@ func (c *cluster) systemctl(verb string, nodes ...*lab.Node) {
 	}
 }
 
-// boot powers nodes on again and starts the stack there.
+// boot powers the nodes on and starts their cluster daemons.
 func (c *cluster) boot(nodes ...*lab.Node) {
 	c.t.Helper()
 	for _, n := range nodes {
@@ -170,8 +167,8 @@ func (c *cluster) boot(nodes ...*lab.Node) {
 	c.start(nodes...)
 }
 
-// awaitOnline waits until each of the nodes sees just these online, a DC and
-// quorum, and returns how long that took.
+// awaitOnline waits until each of the nodes has quorum, knows a DC and sees exactly these nodes online. It returns
+// the time that this took.
 func (c *cluster) awaitOnline(nodes ...*lab.Node) time.Duration {
 	c.t.Helper()
 	want := names(nodes)
@@ -201,7 +198,7 @@ func names(nodes []*lab.Node) []string {
 	return out
 }
 
-// run runs a command on a node; the test ends when it fails.
+// run runs a command on a node and returns its output. It fails the test if the command fails.
 func (c *cluster) run(n *lab.Node, argv ...string) string {
 	c.t.Helper()
 	r := c.try(n, argv...)
@@ -211,7 +208,7 @@ func (c *cluster) run(n *lab.Node, argv ...string) string {
 	return r.Stdout
 }
 
-// try runs a command on a node that may fail, but not hang.
+// try runs a command on a node with a timeout. The command is allowed to fail.
 func (c *cluster) try(n *lab.Node, argv ...string) lab.Result {
 	limit := toolTimeout
 	if argv[0] == "systemctl" {
@@ -222,7 +219,7 @@ func (c *cluster) try(n *lab.Node, argv ...string) lab.Result {
 	return n.Exec(ctx, argv...)
 }
 
-// dc is the node that its own and every other node's view calls the DC.
+// dc waits for a DC and returns it, as reported by the first running node.
 func (c *cluster) dc() *lab.Node {
 	c.t.Helper()
 	var dc *lab.Node
@@ -240,12 +237,12 @@ func (c *cluster) dc() *lab.Node {
 			}
 			return nil
 		}
-		return errors.New("no node is on")
+		return errors.New("no node is powered on")
 	})
 	return dc
 }
 
-// other returns a member that is on and none of those given.
+// other returns a running node that is not one of the given nodes.
 func (c *cluster) other(not ...*lab.Node) *lab.Node {
 	c.t.Helper()
 	for _, n := range c.members() {
@@ -253,11 +250,11 @@ func (c *cluster) other(not ...*lab.Node) *lab.Node {
 			return n
 		}
 	}
-	c.t.Fatal("no other node is on")
+	c.t.Fatal("no other node is powered on")
 	return nil
 }
 
-// awaitStatus waits until a node's crm_mon says what it should.
+// awaitStatus waits until a node's crm_mon status passes a check.
 func (c *cluster) awaitStatus(n *lab.Node, limit time.Duration, what string, check func(*lab.Status) error) time.Duration {
 	c.t.Helper()
 	return lab.Until(c.t, limit, what, func() error {
@@ -269,12 +266,11 @@ func (c *cluster) awaitStatus(n *lab.Node, limit time.Duration, what string, che
 	})
 }
 
-// holder waits until exactly one node holds the address, the mount and the
-// server, and returns it.
+// holder waits until exactly one node has the web group's address, mount and server, and returns that node.
 func (c *cluster) holder(limit time.Duration) *lab.Node {
 	c.t.Helper()
 	var who *lab.Node
-	lab.Until(c.t, limit, "one holder of the web group", func() error {
+	lab.Until(c.t, limit, "the web group runs on exactly one node", func() error {
 		a, m, s := c.witness.Holders(addressThing), c.witness.Holders(mountThing), c.witness.Holders(serverThing)
 		if len(a) != 1 || !slices.Equal(a, m) || !slices.Equal(a, s) {
 			return fmt.Errorf("address %v, mount %v, server %v", a, m, s)
@@ -285,8 +281,8 @@ func (c *cluster) holder(limit time.Duration) *lab.Node {
 	return who
 }
 
-// nobody tells who holds a thing, if anybody does.
-func (c *cluster) nobody(thing lab.Thing) func() error {
+// notHeld returns a check that fails if any node holds the thing.
+func (c *cluster) notHeld(thing lab.Thing) func() error {
 	return func() error {
 		if h := c.witness.Holders(thing); len(h) > 0 {
 			return fmt.Errorf("%s: %s", thing.Name, strings.Join(h, " "))
@@ -295,21 +291,21 @@ func (c *cluster) nobody(thing lab.Thing) func() error {
 	}
 }
 
-// moved waits until the web group is whole on a node other than one.
-func (c *cluster) moved(from *lab.Node, limit time.Duration) *lab.Node {
+// awaitMove waits until the whole web group runs on a node other than from, and returns that node.
+func (c *cluster) awaitMove(from *lab.Node, limit time.Duration) *lab.Node {
 	c.t.Helper()
 	var to *lab.Node
 	lab.Until(c.t, limit, "the web group leaves "+from.Name, func() error {
 		to = c.holder(limit)
 		if to == from {
-			return fmt.Errorf("it is on %s", to.Name)
+			return fmt.Errorf("the web group runs on %s", to.Name)
 		}
 		return nil
 	})
 	return to
 }
 
-// figure prints a measured time, in a form that is easy to collect.
+// figure logs a measured time in a format that is easy to search for.
 func (c *cluster) figure(what string, d time.Duration) {
 	c.t.Logf("FIGURE %s: %.2f s", what, d.Seconds())
 }

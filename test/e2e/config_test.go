@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// webGroup is the service of the tests: an address, a file system, a web server.
+// webGroup is the service that most tests use. It consists of an IP address, a file system and a web server.
 const webGroup = `<group id="web">
   <primitive id="webip" class="ocf" provider="heartbeat" type="IPaddr2">
     <instance_attributes id="webip-params">
@@ -39,13 +39,13 @@ const webGroup = `<group id="web">
   </primitive>
 </group>`
 
-// webMembers are the group's primitives.
+// webMembers lists the primitives in webGroup.
 var webMembers = []string{"webip", "webfs", "webserver"}
 
-// options are cluster properties.
+// options holds cluster properties.
 type options map[string]string
 
-// noFencing are the properties of a cluster that has no fencing device.
+// noFencing holds the properties for a cluster without a fence device.
 var noFencing = options{"stonith-enabled": "false"}
 
 func (o options) xml() string {
@@ -58,26 +58,26 @@ func (o options) xml() string {
 	return b.String()
 }
 
-// configure replaces properties and resources, by cibadmin on one node. The
-// properties come first: nothing may start under the former ones.
+// configure replaces the cluster properties and the resources. It writes the properties first, so that no resource
+// starts under the old ones.
 func (c *cluster) configure(n *lab.Node, o options, resources ...string) {
 	c.t.Helper()
 	c.run(n, "cibadmin", "--replace", "-o", "crm_config", "--xml-text", o.xml())
 	c.run(n, "cibadmin", "--replace", "-o", "resources", "--xml-text", "<resources>"+strings.Join(resources, "\n")+"</resources>")
 }
 
-// dummy is a resource that does nothing but remember that it runs.
+// dummy returns the XML of a Dummy resource with a monitor.
 func dummy(id string) string {
 	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="%[1]s-monitor" name="monitor" interval="5s" timeout="20s"/></operations></primitive>`, id)
 }
 
-// fenceDevice is the lab's power switch as a STONITH resource.
+// fenceDevice is the STONITH resource for the lab's power switch.
 const fenceDevice = `<primitive id="fence" class="stonith" type="fence_lab">
   <instance_attributes id="fence-params"><nvpair id="fence-hosts" name="pcmk_host_list" value="node1 node2 node3"/></instance_attributes>
   <operations><op id="fence-monitor" name="monitor" interval="60s" timeout="20s"/></operations>
 </primitive>`
 
-// webRuns tells that crm_mon says the whole group runs on a node.
+// webRuns returns a check that crm_mon shows the whole web group running on a node.
 func webRuns(on *lab.Node) func(*lab.Status) error {
 	return func(s *lab.Status) error {
 		for _, id := range webMembers {
@@ -89,8 +89,7 @@ func webRuns(on *lab.Node) func(*lab.Status) error {
 	}
 }
 
-// startWeb configures the web group, waits until it runs and returns the node
-// that has it.
+// startWeb configures the web group, waits until it is running and returns its node.
 func (c *cluster) startWeb(o options, more ...string) *lab.Node {
 	c.t.Helper()
 	c.configure(c.other(), o, append([]string{webGroup}, more...)...)

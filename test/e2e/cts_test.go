@@ -11,8 +11,9 @@ import (
 	"testing"
 )
 
-// The numbers are those of the cases of Pacemaker 3.0.2 that have passed before.
-func TestPacemakersDaemonSuites(t *testing.T) {
+// This test runs the daemon test suites of Pacemaker 3.0.2. For each suite, at least as many cases must pass as
+// have passed before.
+func TestPacemakerDaemonSuites(t *testing.T) {
 	source := os.Getenv("E2E_PACEMAKER_SOURCE")
 	if source == "" {
 		t.Skip("set E2E_PACEMAKER_SOURCE to a source tree of Pacemaker 3.0.2")
@@ -30,7 +31,7 @@ func TestPacemakersDaemonSuites(t *testing.T) {
 			passed, failed := strings.Count(out.String(), "\npassed "), strings.Count(out.String(), "\nfailed ")
 			t.Logf("FIGURE cts-%s: %d of %d", suite, passed, passed+failed)
 			if passed < least {
-				t.Errorf("%d have passed before", least)
+				t.Errorf("fewer cases passed than the %d that passed before", least)
 			}
 		})
 	}

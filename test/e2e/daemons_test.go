@@ -15,16 +15,15 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A daemonName is one that is killed, and whether what runs on its node must go
-// on as the same processes.
+// A daemonName names a daemon to kill. keepsGoing is set if the node's resources must keep running, without a
+// restart, when the daemon dies.
 type daemonName struct {
 	name       string
 	keepsGoing bool
 }
 
-// daemons are those of a node. Where one dies, what runs is left alone; in the real
-// stack a node whose messaging dies is out of the cluster for a moment, and its
-// resources may be taken over.
+// daemons lists the daemons of a node. The death of a daemon must not affect running resources. The exception is
+// corosync: without it, a node briefly leaves the cluster and its resources may move.
 func daemons() []daemonName {
 	if os.Getenv("E2E_UNITS") != "" {
 		return []daemonName{
@@ -40,15 +39,14 @@ func daemons() []daemonName {
 	return []daemonName{{"messagingd", true}, {"cibd", true}, {"lrmd", true}, {"pengined", true}, {"transitiond", true}, {"crmd", true}}
 }
 
-// connected keeps the web group off nodes that cannot reach the outside, as far as
-// an attribute says that ocf:pacemaker:ping sets: a node that loses it for a moment
-// loses the group.
+// connected bans the web group from nodes without the pingd attribute, which ocf:pacemaker:ping normally sets. If a
+// node loses the attribute even briefly, the group moves away.
 const connected = `<rsc_location id="connected" rsc="web"><rule id="connected-rule" boolean-op="or" score="-INFINITY">
   <expression id="connected-unknown" attribute="pingd" operation="not_defined"/>
   <expression id="connected-none" attribute="pingd" operation="lte" value="0" type="number"/>
 </rule></rsc_location>`
 
-// Row 7: kill -9 of each daemon in turn, on the DC and on another node.
+// This test kills each daemon in turn with SIGKILL, first on the DC and then on another node.
 func TestKilledDaemonsComeBackAndNothingRunsTwice(t *testing.T) {
 	c := startedCluster(t, 3)
 	for _, n := range c.members() {
@@ -66,7 +64,7 @@ func TestKilledDaemonsComeBackAndNothingRunsTwice(t *testing.T) {
 			t.Run(d.name+" on "+role, func(t *testing.T) {
 				sub := *c
 				sub.t = t
-				// The group is where it hurts.
+				// Move the group to the node whose daemon will be killed.
 				active = sub.place(active, onDC)
 				if !onDC && active != victim {
 					victim = active
@@ -74,24 +72,23 @@ func TestKilledDaemonsComeBackAndNothingRunsTwice(t *testing.T) {
 				active = sub.killDaemon(victim, active, d)
 			})
 			if t.Failed() {
-				return // the state that the next would begin with is in doubt
+				return // the next subtest would start from an unknown state
 			}
 		}
 	}
 }
 
-// killDaemon kills one daemon, waits until the cluster is whole again, and
-// returns the node that has the group.
+// killDaemon kills one daemon, waits until the cluster has recovered, and returns the node that runs the web group.
 func (c *cluster) killDaemon(victim, active *lab.Node, d daemonName) *lab.Node {
 	c.t.Helper()
 	before := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
 	old, killed := victim.Processes(d.name), time.Now()
 	if victim.Signal(d.name, syscall.SIGKILL) != 1 {
-		c.t.Fatalf("%s on %s: %v processes, want one", d.name, victim.Name, old)
+		c.t.Fatalf("%s on %s: got processes %v, want exactly one", d.name, victim.Name, old)
 	}
 	lab.Until(c.t, settleTimeout, d.name+" is back", func() error {
 		if now := victim.Processes(d.name); len(now) != 1 || now[0] == old[0] {
-			return fmt.Errorf("processes %v, were %v", now, old)
+			return fmt.Errorf("the PIDs are %v and were %v", now, old)
 		}
 		return nil
 	})
@@ -99,19 +96,19 @@ func (c *cluster) killDaemon(victim, active *lab.Node, d daemonName) *lab.Node {
 	now := c.holder(settleTimeout)
 	c.awaitStatus(now, settleTimeout, "the group is started", webRuns(now))
 	c.awaitIdle()
-	c.figure("kill -9 of "+d.name+": whole again", took)
+	c.figure("kill -9 of "+d.name+": time until the cluster recovered", took)
 	if !d.keepsGoing {
 		return now
 	}
 	after := c.run(now, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
 	if now != active || after != before {
-		c.t.Errorf("the web server was process %s on %s and is %s on %s", strings.TrimSpace(before), active.Name, strings.TrimSpace(after), now.Name)
+		c.t.Errorf("the web server was restarted: it was process %s on %s, and is now process %s on %s", strings.TrimSpace(before), active.Name, strings.TrimSpace(after), now.Name)
 	}
 	c.stayed(active, killed)
 	return now
 }
 
-// awaitIdle waits until the DC has nothing left to do.
+// awaitIdle waits until the DC is in state S_IDLE.
 func (c *cluster) awaitIdle() {
 	c.t.Helper()
 	lab.Until(c.t, settleTimeout, "the DC is idle", func() error {

@@ -1,22 +1,19 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package e2e runs the installed stack on several nodes and asks the questions
-// an administrator asks: does it form, does the service come back, is it never
-// there twice, is nothing lost.
+// Package e2e tests the installed stack on several nodes. The tests check that a cluster forms, that services
+// recover, that no service runs twice and that no data is lost.
 //
-// Most tests use machines made by package lab (systemd-nspawn, root needed) and
-// work through the operator tools alone. Every test begins with fresh nodes: the
-// disks of the former one are wiped, the machines booted again. An outside
-// witness looks into every node each 50 ms while a test runs, and the test fails
-// when it ever saw the address, the mount or the web server on two nodes.
+// Most tests run on containers created by package lab, which requires root and systemd-nspawn, and use only the
+// operator tools. Every test starts with freshly booted nodes and wiped disks. During a test, an external witness
+// samples every node every 50 ms. The test fails if the witness ever sees the floating address, the mount or the
+// web server on two nodes.
 //
-// The tests of rootless_test.go run three nodes on 127.0.0.x and need no rights.
+// The tests in rootless_test.go run three nodes on loopback addresses and do not require root.
 //
-// The same tests run on another stack, to compare with: $E2E_IMAGE is a folder to
-// lay over the machines' root instead of the result of make install, $E2E_UNITS
-// the units to start there, $E2E_PATIENCE a factor for the limits.
+// For comparison, the same tests can run on another stack. $E2E_IMAGE names a directory to overlay on the nodes'
+// root instead of the output of make install, $E2E_UNITS lists the units to start, and $E2E_PATIENCE multiplies the
+// time limits.
 //
-// Logs of a failed test are kept in $E2E_LOGS, or in a folder of the temporary
-// directory whose name is printed.
+// The logs of a failed test are saved in $E2E_LOGS, or in a temporary directory whose name is printed.
 package e2e

@@ -18,35 +18,35 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// What happens to a node that runs a service, one after the other on the same
-// machines: each leaves the service where it was, whole.
-func TestRunningServiceOutlivesWhatHappensToItsNode(t *testing.T) {
+// This test applies several disturbances in turn to the node that runs the web group. After each, the whole group
+// must be running on the same node.
+func TestServiceStaysOnItsNodeThroughDisturbances(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	for _, drill := range []struct {
 		name string
 		run  func(*cluster, *lab.Node)
 	}{
-		{"systemd executes itself again under load", (*cluster).reexec},
-		{"the folder of the agents is gone at a clean-up", (*cluster).loseFolder},
-		{"a failure while an unrelated start takes long", (*cluster).failDuringStart},
-		{"a failure while an attribute changes all the time", (*cluster).failDuringChanges},
+		{"systemd re-executes itself under load", (*cluster).reexec},
+		{"the agents' working directory is missing during a cleanup", (*cluster).removeWorkingDir},
+		{"a failure during a slow unrelated start", (*cluster).failDuringStart},
+		{"a failure while an attribute changes constantly", (*cluster).failDuringChanges},
 	} {
 		ok := t.Run(drill.name, func(t *testing.T) {
 			sub := *c
 			sub.t = t
 			drill.run(&sub, active)
-			sub.awaitStatus(active, settleTimeout, "the group is whole where it was", webRuns(active))
+			sub.awaitStatus(active, settleTimeout, "the whole group runs on its original node", webRuns(active))
 			sub.awaitIdle()
 		})
 		if !ok {
-			return // the state that the next would begin with is in doubt
+			return // the next subtest would start from an unknown state
 		}
 	}
 }
 
-// reexec: what an upgrade of systemd does cuts all its connections, also those of
-// a monitor, a start or a stop that is under way.
+// reexec makes systemd re-execute itself, as during an upgrade. That closes all its connections, including those of
+// monitor, start and stop operations in progress.
 func (c *cluster) reexec(active *lab.Node) {
 	c.t.Helper()
 	began := time.Now()
@@ -62,9 +62,8 @@ func (c *cluster) reexec(active *lab.Node) {
 	c.stayed(active, began)
 }
 
-// loseFolder: an agent that cannot be run for want of its working folder says
-// nothing about the resource.
-func (c *cluster) loseFolder(active *lab.Node) {
+// removeWorkingDir checks that a missing working directory for agents is not reported as a resource failure.
+func (c *cluster) removeWorkingDir(active *lab.Node) {
 	c.t.Helper()
 	began := time.Now()
 	c.run(active, "rm", "-r", "/var/lib/pacemaker/cores")
@@ -74,8 +73,7 @@ func (c *cluster) loseFolder(active *lab.Node) {
 	c.stayed(active, began)
 }
 
-// failDuringStart: the start of the other resource ends only after the failed one
-// was recovered.
+// failDuringStart checks that a failed resource is recovered while the start of an unrelated resource is blocked.
 func (c *cluster) failDuringStart(active *lab.Node) {
 	c.t.Helper()
 	const gate = "/run/lab-gate"
@@ -89,7 +87,7 @@ func (c *cluster) failDuringStart(active *lab.Node) {
 				return nil
 			}
 		}
-		return errors.New("no agent was asked")
+		return errors.New("the agent has not been called on any node")
 	})
 	c.recovers(active, "failure while an unrelated start takes long")
 	for _, n := range c.members() {
@@ -104,7 +102,7 @@ func (c *cluster) failDuringStart(active *lab.Node) {
 	c.run(active, "cibadmin", "-D", "--xpath", "//primitive[@id='slow']")
 }
 
-// failDuringChanges: the failure is planned for though the CIB never rests.
+// failDuringChanges checks that a failed resource is recovered although the CIB changes constantly.
 func (c *cluster) failDuringChanges(active *lab.Node) {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(c.t.Context())
@@ -124,7 +122,7 @@ func (c *cluster) failDuringChanges(active *lab.Node) {
 	wg.Wait()
 }
 
-// recovers kills the web server and waits until another one runs in its place.
+// recovers kills the web server and waits until it has been restarted.
 func (c *cluster) recovers(active *lab.Node, what string) {
 	c.t.Helper()
 	old := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
@@ -132,25 +130,25 @@ func (c *cluster) recovers(active *lab.Node, what string) {
 	if active.Signal("nginx", syscall.SIGKILL) == 0 {
 		c.t.Fatal("no web server to kill")
 	}
-	lab.Until(c.t, settleTimeout, "another web server", func() error {
+	lab.Until(c.t, settleTimeout, "the web server is restarted", func() error {
 		if now := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit); now == old || now == "0\n" {
-			return errors.New("main process " + strings.TrimSpace(now))
+			return errors.New("the main PID is " + strings.TrimSpace(now))
 		}
 		return nil
 	})
 	lab.Until(c.t, settleTimeout, "the results are in the journal", func() error {
 		took, agents, err := recovery(active.Journal(c.t.Context(), "-u", "quorate-crmd", "-o", "short-unix", "--since", fmt.Sprintf("@%d", killed.Unix())))
 		if err == nil {
-			c.figure(what+": from the failed monitor to the end of the start", took)
-			c.figure(what+": of that the agents' own time", agents)
+			c.figure(what+": time from the failed monitor to the end of the start", took)
+			c.figure(what+": part of that time spent in agents", agents)
 		}
 		return err
 	})
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// recovery reads in a controller's journal how long the web server's recovery took
-// after the monitor that found it dead, and how much of that its agent ran.
+// recovery parses a controller's journal. It returns the time from the web server's failed monitor to the end of
+// its restart, and how much of that time was spent in the agent.
 func recovery(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {
@@ -171,12 +169,12 @@ func recovery(journal string) (took, agents time.Duration, err error) {
 			return time.Duration((at - noticed) * float64(time.Second)), agents, nil
 		}
 	}
-	return 0, 0, errors.New("no failed monitor with a start after it in\n" + journal)
+	return 0, 0, errors.New("the journal has no failed monitor followed by a start:\n" + journal)
 }
 
 var serverResult = regexp.MustCompile(`(?m)^([0-9.]+) .*Result of (monitor|stop|start) operation for webserver on \S+: (\d+)".* ran=(\S+)`)
 
-// noFailures checks that no operation has failed since the last clean-up.
+// noFailures checks that no operation has failed since the last cleanup.
 func (c *cluster) noFailures(n *lab.Node) {
 	c.t.Helper()
 	s, err := n.Status(c.t.Context())

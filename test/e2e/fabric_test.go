@@ -13,11 +13,11 @@ import (
 //go:embed testdata/reservations.sh
 var reservations string
 
-// needsKey fails to start on a node without a key.
+// needsKey is an agent that fails to start on a node that has not registered a reservation key.
 const needsKey = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
 exec quorate ocf Dummy "$1"`
 
-func TestDebiansFabricAgentsCutANodeOff(t *testing.T) {
+func TestDebiansFabricAgentsRevokeDiskAccess(t *testing.T) {
 	needServers(t)
 	for agent, params := range map[string]string{
 		"fence_scsi":  `pcmk_host_list="node1 node2 node3" sg_persist_path=/usr/local/bin/persist sg_turs_path=/bin/true`,
@@ -83,7 +83,7 @@ func (c *cluster) attachDisks(paths ...string) {
 	}
 }
 
-// awaitProof waits until both tools and the metrics say that a node can be fenced.
+// awaitProof waits until stonith_admin, crm_mon and the metrics all report that a node can be fenced.
 func (c *cluster) awaitProof(on *lab.Node, target string) {
 	c.t.Helper()
 	for _, tool := range []string{"stonith_admin --readiness | cat", "crm_mon -1R"} {
@@ -94,7 +94,7 @@ func (c *cluster) awaitProof(on *lab.Node, target string) {
 
 const fenceMetrics = "curl -sS http://127.0.0.1:9664/metrics | grep ^quorate_fencing"
 
-// labPlugin is an external plugin of cluster-glue for the lab's power switch.
+// labPlugin is a cluster-glue external plugin for the lab's power switch.
 const labPlugin = `case $1 in
 gethosts) echo "$hostlist" | tr ' ' '\n' ;;
 getconfignames) echo hostlist ;;
@@ -105,8 +105,8 @@ reset | off) printf 'action=off\nplug=%s\n' "$2" | fence_lab ;;
 *) exit 1 ;;
 esac`
 
-// The first level is a compiled plugin that does not know the node.
-func TestAPluginOfClusterGlueIsProvenAndFences(t *testing.T) {
+// The device named first is a compiled plugin that cannot fence the node, so the external plugin must be used.
+func TestClusterGluePluginPassesChecksAndFences(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.installProgram("/usr/lib/stonith/plugins/external/lab", labPlugin)
@@ -132,6 +132,6 @@ property fencing-check-interval=1s`)
 	c.Node(3).Kill()
 	c.awaitLine(one, "crm resource locate w", "node[12]")
 	if r := c.Fence().Records(); len(r) != 1 {
-		t.Errorf("node3 was to be fenced once: %+v", r)
+		t.Errorf("got fencing operations %+v, want one for node3", r)
 	}
 }

@@ -19,10 +19,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// scaled stretches a limit by $E2E_PATIENCE, for stacks that are slower by design,
-// and by how busy the machine is: agents are short processes, which take as much
-// longer as others want the processors too. The nodes themselves want less than
-// twice as many as there are.
+// scaled multiplies a time limit by $E2E_PATIENCE, which allows for slower stacks, or by the machine's load if that
+// factor is larger. Agents are short processes that slow down in proportion to the load. The nodes alone keep the
+// load average below twice the number of CPUs, so only load above that extends the limit.
 func scaled(d time.Duration) time.Duration {
 	factor := 1.0
 	if f, err := strconv.ParseFloat(os.Getenv("E2E_PATIENCE"), 64); err == nil {
@@ -36,10 +35,10 @@ func scaled(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * factor)
 }
 
-// failoverLimit is what the loss of a node may cost with default timers.
+// failoverLimit is the longest acceptable outage after the loss of a node, with default timeouts.
 const failoverLimit = 4 * time.Second
 
-// Row 3: power loss of the active node, once as the DC and once not.
+// The active node loses power twice: once while it is the DC, and once while it is not.
 func TestPowerLossOfTheActiveNodeIsOverInFourSeconds(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
@@ -47,15 +46,15 @@ func TestPowerLossOfTheActiveNodeIsOverInFourSeconds(t *testing.T) {
 	defer client.Stop()
 	for _, victim := range []string{"DC", "other node"} {
 		active = c.place(active, victim == "DC")
-		lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
-		c.stays(active, time.Second)
+		lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+		c.staysOn(active, time.Second)
 		active.Kill()
 		outage := c.takeover(client, active)
-		c.figure("power loss of the active node ("+victim+"): page away", outage.Duration())
-		to := c.moved(active, settleTimeout)
+		c.figure("power loss of the active node ("+victim+"): downtime", outage.Duration())
+		to := c.awaitMove(active, settleTimeout)
 		c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRuns(to))
 		if limit := scaled(failoverLimit) + c.slowAgents(to); outage.Duration() > limit {
-			t.Errorf("%s: the page was away for %v, want at most %v", victim, outage, limit)
+			t.Errorf("%s: the web page was unavailable for %v, want at most %v", victim, outage, limit)
 		}
 		c.boot(active)
 		c.awaitOnline(c.members()...)
@@ -66,9 +65,9 @@ func TestPowerLossOfTheActiveNodeIsOverInFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgents is what the agents of the web group add to the loss of a node where
-// they take longer to start it than on a quiet machine. It counts once for the
-// start and twice for the wait before, for a node that may be cut off only.
+// slowAgents returns extra failover time to allow if the web group's agents started more slowly than on an idle
+// machine. It counts the excess three times: once for the start, and twice for the preceding wait, which gives a
+// node that is merely disconnected time to stop its resources.
 func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -81,15 +80,14 @@ func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 		took += d
 	}
 	if took == 0 {
-		c.t.Errorf("no start on record for %s", n.Name)
+		c.t.Errorf("the CIB has no start operation for %s", n.Name)
 	}
 	return 3 * max(0, took-usual)
 }
 
 var startTime = regexp.MustCompile(` exec-time="(\d+)"`)
 
-// takeover waits until the page of another node than from comes, and returns
-// the outage.
+// takeover waits until a node other than from serves the web page, and returns the outage.
 func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 	c.t.Helper()
 	var outage lab.Outage
@@ -104,8 +102,8 @@ func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 	return outage
 }
 
-// Row 2 and 3 with the agents that ship with Quorate in place of Debian's.
-func TestOwnAgentsRunTheWebGroupToo(t *testing.T) {
+// This test runs and fails over the web group with Quorate's own agents instead of Debian's.
+func TestWebGroupFailsOverWithOurOwnAgents(t *testing.T) {
 	c := startedCluster(t, 3)
 	own := strings.ReplaceAll(webGroup, `provider="heartbeat"`, `provider="quorate"`)
 	c.configure(c.other(), noFencing, own)
@@ -113,23 +111,22 @@ func TestOwnAgentsRunTheWebGroupToo(t *testing.T) {
 	c.awaitStatus(active, settleTimeout, "the web group is started", webRuns(active))
 	client := c.Fetch(floating)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 	c.run(active, "crm_resource", "--move", "-r", "web", "-N", c.other(active).Name)
 	planned := c.takeover(client, active)
-	c.figure("own agents, planned move: page away", planned.Duration())
-	to := c.moved(active, settleTimeout)
+	c.figure("own agents, planned move: downtime", planned.Duration())
+	to := c.awaitMove(active, settleTimeout)
 	c.awaitStatus(to, settleTimeout, "the web group has moved", webRuns(to))
 	to.Kill()
 	outage := c.takeover(client, to)
-	c.figure("own agents, power loss: page away", outage.Duration())
+	c.figure("own agents, power loss: downtime", outage.Duration())
 	if limit := scaled(failoverLimit); outage.Duration() > limit {
-		t.Errorf("the page was away for %v, want at most %v", outage, limit)
+		t.Errorf("the web page was unavailable for %v, want at most %v", outage, limit)
 	}
-	c.moved(to, settleTimeout)
+	c.awaitMove(to, settleTimeout)
 }
 
-// place moves the web group to the DC, or to a node that is not the DC, and
-// removes the constraint that this took.
+// place moves the web group to the DC, or to a node other than the DC, and then removes the move's constraint.
 func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 	c.t.Helper()
 	dc := c.dc()
@@ -143,7 +140,7 @@ func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 	c.run(active, "crm_resource", "--move", "-r", "web", "-N", to.Name)
 	lab.Until(c.t, settleTimeout, "the group moves to "+to.Name, func() error {
 		if h := c.holder(settleTimeout); h != to {
-			return fmt.Errorf("it is on %s", h.Name)
+			return fmt.Errorf("the web group runs on %s", h.Name)
 		}
 		return nil
 	})
@@ -152,8 +149,8 @@ func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 	return to
 }
 
-// Row 3: with fencing, nothing of a lost node starts elsewhere before the device
-// has confirmed.
+// With fencing enabled, a lost node's resources must not start elsewhere until the device has confirmed the
+// fencing.
 func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 	c := startedCluster(t, 3)
 	fencing := options{"stonith-enabled": "true"}
@@ -168,7 +165,7 @@ func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 	c.Fence().Delay(delay)
 	killed := time.Now()
 	active.Kill()
-	to := c.moved(active, settleTimeout)
+	to := c.awaitMove(active, settleTimeout)
 	records := c.Fence().Records()
 	i := slices.IndexFunc(records, func(f lab.Fencing) bool { return f.Node == active.Name && !f.Confirmed.IsZero() })
 	if i < 0 {
@@ -181,12 +178,12 @@ func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 				continue
 			}
 			if at := c.witness.FirstHeld(thing, n.Name, killed); !at.IsZero() && at.Before(confirmed) {
-				t.Errorf("%s on %s at %v, %v before the fence was confirmed", thing.Name, n.Name, at, confirmed.Sub(at))
+				t.Errorf("%s appeared on %s at %v, which is %v before the fencing was confirmed", thing.Name, n.Name, at, confirmed.Sub(at))
 			}
 		}
 	}
-	c.figure("with fencing: power loss to the device asked", records[i].Asked.Sub(killed))
-	c.figure("with fencing: confirmed to the address elsewhere", c.witness.FirstHeld(addressThing, to.Name, confirmed).Sub(confirmed))
+	c.figure("with fencing: time from power loss to the fencing request", records[i].Asked.Sub(killed))
+	c.figure("with fencing: time from confirmation to the address on another node", c.witness.FirstHeld(addressThing, to.Name, confirmed).Sub(confirmed))
 	c.awaitStatus(to, settleTimeout, "crm_mon reports the fencing", func(s *lab.Status) error {
 		for _, f := range s.Fencing {
 			if f.Target == active.Name && f.Status == "success" {
@@ -205,30 +202,29 @@ func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 	}
 }
 
-// Row 3: a node that stands still holds its address all the same; only the fence
-// makes it safe to take over. A short standstill costs nothing.
+// A frozen node still holds its address, so only fencing makes a takeover safe. A short freeze must have no effect.
 func TestFrozenNodeIsFencedBeforeItsResourcesMove(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	active.Freeze()
 	<-time.After(200 * time.Millisecond) // a fifth of the token timeout
 	active.Thaw()
-	c.stays(active, 3*time.Second)
+	c.staysOn(active, 3*time.Second)
 	if r := c.Fence().Records(); len(r) > 0 {
-		t.Fatalf("a standstill of 200 ms was fenced: %v", r)
+		t.Fatalf("the node was fenced after a freeze of only 200 ms: %v", r)
 	}
 	c.awaitOnline(c.members()...)
 	frozen := time.Now()
 	active.Freeze()
-	to := c.moved(active, settleTimeout)
-	c.figure("with fencing: node frozen to the group whole elsewhere", time.Since(frozen))
+	to := c.awaitMove(active, settleTimeout)
+	c.figure("with fencing: time from the freeze to the group running elsewhere", time.Since(frozen))
 	c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRuns(to))
 	if r := c.Fence().Records(); len(r) == 0 || r[0].Node != active.Name {
 		t.Errorf("the frozen node was not fenced: %v", r)
 	}
 }
 
-// Row 3: where fencing fails, nothing starts and the status says why.
+// If fencing fails, no resource may be recovered, and the status must show the reason.
 func TestFailedFencingStartsNothingElsewhere(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
@@ -246,26 +242,26 @@ func TestFailedFencingStartsNothingElsewhere(t *testing.T) {
 		}
 		return fmt.Errorf("fence history: %v", s.Fencing)
 	})
-	lab.For(t, 3*time.Second, "nobody has the address", c.nobody(addressThing))
+	lab.For(t, 3*time.Second, "no node has the address", c.notHeld(addressThing))
 	if out := c.run(left, "crm_mon", "-1"); !strings.Contains(out, "Node "+active.Name+": UNCLEAN (offline)") || !strings.Contains(out, "Failed Fencing Actions:") {
 		t.Errorf("crm_mon -1 does not say that fencing failed:\n%s", out)
 	}
-	// The administrator repairs the device: the cluster goes on by itself.
+	// Once the device is repaired, the cluster recovers without further intervention.
 	c.Fence().Refuse(false)
-	c.moved(active, 60*time.Second)
+	c.awaitMove(active, 60*time.Second)
 }
 
-// Row 4: the service dies and is restarted within its monitor interval.
-func TestKilledServiceIsRestartedWhereItWas(t *testing.T) {
+// A service that dies must be restarted on the same node within about one monitor interval.
+func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floating)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 	if active.Signal("nginx", syscall.SIGKILL) == 0 {
 		t.Fatal("no web server to kill")
 	}
-	c.awaitStatus(active, settleTimeout, "the failure is on record", func(s *lab.Status) error {
+	c.awaitStatus(active, settleTimeout, "the failure is recorded", func(s *lab.Status) error {
 		for _, f := range s.Failures {
 			if strings.HasPrefix(f.Op, "webserver_monitor_1000") && f.Node == active.Name {
 				return nil
@@ -273,21 +269,21 @@ func TestKilledServiceIsRestartedWhereItWas(t *testing.T) {
 		}
 		return fmt.Errorf("failures: %v", s.Failures)
 	})
-	c.awaitStatus(active, settleTimeout, "the group is whole", webRuns(active))
-	lab.Until(t, settleTimeout, "the page comes again", func() error { return answers(client, active.Name) })
+	c.awaitStatus(active, settleTimeout, "the whole group is running", webRuns(active))
+	lab.Until(t, settleTimeout, "the web page is available again", func() error { return answers(client, active.Name) })
 	outage := client.Longest()
-	c.figure("kill -9 of the web server: page away (monitor each second)", outage.Duration())
+	c.figure("kill -9 of the web server: downtime (monitor each second)", outage.Duration())
 	if limit := scaled(3 * time.Second); outage.Duration() > limit || outage.Duration() == 0 {
-		t.Errorf("the page was away for %v, want at most %v", outage, limit)
+		t.Errorf("the web page was unavailable for %v, want at most %v", outage, limit)
 	}
 	out := c.run(active, "crm_mon", "-1rf")
 	for _, want := range []string{"webserver: migration-threshold=1000000 fail-count=1", "-interval monitor on " + active.Name} {
 		if !strings.Contains(out, want) {
-			t.Errorf("crm_mon -1rf does not say %q:\n%s", want, out)
+			t.Errorf("crm_mon -1rf does not contain %q:\n%s", want, out)
 		}
 	}
 	c.run(active, "crm_resource", "--cleanup", "-r", "webserver")
-	c.awaitStatus(active, settleTimeout, "the failure is forgotten", func(s *lab.Status) error {
+	c.awaitStatus(active, settleTimeout, "the failure is cleared", func(s *lab.Status) error {
 		if len(s.Failures) > 0 {
 			return fmt.Errorf("failures: %v", s.Failures)
 		}
@@ -298,22 +294,22 @@ func TestKilledServiceIsRestartedWhereItWas(t *testing.T) {
 	}
 }
 
-// Row 4: the service dies and cannot start where it was: it moves.
-func TestServiceWhosePortIsTakenMoves(t *testing.T) {
+// A service that dies and cannot restart on its node must move to another node.
+func TestServiceMovesIfItsPortIsInUse(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	// The squatter listens on the port of just the node's own loopback: enough to
-	// keep a server from binding to all addresses.
+	// Start a second server that listens on port 80 of the loopback address. That is enough to keep the real server
+	// from binding to all addresses.
 	c.run(active, "sh", "-c", `sed 's/listen 80/listen 127.0.0.1:80/; s#/run/labweb#/run/squatter#' /etc/labweb.conf >/etc/squatter.conf`)
 	client := c.Fetch(floating)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 	c.run(active, "sh", "-c", "killall -9 nginx; nginx -c /etc/squatter.conf >/dev/null 2>&1")
-	c.figure("server cannot start again, group moved: page away", c.takeover(client, active).Duration())
+	c.figure("server cannot start again, group moved: downtime", c.takeover(client, active).Duration())
 	c.run(active, "sh", "-c", "kill $(cat /run/squatter.pid)")
-	to := c.moved(active, settleTimeout)
+	to := c.awaitMove(active, settleTimeout)
 	c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRuns(to))
 	if out := c.run(to, "crm_mon", "-1rf"); !strings.Contains(out, "webserver start on "+active.Name) || !strings.Contains(out, "fail-count=1000000") {
-		t.Errorf("crm_mon -1rf does not tell of the failed start:\n%s", out)
+		t.Errorf("crm_mon -1rf does not report the failed start:\n%s", out)
 	}
 }

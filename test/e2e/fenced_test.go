@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A controller that learns that its own node was fenced, though the node lives, is
-// not started again by systemd, but by the administrator.
+// A controller exits when it learns that its own node was fenced but is still running. systemd must not restart it.
+// Only the administrator may.
 func TestControllerOfAFencedNodeStaysStopped(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"stonith-enabled": "true"}, fenceDevice)
@@ -37,8 +37,8 @@ func TestControllerOfAFencedNodeStaysStopped(t *testing.T) {
 		}
 		return nil
 	}
-	lab.Until(t, settleTimeout, "the controller has ended", stopped)
-	lab.For(t, time.Second, "it stays stopped", stopped) // it was back after 0.1 s
+	lab.Until(t, settleTimeout, "the controller has exited", stopped)
+	lab.For(t, time.Second, "the controller stays stopped", stopped) // systemd would restart the unit after 0.1 s
 	c.run(target, "systemctl", "start", "pacemaker")
 	c.awaitOnline(c.members()...)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// hangingDevice never answers, and is asked first.
+// hangingDevice is a fence device that never responds. It is the first level of the fencing topology.
 const hangingDevice = `<primitive id="hangs" class="stonith" type="fence_lab">
   <instance_attributes id="hangs-params">
     <nvpair id="hangs-hosts" name="pcmk_host_list" value="node1 node2 node3"/>
@@ -26,10 +26,10 @@ const levels = `<fencing-topology>
   <fencing-level id="second" target-pattern="node.*" index="2" devices="fence"/>
 </fencing-topology>`
 
-// The DC is fenced by hand from another node: the one that asked learns of it, and
-// the successor does not fence the machine again while it boots. Then a node is
-// lost whose first device hangs: it is asked once, and the next level has its turn.
-func TestFencingIsDoneOnce(t *testing.T) {
+// First, another node requests fencing of the DC. The requester must get the result, and the new DC must not fence
+// the node again while it boots. Then a node is lost and its first fence device hangs. That device must be tried
+// only once before the next level is used.
+func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitStatus(active, settleTimeout, "the device is started", func(s *lab.Status) error {
@@ -43,13 +43,13 @@ func TestFencingIsDoneOnce(t *testing.T) {
 	by := c.other(dc)
 	ctx := t.Context()
 	if r := by.Exec(ctx, "stonith_admin", "--reboot", dc.Name); r.Code != 0 {
-		t.Errorf("the DC was fenced, and the tool says: %v", r)
+		t.Errorf("stonith_admin failed to fence the DC: %v", r)
 	}
 	c.boot(dc)
 	c.awaitOnline(c.members()...)
 	c.awaitIdle()
 	if r := c.Fence().Records(); len(r) != 1 {
-		t.Fatalf("the DC was to be fenced once: %+v", r)
+		t.Fatalf("got fencing operations %+v, want one for the DC", r)
 	}
 
 	c.run(by, "cibadmin", "-C", "-o", "resources", "-X", hangingDevice)
@@ -58,14 +58,14 @@ func TestFencingIsDoneOnce(t *testing.T) {
 	active = c.holder(settleTimeout)
 	killed := time.Now()
 	active.Kill()
-	c.moved(active, settleTimeout)
-	c.figure("first fencing level hangs for 4 s: power loss to the group whole elsewhere", time.Since(killed))
+	c.awaitMove(active, settleTimeout)
+	c.figure("first fencing level hangs for 4 s: time from power loss to the group running elsewhere", time.Since(killed))
 	if n := c.Fence().Hung(); n != 1 {
-		t.Errorf("the device that hangs was asked %d times, want once", n)
+		t.Errorf("the hanging device was called %d times, want once", n)
 	}
 }
 
-func TestANodeThatLosesQuorumFencesItselfWhereItIsToldTo(t *testing.T) {
+func TestSuicidePolicyFencesNodeThatLosesQuorum(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"no-quorum-policy": "suicide"}, fenceDevice)
 	c.awaitLine(c.Node(1), "crm resource locate fence", "running on")
@@ -75,12 +75,12 @@ func TestANodeThatLosesQuorumFencesItselfWhereItIsToldTo(t *testing.T) {
 	c.awaitIdle()
 	c.stop(c.Node(3))
 	if r := c.Fence().Records(); len(r) > 0 {
-		t.Fatalf("fenced for starting and stopping: %+v", r)
+		t.Fatalf("a clean stop and start caused fencing: %+v", r)
 	}
 	c.Node(2).Kill()
 	lab.Until(t, formTimeout, "node1 fences itself", func() error {
 		if c.Node(1).Running() {
-			return errors.New("it runs")
+			return errors.New("node1 is still running")
 		}
 		return nil
 	})

@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// quickAddress is an address whose agent takes 0.1 s.
+// quickAddress is an IP address resource whose agent takes 0.1 s to start.
 const quickAddress = `<primitive id="address" class="ocf" provider="lab" type="service">
   <instance_attributes id="address-params"><nvpair id="address-ip" name="ip" value="198.51.100.100"/></instance_attributes>
   <operations><op id="address-monitor" name="monitor" interval="10s" timeout="20s"/></operations>
 </primitive>`
 
-// How long an address is away when its node loses power, with default timers: on a
-// quiet machine 1.6 s at most without fencing and 1.2 s with a device that answers
-// at once. A machine that does other things too takes longer, so this only measures.
+// This test measures how long an address is unavailable after its node loses power, with default timeouts. On an
+// idle machine that is at most 1.6 s without fencing, and 1.2 s with a device that responds immediately. A busy
+// machine takes longer, so the test only reports the times.
 func TestFiguresOfFailover(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to measure")
@@ -43,14 +43,14 @@ func TestFiguresOfFailover(t *testing.T) {
 				took = append(took, c.loseAddress())
 			}
 			slices.Sort(took)
-			c.figure("power loss, "+with.name+": address away, median of five", took[rounds/2])
-			c.figure("power loss, "+with.name+": address away, longest of five", took[rounds-1])
+			c.figure("power loss, "+with.name+": address downtime, median of five", took[rounds/2])
+			c.figure("power loss, "+with.name+": address downtime, longest of five", took[rounds-1])
 		})
 	}
 }
 
-// loseAddress takes the power from the node that has the address, and returns how
-// long nobody had it. The node is back at the end.
+// loseAddress powers off the node that has the address, and returns how long no node had it. It boots the node
+// again before it returns.
 func (c *cluster) loseAddress() time.Duration {
 	c.t.Helper()
 	holder := func(not *lab.Node) *lab.Node {
@@ -58,7 +58,7 @@ func (c *cluster) loseAddress() time.Duration {
 		lab.Until(c.t, settleTimeout, "one node has the address", func() error {
 			h := c.witness.Holders(addressThing)
 			if len(h) != 1 || not != nil && h[0] == not.Name {
-				return errors.New("not yet")
+				return errors.New("no single new node has the address yet")
 			}
 			who = c.ByName(h[0])
 			return nil

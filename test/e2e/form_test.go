@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Row 1: the cluster forms, and every node says the same of it.
-func TestClusterFormsAndAllNodesSayTheSame(t *testing.T) {
+// The cluster forms, and all nodes report the same status.
+func TestClusterFormsAndAllNodesAgree(t *testing.T) {
 	c := newCluster(t, 3)
 	began := time.Now()
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
-	c.figure("start of three nodes to all online with a DC", time.Since(began))
+	c.figure("time from starting three nodes until all are online with a DC", time.Since(began))
 	views := map[string]string{}
-	lab.Until(t, settleTimeout, "one view", func() error {
+	lab.Until(t, settleTimeout, "all nodes report the same status", func() error {
 		for _, n := range c.members() {
-			views[n.Name] = steady(c.run(n, "crm_mon", "-1"))
+			views[n.Name] = withoutTimestamp(c.run(n, "crm_mon", "-1"))
 		}
 		if views["node1"] != views["node2"] || views["node1"] != views["node3"] {
 			return fmt.Errorf("node1 says\n%s\nnode2 says\n%s\nnode3 says\n%s", views["node1"], views["node2"], views["node3"])
@@ -32,7 +32,7 @@ func TestClusterFormsAndAllNodesSayTheSame(t *testing.T) {
 	})
 	for _, want := range []string{"Online: [ node1 node2 node3 ]", "Current DC: " + c.dc().Name + " (version", "partition with quorum", "3 nodes configured"} {
 		if !strings.Contains(views["node1"], want) {
-			t.Errorf("crm_mon -1 does not say %q:\n%s", want, views["node1"])
+			t.Errorf("crm_mon -1 does not contain %q:\n%s", want, views["node1"])
 		}
 	}
 	for _, n := range c.members() {
@@ -47,9 +47,8 @@ func TestClusterFormsAndAllNodesSayTheSame(t *testing.T) {
 	}
 }
 
-// steady removes from crm_mon's text what differs with the moment and the node
-// that was asked.
-func steady(text string) string {
+// withoutTimestamp removes the line of crm_mon's output that depends on the time and on the queried node.
+func withoutTimestamp(text string) string {
 	var out []string
 	for line := range strings.Lines(text) {
 		if !strings.Contains(line, "ast updated") {
@@ -59,15 +58,15 @@ func steady(text string) string {
 	return strings.Join(out, "")
 }
 
-// Row 2: the web group runs on one node and answers another; what crm_mon, the
-// kernel and the client say agrees.
-func TestWebGroupStartsOnOneNodeAndAnswersAnother(t *testing.T) {
+// The web group runs on one node and is reachable from all nodes. crm_mon, the kernel and the client must agree on
+// the node.
+func TestWebGroupStartsOnOneNodeAndIsReachableFromAll(t *testing.T) {
 	c := startedCluster(t, 3)
 	began := time.Now()
 	active := c.startWeb(noFencing)
-	c.figure("cibadmin to the web group started", time.Since(began))
+	c.figure("time from cibadmin until the web group is started", time.Since(began))
 	for _, n := range c.members() {
-		c.awaitStatus(n, settleTimeout, "the group is started, "+n.Name+" says", webRuns(active))
+		c.awaitStatus(n, settleTimeout, "the group is started according to "+n.Name, webRuns(active))
 	}
 	for _, n := range c.members() {
 		if out := c.run(n, "curl", "-sS", "-m", "5", "http://"+floating.String()+"/"); out != active.Name+"\n" {
@@ -76,7 +75,7 @@ func TestWebGroupStartsOnOneNodeAndAnswersAnother(t *testing.T) {
 	}
 	for _, want := range []string{"Resource Group: web:", "webip\t(ocf:heartbeat:IPaddr2):\t Started " + active.Name, "webserver\t(systemd:" + lab.WebUnit + "):\t Started " + active.Name} {
 		if out := c.run(active, "crm_mon", "-1"); !strings.Contains(out, want) {
-			t.Errorf("crm_mon -1 does not say %q:\n%s", want, out)
+			t.Errorf("crm_mon -1 does not contain %q:\n%s", want, out)
 		}
 	}
 	if out := c.run(active, "crm_resource", "--locate", "--resource", "webip"); !strings.Contains(out, "resource webip is running on: "+active.Name) {
@@ -87,24 +86,24 @@ func TestWebGroupStartsOnOneNodeAndAnswersAnother(t *testing.T) {
 	}
 }
 
-// Row 3: from systemctl start on three nodes to the first resource.
+// This test measures the time from systemctl start on three nodes until the first resource starts.
 func TestColdStartReachesTheFirstResourceInFiveSeconds(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.startWeb(noFencing)
 	c.stop(c.members()...)
-	c.gone()
+	c.awaitWebStopped()
 	began := time.Now()
 	c.start(c.members()...)
 	var first time.Time
 	lab.Until(t, settleTimeout, "the first resource", func() error {
 		if first = c.witness.FirstHeld(addressThing, "", began); first.IsZero() {
-			return errors.New("nobody has the address")
+			return errors.New("no node has the address")
 		}
 		return nil
 	})
 	took := first.Sub(began)
-	c.figure("systemctl start on three nodes to the first resource", took)
+	c.figure("time from systemctl start on three nodes until the first resource runs", took)
 	if limit := scaled(5 * time.Second); took > limit {
-		t.Errorf("the first resource came after %v, want at most %v", took, limit)
+		t.Errorf("the first resource started after %v, want at most %v", took, limit)
 	}
 }

@@ -35,33 +35,33 @@ func TestVirtualMachineIsAGuestNode(t *testing.T) {
 	c.typePage("guests")
 	c.noFailures(one)
 
-	// life tells one boot of the guest from another.
-	life := func() string { return c.try(one, "curl", "-sm", "5", "http://198.51.100.50/boot").Stdout }
+	// bootID returns the guest's boot ID, which changes when the guest restarts.
+	bootID := func() string { return c.try(one, "curl", "-sm", "5", "http://198.51.100.50/boot").Stdout }
 	starts := func() int {
 		return strings.Count(one.Journal(t.Context())+two.Journal(t.Context()), "Result of start operation for mark ")
 	}
-	born, started := life(), starts()
+	lastBootID, started := bootID(), starts()
 	for _, line := range []string{"move vm1 node1", "refresh vm1", "refresh", "move vm1 node2", "clear vm1"} {
 		if err := c.typeStep(one, "root", "crm -w resource "+line); err != nil {
 			t.Fatal(err)
 		}
-		if born == "" || life() != born || starts() != started {
+		if lastBootID == "" || bootID() != lastBootID || starts() != started {
 			t.Fatalf("%s restarted the guest or its resource", line)
 		}
 	}
 
 	recovers := func(what string, on *lab.Node) {
 		t.Helper()
-		c.figure(what+": to its resource running in it again", lab.Until(t, pageTimeout, what, func() error {
-			if now := life(); now == born || now == "" {
-				return errors.New("it has not booted")
+		c.figure(what+": time until its resource runs again", lab.Until(t, pageTimeout, what, func() error {
+			if now := bootID(); now == lastBootID || now == "" {
+				return errors.New("the guest has not rebooted yet")
 			}
 			return c.typeStep(one, "root", "crm resource locate vm1 && crm resource locate mark\n# shows: on: guest1\n# shows: on: "+on.Name)
 		}))
-		born = life()
+		lastBootID = bootID()
 		c.run(one, "crm", "-w", "resource", "cleanup", "vm1")
-		if c.noFailures(one); life() != born {
-			t.Fatalf("%s: the clean-up restarted it", what)
+		if c.noFailures(one); bootID() != lastBootID {
+			t.Fatalf("%s: the cleanup restarted the guest", what)
 		}
 	}
 	machine := c.run(two, "virsh", "domid", "vm1")
@@ -76,6 +76,6 @@ func TestVirtualMachineIsAGuestNode(t *testing.T) {
 	two.Kill()
 	recovers("host of a guest dies", one)
 	if r := c.Fence().Records(); len(r) != 1 || r[0].Node != two.Name {
-		t.Errorf("fenced: %+v", r)
+		t.Errorf("got fencing operations %+v, want one for node2", r)
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// flagScript is an administrator's own script for resource.d.
+// flagScript is a custom heartbeat resource script for /etc/ha.d/resource.d.
 const flagScript = `#!/bin/sh
 case $2 in
 start) touch "/run/flag-$1" ;;
@@ -28,8 +28,8 @@ status) if [ -e "/run/flag-$1" ]; then echo running; else echo stopped; fi ;;
 esac
 `
 
-// A pair is two nodes with an older stack's files, no corosync.conf, and a crossover
-// cable on eth1.
+// A pair is a two-node cluster that has an older stack's configuration files instead of corosync.conf. A crossover
+// cable connects the nodes on eth1.
 type pair struct {
 	*cluster
 	one, two *lab.Node
@@ -50,8 +50,8 @@ func newPair(t *testing.T) pair {
 	return p
 }
 
-// heartbeatPair starts a pair from heartbeat's three files, in which each node has only
-// its peer's address.
+// heartbeatPair starts a pair from ha.cf, haresources and authkeys. Each node's ha.cf lists only its peer's
+// address.
 func heartbeatPair(t *testing.T, settings string) pair {
 	t.Helper()
 	p := newPair(t)
@@ -86,10 +86,10 @@ func (p pair) service(name, verb string, nodes ...*lab.Node) {
 	p.check(g.Wait())
 }
 
-// says waits until a command's output has some words.
-func (p pair) says(n *lab.Node, command, want string) {
+// awaitText waits until a command's output contains the wanted text.
+func (p pair) awaitText(n *lab.Node, command, want string) {
 	p.t.Helper()
-	lab.Until(p.t, formTimeout, command+" says "+want, func() error {
+	lab.Until(p.t, formTimeout, command+" prints "+want, func() error {
 		if r := p.try(n, strings.Fields(command)...); !strings.Contains(strings.Join(strings.Fields(r.Stdout), " "), want) {
 			return errors.New(r.String())
 		}
@@ -101,21 +101,21 @@ func (p pair) settlesOn(n *lab.Node) {
 	p.t.Helper()
 	lab.Until(p.t, formTimeout, "the service is on "+n.Name, func() error {
 		if h := p.holder(formTimeout); h != n {
-			return fmt.Errorf("it is on %s", h.Name)
+			return fmt.Errorf("the web group runs on %s", h.Name)
 		}
 		return nil
 	})
-	p.says(n, "clustat", n.Name+" started")
+	p.awaitText(n, "clustat", n.Name+" started")
 }
 
-// outage measures how long the page is away after an event that leaves it on a node.
+// outage triggers an event after which the service must run on the given node, and logs the resulting downtime.
 func (p pair) outage(what string, to *lab.Node, event func()) {
 	p.t.Helper()
 	client := p.Fetch(floating)
 	defer client.Stop()
 	answers := func() {
 		since := time.Now()
-		lab.Until(p.t, formTimeout, "the page comes", func() error {
+		lab.Until(p.t, formTimeout, "the web page is available", func() error {
 			if client.AnsweredSince(since) == "" {
 				return errors.New("no answer")
 			}
@@ -131,25 +131,25 @@ func (p pair) outage(what string, to *lab.Node, event func()) {
 
 func (p pair) stopAndReturn() {
 	p.outage("1 stop", p.two, func() { p.service("heartbeat", "stop", p.one) })
-	p.says(p.one, "cl_status hbstatus", "Heartbeat is stopped")
-	p.says(p.two, "cl_status rscstatus", "all")
-	p.says(p.two, "cl_status nodestatus node1", "dead")
+	p.awaitText(p.one, "cl_status hbstatus", "Heartbeat is stopped")
+	p.awaitText(p.two, "cl_status rscstatus", "all")
+	p.awaitText(p.two, "cl_status nodestatus node1", "dead")
 	p.run(p.two, "test", "-e", "/run/flag-blue")
 	p.outage("1b start again", p.one, func() { p.service("heartbeat", "start", p.one) })
-	p.says(p.one, "cl_status rscstatus", "local")
+	p.awaitText(p.one, "cl_status rscstatus", "local")
 }
 
 func (p pair) pullPublicCable() {
-	p.says(p.one, "cl_status nodestatus 198.51.100.1", "ping")
+	p.awaitText(p.one, "cl_status nodestatus 198.51.100.1", "ping")
 	p.outage("2 public cable out", p.two, func() { p.check(p.one.Cut()) })
-	p.says(p.one, "cl_status nodestatus 198.51.100.1", "dead")
-	p.says(p.two, "cl_status hblinkstatus node1 eth0", "dead")
-	p.says(p.two, "cl_status hblinkstatus node1 eth1", "up")
+	p.awaitText(p.one, "cl_status nodestatus 198.51.100.1", "dead")
+	p.awaitText(p.two, "cl_status hblinkstatus node1 eth0", "dead")
+	p.awaitText(p.two, "cl_status hblinkstatus node1 eth1", "up")
 }
 
-func TestHeartbeatsFilesGiveAWorkingCluster(t *testing.T) {
+func TestHeartbeatFilesProduceAWorkingCluster(t *testing.T) {
 	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
-	p.says(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
+	p.awaitText(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
 	p.run(p.one, "test", "-s", "/var/log/ha-log")
 	p.outage("hb_standby", p.two, func() { p.run(p.one, "hb_standby") })
 	p.outage("hb_takeover", p.one, func() { p.run(p.one, "hb_takeover", "local") })
@@ -160,12 +160,12 @@ func TestHeartbeatsFilesGiveAWorkingCluster(t *testing.T) {
 func longHeartbeatRun(t *testing.T) {
 	t.Helper()
 	if os.Getenv("E2E_HEARTBEAT") == "" {
-		t.Skip("takes minutes: set E2E_HEARTBEAT=1")
+		t.Skip("this test takes several minutes; set E2E_HEARTBEAT=1 to run it")
 	}
 }
 
-// The figures are those of docs/operations/heartbeat.md.
-func TestHeartbeatsFiveAcceptanceTests(t *testing.T) {
+// This test produces the measurements in docs/operations/heartbeat.md.
+func TestHeartbeatAcceptanceTests(t *testing.T) {
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "keepalive 1\ndeadtime 8\nauto_failback on")
 	p.stopAndReturn()
@@ -180,14 +180,15 @@ func TestHeartbeatsFiveAcceptanceTests(t *testing.T) {
 		p.settleWithPings()
 	})
 
-	// Without fencing both hold everything from here on, so the witness starts afresh behind it.
+	// The next step causes a split brain, because there is no fencing. Check the witness now, and restart it
+	// afterwards.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
-		t.Errorf("twice: %v", twice)
+		t.Errorf("active on more than one node: %v", twice)
 	}
 	p.run(p.one, "ip", "link", "set", "eth1", "down")
 	p.check(errors.Join(p.one.Block(t.Context(), p.two), p.two.Block(t.Context(), p.one)))
-	p.says(p.two, "cl_status rscstatus", "all")
-	p.says(p.one, "cl_status rscstatus", "all")
+	p.awaitText(p.two, "cl_status rscstatus", "all")
+	p.awaitText(p.one, "cl_status rscstatus", "all")
 	p.outage("4b links back", p.one, func() {
 		p.run(p.one, "ip", "link", "set", "eth1", "up")
 		p.check(errors.Join(p.one.Unblock(t.Context()), p.two.Unblock(t.Context())))
@@ -198,12 +199,12 @@ func TestHeartbeatsFiveAcceptanceTests(t *testing.T) {
 	p.outage("3 power off", p.two, p.one.Kill)
 }
 
-// settleWithPings waits until both nodes have reported their ping node and nothing moves.
+// settleWithPings waits until both nodes can reach their ping node and the cluster is idle.
 func (p pair) settleWithPings() {
 	p.t.Helper()
 	p.awaitOnline(p.one, p.two)
 	for _, n := range p.members() {
-		p.says(n, "cl_status nodestatus 198.51.100.1", "ping")
+		p.awaitText(n, "cl_status nodestatus 198.51.100.1", "ping")
 	}
 	p.run(p.one, "crm_resource", "--wait")
 }
@@ -214,24 +215,24 @@ func TestHeartbeatWithoutFailback(t *testing.T) {
 	p.settleWithPings()
 	p.outage("restart, failback off", p.two, func() { p.service("heartbeat", "restart", p.one) })
 	p.outage("1c start again, failback off", p.two, p.settleWithPings)
-	p.says(p.one, "cl_status rscstatus", "none")
+	p.awaitText(p.one, "cl_status rscstatus", "none")
 	p.outage("hb_standby", p.one, func() { p.run(p.two, "hb_standby") })
-	p.pullPublicCable() // a node that gave its services away still takes them
+	p.pullPublicCable() // a node that gave up its services with hb_standby can still take them over
 	p.check(p.one.Heal())
 
 	p.run(p.one, "sed", "-i", "s/flag::blue/flag::green/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
-	p.says(p.two, "crm_resource -r flag-green --locate", "is running on")
+	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// Applied to a stopped node, the files win over the CIB of the one that ran on.
+	// Files that are applied on a stopped node take precedence over the CIB of the node that kept running.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.service("heartbeat", "start", p.one)
-	p.says(p.two, "crm_resource -r flag-red --locate", "is running on")
+	p.awaitText(p.two, "crm_resource -r flag-red --locate", "is running on")
 }
 
-func TestRgmanagersFileAndCommands(t *testing.T) {
+func TestRgmanagerFileAndCommands(t *testing.T) {
 	longHeartbeatRun(t)
 	p := newPair(t)
 	config := fmt.Sprintf(`<cluster name="lab" config_version="1"><cman two_node="1" expected_votes="1"/>
@@ -243,8 +244,8 @@ func TestRgmanagersFileAndCommands(t *testing.T) {
 	}
 	p.service("rgmanager", "start", p.one, p.two)
 	p.awaitOnline(p.one, p.two)
-	p.says(p.two, "clustat", "service:web node1 started")
-	p.says(p.two, "clustat", "Cluster Status for lab @")
+	p.awaitText(p.two, "clustat", "service:web node1 started")
+	p.awaitText(p.two, "clustat", "Cluster Status for lab @")
 	for _, step := range []struct {
 		options, state string
 		code           int
@@ -268,5 +269,5 @@ func TestRgmanagersFileAndCommands(t *testing.T) {
 		}
 	}
 	p.service("cman", "stop", p.two)
-	p.says(p.one, "clustat", "service:web node1 started")
+	p.awaitText(p.one, "clustat", "service:web node1 started")
 }

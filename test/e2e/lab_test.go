@@ -13,16 +13,16 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The tests stand and fall with the lab, so it is tested first.
+// All other tests depend on the lab, so the tests in this file check the lab itself.
 
-func TestLabNodesAreMachinesOfTheirOwn(t *testing.T) {
+func TestLabNodesAreIsolated(t *testing.T) {
 	l := machines(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range l.Nodes() {
 		if r := n.Exec(t.Context(), "hostname"); strings.TrimSpace(r.Stdout) != n.Name {
-			t.Errorf("host name: %s", r)
+			t.Errorf("wrong host name: %s", r)
 		}
 		if r := n.Shell(t.Context(), "echo mine >/etc/mark; kill -0 1"); r.Code != 0 {
 			t.Error(r)
@@ -30,12 +30,12 @@ func TestLabNodesAreMachinesOfTheirOwn(t *testing.T) {
 	}
 	one, two := l.Node(1), l.Node(2)
 	if r := one.Exec(t.Context(), "systemctl", "start", lab.WebUnit); r.Code == 0 {
-		t.Log("the web server runs without a page, as it should")
+		t.Log("the web server started without a page, as expected")
 	}
 	if got := len(two.Processes("nginx")); got != 0 {
-		t.Errorf("node2 has %d web servers of node1", got)
+		t.Errorf("node2 sees %d web server processes that belong to node1", got)
 	}
-	// A unit stopped on one node leaves the other's of the same name alone.
+	// Stopping a unit on one node must not affect the unit of the same name on another node.
 	two.Exec(t.Context(), "systemctl", "start", lab.WebUnit)
 	one.Exec(t.Context(), "systemctl", "stop", lab.WebUnit)
 	if len(one.Processes("nginx")) != 0 || len(two.Processes("nginx")) == 0 {
@@ -46,13 +46,13 @@ func TestLabNodesAreMachinesOfTheirOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := one.Exec(t.Context(), "cat", "/etc/mark"); r.Stdout != "mine\n" {
-		t.Errorf("the disk after power loss: %s", r)
+		t.Errorf("the file did not survive the power loss: %s", r)
 	}
 	if err := l.Renew(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := one.ReadFile("/etc/mark"); err == nil {
-		t.Error("the disk was not renewed")
+		t.Error("Renew did not reset the disk")
 	}
 }
 
@@ -74,19 +74,19 @@ func TestLabWitnessSeesTwoHolders(t *testing.T) {
 		}
 	}
 	take(l.Node(1))
-	lab.Until(t, 5*time.Second, "the page of node1", func() error { return answers(client, "node1") })
+	lab.Until(t, 5*time.Second, "node1 serves the web page", func() error { return answers(client, "node1") })
 	if len(w.Doubles()) != 0 {
-		t.Errorf("one holder, and the witness saw %v", w.Doubles())
+		t.Errorf("only one node is active, but the witness saw %v", w.Doubles())
 	}
 	take(l.Node(2))
-	lab.Until(t, 5*time.Second, "the witness sees all three twice", func() error {
+	lab.Until(t, 5*time.Second, "the witness sees all three things on two nodes", func() error {
 		if len(w.Doubles()) < 3 {
-			return errors.New("not yet")
+			return errors.New("the witness has reported fewer than three")
 		}
 		return nil
 	})
 	l.Node(1).Kill()
-	lab.Until(t, 5*time.Second, "node2 alone", func() error {
+	lab.Until(t, 5*time.Second, "only node2 is active", func() error {
 		if h := w.Holders(addr); len(h) != 1 || h[0] != "node2" {
 			return errors.New(strings.Join(h, "+"))
 		}
@@ -95,17 +95,17 @@ func TestLabWitnessSeesTwoHolders(t *testing.T) {
 	for _, s := range w.Timeline() {
 		t.Log(s)
 	}
-	t.Log("longest time not looked: ", w.Gap(), ", longest outage: ", client.Longest())
+	t.Log("longest sampling gap: ", w.Gap(), ", longest outage: ", client.Longest())
 }
 
-func TestLabNetworkTroubles(t *testing.T) {
+func TestLabNetworkFaults(t *testing.T) {
 	l := machines(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	one, two := l.Node(1), l.Node(2)
 	two.Exec(t.Context(), "systemctl", "start", lab.WebUnit)
-	hears := func(from, to *lab.Node) error {
+	reaches := func(from, to *lab.Node) error {
 		return from.Exec(t.Context(), "curl", "-s", "-S", "-o", "/dev/null", "-m", "0.5", to.Address().String()).Err()
 	}
 	must := func(err error) {
@@ -117,11 +117,11 @@ func TestLabNetworkTroubles(t *testing.T) {
 	mustNot := func(err error, what string) {
 		t.Helper()
 		if err == nil {
-			t.Fatalf("%s: still heard", what)
+			t.Fatalf("%s: the node is still reachable", what)
 		}
 	}
-	must(hears(one, two))
-	for _, trouble := range []struct {
+	must(reaches(one, two))
+	for _, fault := range []struct {
 		name string
 		do   func() error
 		undo func() error
@@ -131,10 +131,10 @@ func TestLabNetworkTroubles(t *testing.T) {
 		{"block", func() error { return one.Block(t.Context(), two) }, func() error { return one.Unblock(t.Context()) }},
 		{"loss", func() error { return one.Loss(t.Context(), 100) }, func() error { return one.Loss(t.Context(), 0) }},
 	} {
-		must(trouble.do())
-		mustNot(hears(one, two), trouble.name)
-		must(trouble.undo())
-		lab.Until(t, 3*time.Second, trouble.name+" healed", func() error { return hears(one, two) })
+		must(fault.do())
+		mustNot(reaches(one, two), fault.name)
+		must(fault.undo())
+		lab.Until(t, 3*time.Second, fault.name+" healed", func() error { return reaches(one, two) })
 	}
 }
 
@@ -144,7 +144,7 @@ var floating = netip.MustParseAddr("198.51.100.100")
 func answers(c *lab.Client, node string) error {
 	page, err := c.Get()
 	if err == nil && page != node {
-		err = errors.New("the page says " + page)
+		err = errors.New("the web page contains " + page)
 	}
 	return err
 }

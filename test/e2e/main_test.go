@@ -29,28 +29,28 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// shared are the machines that all tests use, one after the other.
+// shared holds the lab, which all tests use in turn.
 var shared struct {
-	once sync.Once
-	lab  *lab.Lab
-	err  error
-	said bool // that there is no lab
+	once         sync.Once
+	lab          *lab.Lab
+	err          error
+	skipReported bool // the reason for skipping the lab tests has been printed
 }
 
-// clusterSize is the number of nodes of the lab.
+// clusterSize is the number of nodes in the lab.
 const clusterSize = 3
 
-// machines returns the lab with all nodes fresh and off, or skips the test.
+// machines returns the lab with all nodes reset and powered off. It skips the test if the lab is unavailable.
 func machines(t *testing.T) *lab.Lab {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("no lab in a short run")
+		t.Skip("lab tests do not run with -short")
 	}
 	if why := lab.Missing(); why != "" {
-		if shared.said {
-			t.SkipNow() // one line is enough
+		if shared.skipReported {
+			t.SkipNow() // print the reason only once
 		}
-		shared.said = true
+		shared.skipReported = true
 		t.Skip(why)
 	}
 	shared.once.Do(func() {

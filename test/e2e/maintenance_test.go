@@ -26,9 +26,9 @@ const maintained = `<resources>
 <primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/>
 </resources>`
 
-// TestRestartOfTheStackInMaintenanceProbesEverything restarts all daemons of all
-// nodes under running resources, one of which is stopped by hand meanwhile.
-func TestRestartOfTheStackInMaintenanceProbesEverything(t *testing.T) {
+// TestRestartInMaintenanceProbesAllResources restarts all daemons on all nodes while resources are running. One
+// resource is stopped manually while the daemons are down.
+func TestRestartInMaintenanceProbesAllResources(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
@@ -37,7 +37,7 @@ func TestRestartOfTheStackInMaintenanceProbesEverything(t *testing.T) {
 <rsc_colocation id="with" rsc="beside" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>
 <rsc_order id="then" first="db-clone" first-action="promote" then="beside" then-action="start"/></constraints>`)
 	var on string
-	lab.Until(t, settleTimeout, "all is started", func() error {
+	lab.Until(t, settleTimeout, "all resources are started", func() error {
 		if err := b.idle(one); err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func TestRestartOfTheStackInMaintenanceProbesEverything(t *testing.T) {
 		beside, _ := s.Resource("beside")
 		other, _ := s.Resource("byhand")
 		if len(beside.On()) != 1 || len(other.On()) != 1 {
-			return errors.New("not yet")
+			return errors.New("the two resources are not each running on one node yet")
 		}
 		on = beside.On()[0]
 		return nil
@@ -57,10 +57,10 @@ func TestRestartOfTheStackInMaintenanceProbesEverything(t *testing.T) {
 	b.restartStack(func() {
 		state := b.stateOf("byhand")
 		if len(state) != 1 || os.Remove(state[0]) != nil {
-			t.Errorf("byhand runs by %v", state)
+			t.Errorf("byhand has state files %v, want one", state)
 		}
 	})
-	lab.Until(t, settleTimeout, "what was stopped by hand is found stopped, the rest running", func() error {
+	lab.Until(t, settleTimeout, "the manually stopped resource is detected as stopped, and the others as running", func() error {
 		s, err := b.status(one)
 		if err != nil {
 			return err
@@ -75,24 +75,24 @@ func TestRestartOfTheStackInMaintenanceProbesEverything(t *testing.T) {
 	})
 	untouched := b.watchActions("stop", "demote", "promote")
 	b.run(one, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
-	lab.Until(t, settleTimeout, "what was stopped by hand runs again", func() error {
+	lab.Until(t, settleTimeout, "the manually stopped resource is running again", func() error {
 		if state := b.stateOf("byhand"); len(state) != 1 {
-			return fmt.Errorf("byhand runs by %v", state)
+			return fmt.Errorf("byhand has state files %v, want one", state)
 		}
 		return b.idle(one)
 	})
 	untouched()
 
-	// An executor that is restarted alone knows nothing either.
+	// An executor that is restarted on its own has also lost its state, so its resources must be probed again.
 	untouched = b.watchActions("start", "stop", "demote", "promote")
 	for _, n := range b.Nodes() {
 		from := len(n.Log())
 		if n.SignalDaemon("lrmd", syscall.SIGTERM) != 1 {
 			t.Fatalf("no lrmd on %s", n.Name)
 		}
-		lab.Until(t, settleTimeout, "all is probed again", func() error {
+		lab.Until(t, settleTimeout, "all resources are probed again", func() error {
 			if got := n.Log()[from:]; strings.Count(got, "msg=finished ") < 3 {
-				return errors.New("not all")
+				return errors.New("some probes have not finished")
 			}
 			return b.idle(one)
 		})
@@ -100,15 +100,15 @@ func TestRestartOfTheStackInMaintenanceProbesEverything(t *testing.T) {
 	untouched()
 }
 
-// TestControllerRestartedAloneInMaintenanceProbes restarts one controller beside
-// an executor that goes on, after a service was stopped by hand.
-func TestControllerRestartedAloneInMaintenanceProbes(t *testing.T) {
+// TestControllerRestartInMaintenanceProbesResources stops a service manually, and then restarts one controller
+// while its executor keeps running.
+func TestControllerRestartInMaintenanceProbesResources(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", `<resources><primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/></resources>`)
 	var on *bare.Node
-	lab.Until(t, settleTimeout, "it is started", func() error {
+	lab.Until(t, settleTimeout, "the resource is started", func() error {
 		if err := b.idle(one); err != nil {
 			return err
 		}
@@ -122,16 +122,16 @@ func TestControllerRestartedAloneInMaintenanceProbes(t *testing.T) {
 				return nil
 			}
 		}
-		return errors.New("it runs nowhere")
+		return errors.New("the resource is not running on any node")
 	})
 	b.run(one, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
 	if state := b.stateOf("byhand"); len(state) != 1 || os.Remove(state[0]) != nil {
-		t.Fatalf("byhand runs by %v", state)
+		t.Fatalf("byhand has state files %v, want one", state)
 	}
 	if on.SignalDaemon("crmd", syscall.SIGTERM) != 1 {
 		t.Fatal("no crmd to restart")
 	}
-	lab.Until(t, settleTimeout, "it is found stopped", func() error {
+	lab.Until(t, settleTimeout, "the resource is detected as stopped", func() error {
 		s, err := b.status(one)
 		if err != nil {
 			return err
@@ -144,22 +144,22 @@ func TestControllerRestartedAloneInMaintenanceProbes(t *testing.T) {
 	b.awaitOnline(b.Nodes()...)
 }
 
-// stateOf lists the files by which Dummy knows on which nodes a resource runs.
+// stateOf returns a Dummy resource's state files. There is one for each node on which the resource is running.
 func (b *bareCluster) stateOf(rsc string) []string {
 	files, _ := filepath.Glob(filepath.Join(b.Dir, "*", "run/resource-agents", "*"+rsc+"*"))
 	return files
 }
 
-// idle reports whether the cluster has nothing to do.
+// idle waits for the cluster to become idle, and returns an error if actions are still pending.
 func (b *bareCluster) idle(n *bare.Node) error {
-	if out, complaint, code := n.Tool(b.t.Context(), "crm_resource", "--wait", "--timeout", "10"); code != 0 {
-		return fmt.Errorf("actions are pending: %s%s", out, complaint)
+	if out, stderr, code := n.Tool(b.t.Context(), "crm_resource", "--wait", "--timeout", "10"); code != 0 {
+		return fmt.Errorf("actions are pending: %s%s", out, stderr)
 	}
 	return nil
 }
 
-// watchActions returns a function that fails the test for each run of one of the
-// actions since.
+// watchActions returns a function that fails the test if any of the actions has been executed since the call to
+// watchActions.
 func (b *bareCluster) watchActions(actions ...string) func() {
 	logs := map[*bare.Node]int{}
 	for _, n := range b.Nodes() {
@@ -171,7 +171,7 @@ func (b *bareCluster) watchActions(actions ...string) func() {
 			for line := range strings.Lines(n.Log()[from:]) {
 				for _, a := range actions {
 					if strings.Contains(line, "msg=executing ") && strings.Contains(line, " action="+a+" ") && !strings.Contains(line, "resource=byhand action=start") {
-						b.t.Errorf("%s touched what ran: %s", n.Name, line)
+						b.t.Errorf("%s executed an action on a running resource: %s", n.Name, line)
 					}
 				}
 			}
@@ -179,7 +179,7 @@ func (b *bareCluster) watchActions(actions ...string) func() {
 	}
 }
 
-// restartStack stops the daemons of all nodes, and starts them after meanwhile.
+// restartStack stops the daemons on all nodes, calls meanwhile, and starts the daemons again.
 func (b *bareCluster) restartStack(meanwhile func()) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), time.Minute)

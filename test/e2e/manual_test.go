@@ -8,18 +8,18 @@ import (
 	"testing"
 )
 
-// ipmiDouble has the parameters of fence_ipmilan, and works the lab's power switch.
-const ipmiDouble = `#!/bin/sh
+// fakeIPMI is a fence agent that accepts the parameters of fence_ipmilan but controls the lab's power switch.
+const fakeIPMI = `#!/bin/sh
 said=$(/usr/sbin/fence_lab "$@"); code=$?
 echo "$said" | sed 's|<parameters>|&<parameter name="ip"/><parameter name="username"/><parameter name="password"/>|'
 exit $code
 `
 
-func TestPagesOfTheManualWorkAsTyped(t *testing.T) {
+func TestManualPagesWorkAsTyped(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing)
 	for _, n := range c.members() {
-		if err := n.WriteFile("/usr/sbin/fence_ipmilan", 0o755, ipmiDouble); err != nil {
+		if err := n.WriteFile("/usr/sbin/fence_ipmilan", 0o755, fakeIPMI); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -31,15 +31,15 @@ func TestPagesOfTheManualWorkAsTyped(t *testing.T) {
 	}
 }
 
-func TestAFreshMachineLeadsToItsFirstCluster(t *testing.T) {
+func TestUnconfiguredMachineSuggestsInit(t *testing.T) {
 	c := newCluster(t, 1)
 	one := c.Node(1)
 	c.run(one, "rm", "/etc/corosync/corosync.conf", "/etc/corosync/authkey")
 	if r := c.try(one, "systemctl", "start", "quorate.target"); r.Code == 0 {
-		t.Errorf("without a configuration: %v", r)
+		t.Errorf("the target started without a configuration: %v", r)
 	}
 	if r := c.try(one, "crm_mon", "-1"); !strings.Contains(r.Stderr, "quorate init") {
-		t.Errorf("without a configuration: %v", r)
+		t.Errorf("without a configuration, crm_mon does not suggest quorate init: %v", r)
 	}
 	if out := c.run(one, "quorate", "init", "-y", "-n", "first", "-i", "eth0"); !strings.Contains(out, "Online: [ node1 ]") {
 		t.Error(out)
@@ -51,6 +51,6 @@ func TestTicketsWorkAsTyped(t *testing.T) {
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.typePage("tickets")
 	if fenced := c.Fence().Records(); len(fenced) != 1 || fenced[0].Node != "node3" {
-		t.Errorf("fenced: %v", fenced)
+		t.Errorf("got fencing operations %v, want one for node3", fenced)
 	}
 }

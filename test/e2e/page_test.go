@@ -13,12 +13,13 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// pageTimeout is what a command of a page may take: some wait for a database.
+// pageTimeout is the time limit for one command from the manual. It is long because some commands wait for a
+// database.
 const pageTimeout = 2 * time.Minute
 
-// typePage types the commands of a page of the manual in their order. Each must succeed and
-// print what the comments behind it say; docs/README.md explains them and the prompts.
-// swaps are pairs of a word of the page and what is typed for it.
+// typePage runs the commands on a page of the manual in order. Each command must succeed and print the text that
+// its "# shows:" comments specify. docs/README.md explains the comments and the prompts. swaps holds old and new
+// string pairs that are replaced in the page first.
 func (c *cluster) typePage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
@@ -29,14 +30,14 @@ func (c *cluster) typePage(name string, swaps ...string) {
 		user, nodes := c.prompt(s.who)
 		for _, n := range nodes {
 			check := func() error { return c.typeStep(n, user, s.line) }
-			if soon := remarks(s.line, "soon shows:"); len(soon) > 0 {
+			if soon := annotations(s.line, "soon shows:"); len(soon) > 0 {
 				c.t.Logf("%s: %q after %.1f s", name, soon[0], lab.Until(c.t, pageTimeout, name, check).Seconds())
 			} else if err := check(); err != nil {
 				c.t.Fatalf("%s: %v", name, err)
 			}
 		}
-		for _, deed := range remarks(s.line, "now") {
-			c.byHand(deed)
+		for _, action := range annotations(s.line, "now") {
+			c.doManualStep(action)
 		}
 	}
 }
@@ -60,9 +61,9 @@ func (c *cluster) typeStep(n *lab.Node, user, line string) error {
 		argv = append([]string{"runuser", "-u", user, "--"}, argv...)
 	}
 	r := n.Exec(ctx, argv...)
-	for _, want := range append(remarks(line, "shows:"), remarks(line, "soon shows:")...) {
+	for _, want := range append(annotations(line, "shows:"), annotations(line, "soon shows:")...) {
 		if !strings.Contains(r.Stdout, want) {
-			return fmt.Errorf("no %q from %v", want, r)
+			return fmt.Errorf("the output does not contain %q: %v", want, r)
 		}
 	}
 	if r.Code == 0 && strings.Contains(r.Stderr, "WARNING") {
@@ -71,8 +72,8 @@ func (c *cluster) typeStep(n *lab.Node, user, line string) error {
 	return r.Err()
 }
 
-// remarks returns the rest of each comment that begins with some words.
-func remarks(text, words string) []string {
+// annotations returns the remaining text of each shell comment that starts with the given words.
+func annotations(text, words string) []string {
 	var list []string
 	for line := range strings.Lines(text) {
 		if _, rest, ok := strings.Cut(line, "# "+words+" "); ok {
@@ -82,16 +83,16 @@ func remarks(text, words string) []string {
 	return list
 }
 
-// byHand does what a page has its reader do to a machine.
-func (c *cluster) byHand(deed string) {
+// doManualStep performs a physical action that a page asks of its reader, such as "cut the power of node1".
+func (c *cluster) doManualStep(action string) {
 	c.t.Helper()
-	verb, name, _ := strings.Cut(deed, " of ")
+	verb, name, _ := strings.Cut(action, " of ")
 	n := c.ByName(name)
 	if name == "the node that has the address" {
 		lab.Until(c.t, settleTimeout, name, func() error {
 			holders := c.witness.Holders(addressThing)
 			if len(holders) != 1 {
-				return fmt.Errorf("%v have it", holders)
+				return fmt.Errorf("the address is on %v", holders)
 			}
 			n = c.ByName(holders[0])
 			return nil
@@ -100,7 +101,7 @@ func (c *cluster) byHand(deed string) {
 	var err error
 	switch {
 	case n == nil:
-		err = fmt.Errorf("%q names no node", deed)
+		err = fmt.Errorf("step %q does not name a node", action)
 	case verb == "cut the power":
 		n.Kill()
 	case verb == "restore the power":
@@ -110,7 +111,7 @@ func (c *cluster) byHand(deed string) {
 	case verb == "restore the network":
 		err = n.Heal()
 	default:
-		err = fmt.Errorf("the lab cannot %s", deed)
+		err = fmt.Errorf("the lab cannot %s", action)
 	}
 	if err != nil {
 		c.t.Fatal(err)

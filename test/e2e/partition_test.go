@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Row 6: one node of three is cut off: its side stops the group, the majority
-// runs it, and after healing there is one cluster with one holder.
+// The active node of three is disconnected. It must stop the web group, and the majority must start it. After the
+// network is repaired, there must be one cluster with one active node.
 func TestCutNodeStopsAndTheMajorityRunsTheGroup(t *testing.T) {
 	for _, cut := range []struct {
 		name string
@@ -26,39 +26,39 @@ func TestCutNodeStopsAndTheMajorityRunsTheGroup(t *testing.T) {
 			active := c.startWeb(noFencing)
 			client := c.Fetch(floating)
 			defer client.Stop()
-			lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+			lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 			if err := cut.do(active); err != nil {
 				t.Fatal(err)
 			}
-			to := c.moved(active, settleTimeout)
-			c.figure("active node cut off ("+cut.name+"): page away", c.takeover(client, active).Duration())
-			c.lonely(active)
+			to := c.awaitMove(active, settleTimeout)
+			c.figure("active node cut off ("+cut.name+"): downtime", c.takeover(client, active).Duration())
+			c.checkIsolated(active)
 			majority := slices.DeleteFunc(slices.Clone(c.members()), func(n *lab.Node) bool { return n == active })
 			c.awaitOnline(majority...)
-			c.stays(to, 2*time.Second)
-			// A write on the majority's side must reach the other when it is back.
+			c.staysOn(to, 2*time.Second)
+			// A write in the majority partition must reach the isolated node when it rejoins.
 			c.run(to, "crm_attribute", "-n", "written-meanwhile", "-v", "yes")
 			if err := active.Heal(); err != nil {
 				t.Fatal(err)
 			}
 			took := c.awaitOnline(c.members()...)
-			c.figure("healed to one cluster of three", took)
-			c.stays(to, 3*time.Second)
+			c.figure("time from the network repair until all three nodes are online", took)
+			c.staysOn(to, 3*time.Second)
 			c.awaitStatus(active, settleTimeout, "the group is started on "+to.Name, webRuns(to))
 			if out := c.run(active, "crm_attribute", "-n", "written-meanwhile", "-G", "-q"); strings.TrimSpace(out) != "yes" {
-				t.Errorf("the healed node does not have the majority's write: %q", out)
+				t.Errorf("the rejoined node does not have the majority's write: %q", out)
 			}
 			c.sameCIB()
 		})
 	}
 }
 
-// lonely checks what a node without quorum says and does.
-func (c *cluster) lonely(n *lab.Node) {
+// checkIsolated checks that a node reports the loss of quorum and stops its resources.
+func (c *cluster) checkIsolated(n *lab.Node) {
 	c.t.Helper()
 	c.awaitStatus(n, settleTimeout, n.Name+" has no quorum and runs nothing", func(s *lab.Status) error {
 		if s.Summary.DC.Quorum {
-			return errors.New("it believes in quorum")
+			return errors.New("the node still reports quorum")
 		}
 		for _, id := range webMembers {
 			if err := s.Stopped(id); err != nil {
@@ -75,10 +75,10 @@ func (c *cluster) lonely(n *lab.Node) {
 	}
 }
 
-// sameCIB waits until all members that are on have byte for byte the same CIB.
+// sameCIB waits until all running nodes have byte-identical CIBs.
 func (c *cluster) sameCIB() {
 	c.t.Helper()
-	lab.Until(c.t, settleTimeout, "the same CIB everywhere", func() error {
+	lab.Until(c.t, settleTimeout, "all nodes have the same CIB", func() error {
 		var first, from string
 		for _, n := range c.members() {
 			if !n.Running() {
@@ -105,11 +105,11 @@ func firstDifference(a, b string) string {
 			return fmt.Sprintf("line %d:\n%s\n%s", i+1, la[i], lb[i])
 		}
 	}
-	return fmt.Sprintf("%d and %d lines", len(la), len(lb))
+	return fmt.Sprintf("the lengths differ: %d and %d lines", len(la), len(lb))
 }
 
-// Row 6, the harder kind: a node that hears nobody but is heard, and one that
-// loses a fifth of what arrives.
+// This test covers partial network failures: 20% packet loss on all nodes, and a node that can send but not
+// receive.
 func TestOneWayDeafnessAndLossLeaveOneHolder(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
@@ -118,7 +118,7 @@ func TestOneWayDeafnessAndLossLeaveOneHolder(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c.stays(active, 5*time.Second)
+	c.staysOn(active, 5*time.Second)
 	for _, n := range c.members() {
 		if err := n.Loss(t.Context(), 0); err != nil {
 			t.Fatal(err)
@@ -133,11 +133,11 @@ func TestOneWayDeafnessAndLossLeaveOneHolder(t *testing.T) {
 			}
 		}
 	}
-	c.stays(active, 8*time.Second)
+	c.staysOn(active, 8*time.Second)
 	if err := deaf.Unblock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	c.awaitOnline(c.members()...)
-	c.stays(active, time.Second)
+	c.staysOn(active, time.Second)
 	c.sameCIB()
 }

@@ -19,20 +19,19 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// netDevice are the lines of a quorum section with the arbitration server on the
-// third machine.
+// netDevice returns the quorum section lines for a network quorum device on the given server.
 func netDevice(server *lab.Node) []string {
 	return []string{
 		"device {", "model: net", "votes: 1", "net {", "host: " + server.Address().String(), "algorithm: ffsplit", "tls: required", "}", "}",
 	}
 }
 
-// startArbiter boots a machine as the arbitration server of the cluster, with
-// certificates made in the steps of an administrator.
+// startArbiter boots a machine as the cluster's quorum server, and sets up certificates with the same commands that
+// an administrator would use.
 func (c *cluster) startArbiter(server *lab.Node) {
 	c.t.Helper()
 	const nodeDir, serverDir = "/etc/corosync/qdevice/net/nssdb/", "/etc/corosync/qnetd/nssdb/"
-	carry := func(from *lab.Node, path string, to *lab.Node, name string) {
+	copyFile := func(from *lab.Node, path string, to *lab.Node, name string) {
 		c.t.Helper()
 		text, err := from.ReadFile(path)
 		if err == nil {
@@ -48,29 +47,29 @@ func (c *cluster) startArbiter(server *lab.Node) {
 	c.run(server, "corosync-qnetd-certutil", "-i")
 	first := c.members()[0]
 	for _, n := range c.members() {
-		carry(server, serverDir+"qnetd-cacert.crt", n, "/root/ca.crt")
+		copyFile(server, serverDir+"qnetd-cacert.crt", n, "/root/ca.crt")
 		c.run(n, "corosync-qdevice-net-certutil", "-i", "-c", "/root/ca.crt")
 	}
 	c.run(first, "corosync-qdevice-net-certutil", "-r", "-n", "lab")
-	carry(first, nodeDir+"qdevice-net-node.crq", server, "/root/node.crq")
+	copyFile(first, nodeDir+"qdevice-net-node.crq", server, "/root/node.crq")
 	c.run(server, "corosync-qnetd-certutil", "-s", "-c", "/root/node.crq", "-n", "lab")
-	carry(server, serverDir+"cluster-lab.crt", first, "/root/cluster.crt")
+	copyFile(server, serverDir+"cluster-lab.crt", first, "/root/cluster.crt")
 	c.run(first, "corosync-qdevice-net-certutil", "-M", "-c", "/root/cluster.crt")
 	for _, n := range c.members()[1:] {
-		carry(first, nodeDir+"qdevice-net-node.p12", n, "/root/node.p12")
+		copyFile(first, nodeDir+"qdevice-net-node.p12", n, "/root/node.p12")
 		c.run(n, "corosync-qdevice-net-certutil", "-m", "-c", "/root/node.p12")
 	}
 	c.run(server, "systemctl", "start", "corosync-qnetd")
 }
 
-// quorumOf asks a node what its votes came to.
+// quorumOf reports whether a node has quorum, and returns the output of corosync-quorumtool.
 func (c *cluster) quorumOf(n *lab.Node) (quorate bool, text string) {
 	c.t.Helper()
 	r := c.try(n, "corosync-quorumtool", "-s")
 	return strings.Contains(r.Stdout, "Quorate:          Yes"), r.Stdout
 }
 
-// awaitVotes waits until all nodes count so many votes.
+// awaitVotes waits until all the given nodes report the given vote total.
 func (c *cluster) awaitVotes(total int, nodes ...*lab.Node) {
 	c.t.Helper()
 	want := fmt.Sprintf("Total votes:      %d\n", total)
@@ -84,8 +83,8 @@ func (c *cluster) awaitVotes(total int, nodes ...*lab.Node) {
 	})
 }
 
-// Two nodes and an arbitration server: the two cut from each other, exactly one
-// goes on and the service with it; the server gone, both go on.
+// This test uses two nodes and a quorum server. If the nodes are partitioned, exactly one keeps quorum and runs the
+// service. If the server fails, both nodes keep quorum.
 func TestTwoNodesWithAnArbiter(t *testing.T) {
 	c := newCluster(t, 2)
 	server := c.Nodes()[2]
@@ -104,7 +103,7 @@ func TestTwoNodesWithAnArbiter(t *testing.T) {
 		t.Errorf("corosync-qnetd-tool -l:\n%s", out)
 	}
 
-	// Cut apart; both still reach the server. The lower node has the tie-breaker.
+	// Partition the nodes while both can still reach the server. The tie-breaker favors the lower node ID.
 	first, second := c.members()[0], c.members()[1]
 	if err := errors.Join(first.Block(t.Context(), second), second.Block(t.Context(), first)); err != nil {
 		t.Fatal(err)
@@ -129,20 +128,20 @@ func TestTwoNodesWithAnArbiter(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.awaitVotes(3, c.members()...)
 
-	// The server goes: nothing happens.
+	// The loss of the server must not affect the service.
 	holder := c.holder(settleTimeout)
 	c.run(server, "systemctl", "stop", "corosync-qnetd")
 	c.awaitVotes(2, c.members()...)
-	c.stays(holder, 3*time.Second)
+	c.staysOn(holder, 3*time.Second)
 	c.run(server, "systemctl", "start", "corosync-qnetd")
 	c.awaitVotes(3, c.members()...)
 
-	// The holder dies: the other goes on.
+	// If the active node dies, the other node takes over.
 	holder.Kill()
-	c.moved(holder, settleTimeout)
+	c.awaitMove(holder, settleTimeout)
 }
 
-// sharedDisk makes a block device that nodes can be given.
+// sharedDisk creates a loop device that nodes can share, and returns its device numbers.
 func sharedDisk(t *testing.T) (major, minor uint32) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "disk")
@@ -166,8 +165,8 @@ func sharedDisk(t *testing.T) (major, minor uint32) {
 	return unix.Major(st.Rdev), unix.Minor(st.Rdev)
 }
 
-// Two nodes with a quorum disk on a block device: cut from each other, exactly
-// one goes on; healed, both do; the holder dead, the other goes on.
+// This test uses two nodes and a quorum disk on a block device. If the nodes are partitioned, exactly one keeps
+// quorum. After the repair both have quorum, and if the winner then dies, the other node keeps quorum.
 func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
@@ -177,7 +176,7 @@ func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
 	for _, n := range c.members() {
 		attach(n)
 		c.configureNode(n, lab.CorosyncConf(2, "device {", "model: disk", "votes: 1", "disk {", "path: /dev/qdisk", "}", "}"))
-		c.run(n, "systemctl", "daemon-reload") // opens the device to messagingd
+		c.run(n, "systemctl", "daemon-reload") // grants messagingd access to the device
 	}
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
@@ -200,7 +199,7 @@ func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
 		}
 		return nil
 	})
-	lab.For(t, 5*time.Second, "exactly one node is quorate, and the same", func() error {
+	lab.For(t, 5*time.Second, "the same single node keeps quorum", func() error {
 		q1, text := c.quorumOf(first)
 		if q2, _ := c.quorumOf(second); q1 == q2 || q1 != (left == first) {
 			return fmt.Errorf("first %v, second %v: %s", q1, q2, text)
@@ -224,11 +223,10 @@ func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
 	}
 }
 
-// Two nodes with a quorum disk on a file that both have: the one that is left
-// keeps quorum.
+// This test uses two nodes and a quorum disk in a shared file. If one node dies, the other keeps quorum.
 func TestTwoNodesWithAQuorumDisk(t *testing.T) {
 	if testing.Short() {
-		t.Skip("no cluster in a short run")
+		t.Skip("cluster tests do not run with -short")
 	}
 	bin, err := programs()
 	if err != nil {

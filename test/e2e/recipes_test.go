@@ -15,7 +15,8 @@ import (
 //go:embed servers.txt
 var serverPackages string
 
-// debianServers returns the packages that the nodes have where E2E_SERVERS names a folder for them.
+// debianServers returns the additional packages to install on the nodes. There are none unless $E2E_SERVERS or
+// $E2E_SBD names a cache directory.
 func debianServers() lab.Packages {
 	if dir := os.Getenv("E2E_SERVERS"); dir != "" {
 		return lab.Packages{Names: strings.Fields(serverPackages), Cache: dir}
@@ -29,11 +30,11 @@ func debianServers() lab.Packages {
 func needServers(t *testing.T) {
 	t.Helper()
 	if os.Getenv("E2E_SERVERS") == "" {
-		t.Skip("set E2E_SERVERS to a folder, into which Debian's servers are installed")
+		t.Skip("set E2E_SERVERS to a directory in which to install Debian's server packages")
 	}
 }
 
-// recipeCluster returns what the recipes start from: three nodes, fencing and a shared disk.
+// recipeCluster returns the cluster that the recipes assume: three nodes with fencing and a shared disk.
 func recipeCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := startedCluster(t, 3)
@@ -49,7 +50,7 @@ func recipeCluster(t *testing.T) *cluster {
 			t.Fatal(err)
 		}
 	}
-	c.witness.Stop() // a load balancer listens everywhere
+	c.witness.Stop() // stop watching port 80, because a load balancer listens on every node
 	c.witness = c.Watch(addressThing, lab.MountedOn("/var/www/html"), lab.MountedOn("/srv/nfs"), lab.ListeningOn(3260))
 	return c
 }
@@ -61,7 +62,7 @@ func TestRecipesWorkAsTyped(t *testing.T) {
 			c := recipeCluster(t)
 			c.typePage("recipes/" + name)
 			if fenced := c.Fence().Records(); len(fenced) != 1 {
-				t.Errorf("one node lost its power, and these were fenced: %v", fenced)
+				t.Errorf("got fencing operations %v, want one for the node that lost power", fenced)
 			}
 			if s, err := c.other().Status(t.Context()); err != nil || len(s.Failures) > 0 {
 				t.Errorf("%v: %+v", err, s)
@@ -70,7 +71,7 @@ func TestRecipesWorkAsTyped(t *testing.T) {
 	}
 }
 
-// freshMachines returns three nodes that know of no cluster.
+// freshMachines returns three nodes without a cluster configuration.
 func freshMachines(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -79,7 +80,7 @@ func freshMachines(t *testing.T) *cluster {
 	return c
 }
 
-// withSSH lets root log in from each node to each; /run/lab is the folder that they share.
+// withSSH lets root log in from any node to any other. The key is in the shared directory /run/lab.
 func (c *cluster) withSSH() {
 	c.t.Helper()
 	c.run(c.Node(1), "sh", "-ec", `rm -f /run/lab/key*; ssh-keygen -q -t ed25519 -N "" -f /run/lab/key`)
@@ -92,7 +93,8 @@ func TestFirstClusterWorksAsTyped(t *testing.T) {
 	freshMachines(t).typePage("first-cluster")
 }
 
-// This kernel has no DRBD: Stateful acts for its agent, and the shared disk for the mirror.
+// The test kernel has no DRBD, so Stateful replaces the DRBD agent and the shared disk replaces the mirrored
+// device.
 func TestDRBDRecipeWorksWithAStandIn(t *testing.T) {
 	needServers(t)
 	c := recipeCluster(t)
@@ -101,7 +103,7 @@ func TestDRBDRecipeWorksWithAStandIn(t *testing.T) {
 	c.installProgram(agent, `case $1 in meta-data) exec $0.real $1 ;; *) exec quorate ocf Stateful $1 ;; esac`)
 	c.run(c.Node(1), "mkfs.ext4", "-q", "/dev/drbd0")
 	c.typePage("recipes/drbd")
-	// The handler asks DRBD for the state of the local disk, here a file in the place of /proc/drbd.
+	// The fence-peer handler reads the local disk's state from /proc/drbd. Point it at an ordinary file instead.
 	const handler = `echo ' 0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----' >/run/drbd-state
 sed s,/proc/drbd,/run/drbd-state,g /usr/lib/drbd/$0 >/run/$0
 DRBD_RESOURCE=r0 DRBD_PEER=node1 DRBD_MINOR=0 DRBD_CONF=/etc/drbd.conf bash /run/$0`

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The configuration changes on all nodes or on none, while a service runs: a
-// broken file on one node is refused by name and line, then a node comes with a
-// new key for all, and goes again.
+// A reload must apply to all nodes or to none, without interrupting the service. First, an invalid file on one node
+// is rejected with its name and line number. Then a node is added together with a new key, and finally that node is
+// removed again.
 func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
@@ -38,7 +38,7 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	r := c.try(one, "corosync-cfgtool", "-R")
 	reason := regexp.MustCompile(`(?m)^ERROR from reload: node 2: parser error: /etc/corosync/corosync\.conf:\d+: .*"three" was given`)
 	if r.Code != 1 || !reason.MatchString(r.Stdout) {
-		t.Errorf("a broken file on node2: %v", r)
+		t.Errorf("a reload with an invalid file on node2 was not rejected as expected: %v", r)
 	}
 	expects(2, one, two)
 
@@ -47,9 +47,9 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	c.configureNode(two, conf)
 	begin := time.Now()
 	if out := c.run(two, "corosync-cfgtool", "-R"); !strings.Contains(out, "Done\n") {
-		t.Errorf("the reload says %q", out)
+		t.Errorf("the reload printed %q, want Done", out)
 	}
-	c.figure("reload of a node and a key", time.Since(begin))
+	c.figure("reload that adds a node and changes the key", time.Since(begin))
 	expects(3, one, two)
 
 	c.size = 3
@@ -60,7 +60,7 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 
 	r = c.try(three, "corosync-cfgtool", "-R")
 	if r.Code != 0 {
-		t.Errorf("a reload that changes nothing: %v", r)
+		t.Errorf("a reload without changes failed: %v", r)
 	}
 	conf = lab.CorosyncConf(2)
 	for _, n := range c.members() {
@@ -68,13 +68,13 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	}
 	r = c.try(one, "corosync-cfgtool", "-R")
 	if r.Code != 1 || !strings.Contains(r.Stdout, "node 3 is a member of the ring and not in the new nodelist: stop it first") {
-		t.Errorf("a member is taken off the nodelist: %v", r)
+		t.Errorf("removing a running node from the nodelist was not rejected as expected: %v", r)
 	}
 	c.stop(three)
 	c.run(one, "corosync-cfgtool", "-R")
 	expects(2, one, two)
-	c.awaitStatus(one, settleTimeout, "the group is where it was", webRuns(active))
+	c.awaitStatus(one, settleTimeout, "the group is still on its original node", webRuns(active))
 	if o := client.Longest(); o.Duration() > time.Second {
-		t.Errorf("the service was away meanwhile: %v", o)
+		t.Errorf("the service was interrupted during the reloads: %v", o)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// withRemoteKey gives all machines the key of remote nodes.
+// withRemoteKey installs the authentication key for remote nodes on all machines.
 func (c *cluster) withRemoteKey() {
 	c.t.Helper()
 	c.run(c.Node(1), "quorate", "remote", "authkey")
@@ -31,7 +31,7 @@ func (c *cluster) withRemoteKey() {
 	}
 }
 
-// awaitLine waits until a shell command prints something.
+// awaitLine retries a shell command until its output matches a pattern.
 func (c *cluster) awaitLine(n *lab.Node, command, pattern string) time.Duration {
 	c.t.Helper()
 	return lab.Until(c.t, 2*formTimeout, pattern, func() error {
@@ -49,7 +49,7 @@ func (c *cluster) crmConfigure(n *lab.Node, text string) {
 	}
 }
 
-func TestRemoteNodeKeepsItsServiceUntilItIsLost(t *testing.T) {
+func TestRemoteNodeServiceSurvivesConnectionMovesAndFailsOver(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	one, far := c.Node(1), c.Node(3)
 	if err := far.Boot(t.Context()); err != nil {
@@ -96,55 +96,55 @@ location db-there dbs role=Promoted 1000: node3`)
 	c.run(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-v", "blue")
 	for _, line := range []string{"CIB_user=root crm_attribute -n enable-acl -v false", "cibadmin -Q | grep fence-hosts", "stonith_admin --reboot " + first.Name} {
 		if r := c.try(far, "sh", "-c", line); r.Code == 0 {
-			t.Errorf("under access control: %v", r)
+			t.Errorf("a command on the remote node succeeded although ACLs are enabled: %v", r)
 		}
 	}
 
 	c.run(far, "systemctl", "stop", "pacemaker_remote")
 	if r := c.try(far, "systemctl", "is-active", lab.WebUnit); r.Code == 0 {
-		t.Error("the daemon has stopped before its resources")
+		t.Error("the remote daemon stopped while its resources were still running")
 	}
-	c.moved(far, settleTimeout)
+	c.awaitMove(far, settleTimeout)
 	c.run(far, "systemctl", "start", "pacemaker_remote")
-	c.moved(first, settleTimeout)
+	c.awaitMove(first, settleTimeout)
 	c.awaitIdle()
 	cut := time.Now()
 	if err := far.Silence(); err != nil {
 		t.Fatal(err)
 	}
-	c.moved(far, formTimeout)
-	c.figure("remote node falls silent, monitor timeout 10 s: to the group whole elsewhere", time.Since(cut))
+	c.awaitMove(far, formTimeout)
+	c.figure("remote node stops responding, monitor timeout 10 s: time until the group runs elsewhere", time.Since(cut))
 	if r := c.Fence().Records(); len(r) != 2 || r[1].Node != far.Name {
-		t.Errorf("the holder and the remote node were to be fenced once each: %+v", r)
+		t.Errorf("got fencing operations %+v, want one for the connection's host and one for the remote node", r)
 	}
 	c.remoteReturnsAndIsRemoved(first, far)
 }
 
 func (c *cluster) remoteReturnsAndIsRemoved(member, far *lab.Node) {
 	c.run(member, "crm_attribute", "-n", "enable-acl", "-v", "false")
-	c.byHand("restore the power of " + far.Name)
-	c.moved(member, formTimeout) // by reconnect_interval alone
+	c.doManualStep("restore the power of " + far.Name)
+	c.awaitMove(member, formTimeout) // reconnect_interval brings the remote node back without intervention
 	if r := c.try(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-Gq"); r.Code == 0 {
-		c.t.Errorf("a transient attribute has outlasted the fencing: %v", r)
+		c.t.Errorf("a transient attribute survived the fencing: %v", r)
 	}
 	c.run(far, "sh", "-ec", "crm_resource --wait; crm_resource --cleanup; crm -w node standby")
-	c.moved(far, settleTimeout)
+	c.awaitMove(far, settleTimeout)
 	c.run(member, "sh", "-ec", "crm -w resource stop node3; crm -w configure delete there db-there node3; crm_node --force -R node3")
 	if out := c.run(member, "cibadmin", "-Q"); strings.Contains(out, `uname="node3"`) || len(c.Fence().Records()) != 2 {
-		c.t.Errorf("node3 is left, or was fenced again: %+v\n%s", c.Fence().Records(), out)
+		c.t.Errorf("node3 is still in the CIB, or was fenced again: %+v\n%s", c.Fence().Records(), out)
 	}
 }
 
-func longRemoteRows(t *testing.T) {
+func needLongRemoteTests(t *testing.T) {
 	t.Helper()
 	if os.Getenv("E2E_REMOTE") == "" {
-		t.Skip("set E2E_REMOTE=1")
+		t.Skip("set E2E_REMOTE=1 to run this test")
 	}
 }
 
-// The daemons share one machine, each with a root and a key of its own.
+// All the remote daemons run on one machine, each with its own root directory and key.
 func TestFiftyRemoteNodes(t *testing.T) {
-	longRemoteRows(t)
+	needLongRemoteTests(t)
 	const count = 50
 	c := startedCluster(t, 2, "two_node: 1")
 	one, far := c.Node(1), c.Node(3)

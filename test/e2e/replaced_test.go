@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A machine comes back under its name with another nodeid: it is in the cluster
-// once, and what is done to its name is done to the machine that lives.
-func TestNodeWithANewIDIsThereOnce(t *testing.T) {
+// A machine rejoins with the same name but a new node ID. It must be listed only once, and commands that use its
+// name must apply to the new node.
+func TestNodeWithANewIDIsListedOnce(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing, dummy("solo"))
 	one, three := c.Node(1), c.Node(3)
@@ -34,7 +34,7 @@ func TestNodeWithANewIDIsThereOnce(t *testing.T) {
 			}
 		}
 		if len(found) != 1 {
-			return fmt.Errorf("%s is there %d times: %+v", three.Name, len(found), found)
+			return fmt.Errorf("%s is listed %d times: %+v", three.Name, len(found), found)
 		}
 		return nil
 	}
@@ -46,7 +46,7 @@ func TestNodeWithANewIDIsThereOnce(t *testing.T) {
 		t.Error(err)
 	}
 	c.run(one, "crm_standby", "-v", "on", "-N", three.Name)
-	c.awaitStatus(one, settleTimeout, "the node that lives is in standby", func(s *lab.Status) error {
+	c.awaitStatus(one, settleTimeout, "the node with the new ID is in standby", func(s *lab.Status) error {
 		for _, n := range s.Nodes {
 			if n.Name == three.Name && n.Online && n.Standby {
 				return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// database is a service with roles and its address, and a plain service beside.
+// database defines a promotable service with its IP address, and an unrelated primitive.
 const database = `<clone id="db">
   <meta_attributes id="db-meta"><nvpair id="db-promotable" name="promotable" value="true"/></meta_attributes>
   <primitive id="dbp" class="ocf" provider="lab" type="service">
@@ -37,9 +37,9 @@ const databaseConstraints = `<constraints>
   <rsc_order id="db-then-ip" first="db" first-action="promote" then="dbip" then-action="start"/>
 </constraints>`
 
-// The stack is restarted on all nodes under a promoted database, as for an
-// upgrade, and somebody stops a service by hand meanwhile: the database and its
-// address are left alone, and the stopped service is found by the first probe.
+// The daemons on all nodes are restarted while a database is promoted, as during an upgrade, and another service is
+// stopped manually in the meantime. The database and its address must not be touched, and the first probe must
+// detect the stopped service.
 func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)
@@ -47,7 +47,7 @@ func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
 	c.run(one, "cibadmin", "--replace", "-o", "resources", "--xml-text", "<resources>"+database+"</resources>")
 	c.run(one, "cibadmin", "--replace", "-o", "constraints", "--xml-text", databaseConstraints)
 	var active *lab.Node
-	c.awaitStatus(one, settleTimeout, "the database is promoted where its address is", func(s *lab.Status) error {
+	c.awaitStatus(one, settleTimeout, "the database is promoted on the node that has its address", func(s *lab.Status) error {
 		var err error
 		active, err = c.promoted(s)
 		return err
@@ -58,7 +58,7 @@ func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
 	began := time.Now()
 	c.systemctl("stop", c.members()...)
 	for _, n := range c.members() {
-		c.run(n, "rm", "-f", "/run/lab-plain") // it runs on one of them
+		c.run(n, "rm", "-f", "/run/lab-plain") // the service runs on one of the nodes
 	}
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
@@ -69,13 +69,13 @@ func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Stopped("plain"); err != nil {
-		t.Errorf("after the probes of a restart, the service that was stopped by hand: %v", err)
+		t.Errorf("the probes after the restart did not detect the manually stopped service: %v", err)
 	}
 	if now, err := c.promoted(s); err != nil || now != active {
-		t.Errorf("the database after the restart: %v", err)
+		t.Errorf("the database is no longer promoted on its original node: %v", err)
 	}
 	c.run(one, "crm_attribute", "-n", "maintenance-mode", "-D")
-	c.awaitStatus(one, settleTimeout, "the service stopped by hand runs again", func(s *lab.Status) error {
+	c.awaitStatus(one, settleTimeout, "the manually stopped service is running again", func(s *lab.Status) error {
 		if r, _ := s.Resource("plain"); len(r.On()) != 1 || r.Role != "Started" || !r.Managed {
 			return fmt.Errorf("it is %s on %v", r.Role, r.On())
 		}
@@ -83,15 +83,15 @@ func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
 	})
 	c.awaitIdle()
 	if now := c.run(active, "cat", "/var/log/lab-dbp"); now != done {
-		t.Errorf("the database was not left alone: %q", strings.Fields(strings.TrimPrefix(now, done)))
+		t.Errorf("the restart caused actions on the database: %q", strings.Fields(strings.TrimPrefix(now, done)))
 	}
 	c.stayed(active, began)
-	c.stuck("plain")
+	c.checkBlockedShutdown("plain")
 }
 
-// stuck stops a node on which a resource does not stop: until that is mended the
-// node's service and crm_mon say what is waited for.
-func (c *cluster) stuck(id string) {
+// checkBlockedShutdown shuts down a node on which a resource fails to stop. Until the failure is cleaned up,
+// crm_mon and the controller's systemd status must show what blocks the shutdown.
+func (c *cluster) checkBlockedShutdown(id string) {
 	c.t.Helper()
 	s, err := c.Node(1).Status(c.t.Context())
 	if err != nil {
@@ -103,13 +103,13 @@ func (c *cluster) stuck(id string) {
 	stopped := make(chan lab.Result, 1)
 	go func() { stopped <- c.try(n, "systemctl", "stop", "quorate.target") }()
 	why := id + ".stuck is there"
-	lab.Until(c.t, settleTimeout, "crm_mon says what the stop waits for", func() error {
+	lab.Until(c.t, settleTimeout, "crm_mon shows what blocks the shutdown", func() error {
 		if out := c.run(c.other(n), "crm_mon", "-1"); !strings.Contains(out, n.Name+" for ") || !strings.Contains(out, why) {
 			return errors.New(out)
 		}
 		return nil
 	})
-	lab.Until(c.t, settleTimeout, "the node's service says it too", func() error {
+	lab.Until(c.t, settleTimeout, "the controller's systemd status shows what blocks the shutdown", func() error {
 		if out := c.run(n, "systemctl", "show", "-P", "StatusText", "quorate-crmd"); !strings.Contains(out, why) {
 			return errors.New(out)
 		}
@@ -122,7 +122,8 @@ func (c *cluster) stuck(id string) {
 	}
 }
 
-// promoted is the node that has the database promoted, and its address.
+// promoted returns the node on which the database is promoted. It returns an error unless that node also has the
+// address.
 func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 	var on []string
 	for _, clone := range s.Clones {
@@ -138,7 +139,7 @@ func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 	return c.ByName(on[0]), s.RunsOn("dbip", on[0])
 }
 
-// stayed checks that the address never left a node after that time.
+// stayed fails the test if the address left a node at any point after the given time.
 func (c *cluster) stayed(on *lab.Node, after time.Time) {
 	c.t.Helper()
 	if err := c.left(on, after); err != nil {
@@ -146,7 +147,8 @@ func (c *cluster) stayed(on *lab.Node, after time.Time) {
 	}
 }
 
-// left tells when the address first left a node after a time.
+// left returns an error that describes when the address first left a node after the given time, or nil if it never
+// did.
 func (c *cluster) left(on *lab.Node, after time.Time) error {
 	for _, s := range c.witness.Timeline() {
 		if s.Thing == addressThing.Name && s.To.After(after) && !slices.Equal(s.Holders, []string{on.Name}) {

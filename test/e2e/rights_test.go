@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/test/release"
 )
 
-// The executors of all nodes are killed while they fence a lost one: the next ones
-// do, and the service moves.
-func TestFencingOutlivesItsExecutor(t *testing.T) {
+// The executors on all nodes are killed while a lost node is being fenced. The restarted executors must complete
+// the fencing, and the service must move.
+func TestFencingSurvivesExecutorRestart(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitIdle()
@@ -26,7 +26,7 @@ func TestFencingOutlivesItsExecutor(t *testing.T) {
 	active.Kill()
 	lab.Until(t, settleTimeout, "the node is being fenced", func() error {
 		if len(c.Fence().Records()) == 0 {
-			return errors.New("nobody has asked for it")
+			return errors.New("the fence device has not received a request")
 		}
 		return nil
 	})
@@ -35,21 +35,21 @@ func TestFencingOutlivesItsExecutor(t *testing.T) {
 			t.Errorf("%s has no executor to kill", n.Name)
 		}
 	}
-	to := c.moved(active, settleTimeout)
-	c.figure("executor killed while it fences for 3 s: power loss to the group whole elsewhere", time.Since(killed))
+	to := c.awaitMove(active, settleTimeout)
+	c.figure("executor killed during a 3 s fencing: time from power loss to the group running elsewhere", time.Since(killed))
 	if out := to.Journal(t.Context(), "-u", "quorate-crmd"); strings.Contains(out, "without the executor") {
 		t.Errorf("the controller ran the fence agent itself:\n%s", out)
 	}
 }
 
-// Daemons that are not root do what the configuration asks, wherever that is.
+// Daemons that run without root must still honor settings such as a log file in an arbitrary directory.
 func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	c := newCluster(t, 2)
 	const log = "/srv/cluster/log/corosync.log"
 	conf := strings.ReplaceAll(lab.CorosyncConf(2), "to_logfile: no", "to_logfile: yes\n\tlogfile: "+log)
 	for _, n := range c.members() {
 		c.configureNode(n, conf)
-		// What an administrator added to the units runs as root.
+		// Commands that an administrator adds to the units must run as root.
 		for _, unit := range []string{"messagingd", "crmd"} {
 			drop := "[Service]\nExecStartPre=/bin/sh -c 'id -u >/etc/started-" + unit + "'\n"
 			if err := n.WriteFile("/etc/systemd/system/quorate-"+unit+".service.d/override.conf", 0o644, drop); err != nil {
@@ -63,21 +63,21 @@ func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	for _, n := range c.members() {
 		for _, unit := range []string{"messagingd", "crmd"} {
 			if by, err := n.ReadFile("/etc/started-" + unit); by != "0\n" {
-				t.Errorf("%s: a command before %s ran as user %q, %v", n.Name, unit, by, err)
+				t.Errorf("%s: the ExecStartPre command of %s ran as UID %q (error: %v)", n.Name, unit, by, err)
 			}
 			if got := strings.TrimSpace(c.run(n, "ps", "-o", "user=", "-C", unit)); got != "hacluster" {
 				t.Errorf("%s: %s runs as %q", n.Name, unit, got)
 			}
 		}
 		if out := c.run(n, "journalctl", "-q", "-u", "quorate-messagingd", "-p", "warning"); out != "" {
-			t.Errorf("%s: messagingd warns:\n%s", n.Name, out)
+			t.Errorf("%s: messagingd logged warnings:\n%s", n.Name, out)
 		}
 		c.run(n, "mv", log, log+".1") // as logrotate does
 	}
 	one, two := c.members()[0], c.members()[1]
 	c.run(one, "corosync-cfgtool", "-L")
 	c.stop(two)
-	lab.Until(t, settleTimeout, "the log goes on in a new file", func() error {
+	lab.Until(t, settleTimeout, "logging continues in a new file", func() error {
 		old, err1 := one.ReadFile(log + ".1")
 		text, err2 := one.ReadFile(log)
 		if !strings.Contains(old, "starting up") || !strings.Contains(text, "Members[1]") {
@@ -87,12 +87,12 @@ func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	})
 }
 
-// placement passes for root that can read the quorum disk.
+// placement is a heuristic that succeeds only if it runs as root and can read the quorum disk.
 const placement = `#!/bin/sh
 [ "$(id -u)" = 0 ] && exec dd if=/dev/qdisk of=/dev/null bs=4096 count=1
 `
 
-// Programs that tell how well a node is placed run as root, and may look at disks.
+// Quorum heuristics run as root and can access disks.
 func TestHeuristicsRunAsRoot(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
@@ -115,9 +115,9 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 	}
 }
 
-// A new release is installed under running daemons, and the controllers die before
-// the nodes are restarted: the next ones fence without the old executors, which know
-// no fence agents, and without root's rights.
+// A new release is installed while the old daemons are running, and the controllers die before the nodes are
+// restarted. The old executors cannot run fence agents, so the new controllers must run them directly, without root
+// privileges.
 func TestFencingBetweenInstallationAndRestart(t *testing.T) {
 	old, present := builds(t, release.First)
 	c := newCluster(t, 3)
@@ -128,7 +128,7 @@ func TestFencingBetweenInstallationAndRestart(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	for _, n := range c.members() {
-		// The device lets anybody in, as one in the network does.
+		// Make the device accessible to all users, as a network device would be.
 		if err := n.WriteFile("/etc/systemd/system/quorate-crmd.service.d/lab.conf", 0o644, "[Service]\nReadWritePaths=/run/lab\n"); err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +139,7 @@ func TestFencingBetweenInstallationAndRestart(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.awaitIdle()
 	active.Kill()
-	to := c.moved(active, settleTimeout)
+	to := c.awaitMove(active, settleTimeout)
 	if out := to.Journal(t.Context(), "-u", "quorate-crmd") + c.other(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "without the executor") {
 		t.Errorf("no controller ran the fence agent itself:\n%s", out)
 	}

@@ -22,9 +22,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// These tests are rows 1, 2, 3, 7 and 8 again, as far as they need no rights.
+// The tests in this file cover cluster formation, failover, daemon crashes and concurrent writes without root
+// privileges.
 
-// built tells that there is something to remove at the end.
+// built is set if the programs were built, in which case TestMain must remove them.
 var built bool
 
 // programs builds all programs once.
@@ -34,7 +35,7 @@ var programs = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := os.Chmod(dir, 0o755); err != nil { // for whom the nodes are run as
+	if err := os.Chmod(dir, 0o755); err != nil { // the nodes may run as another user
 		return "", err
 	}
 	cmd := exec.Command("go", "build", "-o", dir, "./cmd/...")
@@ -43,10 +44,10 @@ var programs = sync.OnceValues(func() (string, error) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
 	}
-	return dir, os.Symlink("quorate", filepath.Join(dir, "crm_attribute")) // agents call it
+	return dir, os.Symlink("quorate", filepath.Join(dir, "crm_attribute")) // agents call crm_attribute
 })
 
-// bareCluster is nodes without rights while a test uses them.
+// bareCluster is one test's view of a cluster that runs without root privileges.
 type bareCluster struct {
 	*bare.Cluster
 	t *testing.T
@@ -57,11 +58,11 @@ func startBare(t *testing.T) *bareCluster {
 	return startBareOf(t, 3, "../..")
 }
 
-// startBareOf starts nodes with the agents of a source tree.
+// startBareOf starts a cluster that uses the agents of the given source tree.
 func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("no cluster in a short run")
+		t.Skip("cluster tests do not run with -short")
 	}
 	bin, err := programs()
 	if err != nil {
@@ -95,7 +96,7 @@ func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 
 func (b *bareCluster) finish() {
 	if b.t.Failed() {
-		dir := filepath.Join(logFolder(), b.t.Name())
+		dir := filepath.Join(logDir(), b.t.Name())
 		_ = os.MkdirAll(dir, 0o755)
 		for _, n := range b.Nodes() {
 			_ = os.WriteFile(filepath.Join(dir, n.Name+".log"), []byte(n.Log()), 0o644)
@@ -108,9 +109,9 @@ func (b *bareCluster) finish() {
 }
 
 func (b *bareCluster) status(n *bare.Node) (*lab.Status, error) {
-	out, complaint, code := n.Tool(b.t.Context(), "crm_mon", "--output-as=xml")
+	out, stderr, code := n.Tool(b.t.Context(), "crm_mon", "--output-as=xml")
 	if code != 0 {
-		return nil, fmt.Errorf("crm_mon on %s: %d: %s", n.Name, code, complaint)
+		return nil, fmt.Errorf("crm_mon on %s: %d: %s", n.Name, code, stderr)
 	}
 	return lab.ParseStatus(out)
 }
@@ -138,14 +139,14 @@ func (b *bareCluster) awaitOnline(nodes ...*bare.Node) {
 
 func (b *bareCluster) run(n *bare.Node, argv ...string) string {
 	b.t.Helper()
-	out, complaint, code := n.Tool(b.t.Context(), argv...)
+	out, stderr, code := n.Tool(b.t.Context(), argv...)
 	if code != 0 {
-		b.t.Fatalf("%s on %s: exit code %d\n%s%s", strings.Join(argv, " "), n.Name, code, out, complaint)
+		b.t.Fatalf("%s on %s: exit code %d\n%s%s", strings.Join(argv, " "), n.Name, code, out, stderr)
 	}
 	return out
 }
 
-// startSite configures a web server and returns the node that serves.
+// startSite configures a web server and returns the node that runs it.
 func (b *bareCluster) startSite() *bare.Node {
 	b.t.Helper()
 	at := b.Service()
@@ -159,7 +160,7 @@ func (b *bareCluster) startSite() *bare.Node {
 
 var servedBy = regexp.MustCompile(`Served by node (node\d+)`)
 
-// serves fetches the page and returns the node that answers.
+// serves fetches the web page and returns the node that served it.
 func (b *bareCluster) serves() (*bare.Node, error) {
 	ctx, cancel := context.WithTimeout(b.t.Context(), 300*time.Millisecond)
 	defer cancel()
@@ -182,20 +183,20 @@ func (b *bareCluster) serves() (*bare.Node, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("page %q", page[:k])
+	return nil, fmt.Errorf("unexpected page %q", page[:k])
 }
 
 func (b *bareCluster) served(limit time.Duration) *bare.Node {
 	b.t.Helper()
 	var by *bare.Node
-	lab.Until(b.t, limit, "the page", func() (err error) {
+	lab.Until(b.t, limit, "the web page is available", func() (err error) {
 		by, err = b.serves()
 		return err
 	})
 	return by
 }
 
-// except are the nodes without one.
+// except returns all nodes but the given one.
 func (b *bareCluster) except(not *bare.Node) []*bare.Node {
 	return slices.DeleteFunc(slices.Clone(b.Nodes()), func(n *bare.Node) bool { return n == not })
 }
@@ -203,7 +204,7 @@ func (b *bareCluster) except(not *bare.Node) []*bare.Node {
 func TestRootlessClusterServesAndSurvivesTheLossOfANode(t *testing.T) {
 	b := startBare(t)
 	active := b.startSite()
-	lab.Until(t, settleTimeout, "crm_mon says so", func() error {
+	lab.Until(t, settleTimeout, "crm_mon shows the site on the serving node", func() error {
 		s, err := b.status(active)
 		if err != nil {
 			return err
@@ -214,9 +215,9 @@ func TestRootlessClusterServesAndSurvivesTheLossOfANode(t *testing.T) {
 	active.Kill()
 	by := b.served(settleTimeout)
 	took := time.Since(killed)
-	t.Logf("FIGURE rootless: node killed: page away: %.2f s", took.Seconds())
+	t.Logf("FIGURE rootless: node killed: downtime: %.2f s", took.Seconds())
 	if by == active || took > scaled(failoverLimit) {
-		t.Errorf("%s serves after %v", by.Name, took)
+		t.Errorf("%s serves the page after %v; want another node within the failover limit", by.Name, took)
 	}
 	b.awaitOnline(b.except(active)...)
 	if err := active.Start(); err != nil {
@@ -228,7 +229,7 @@ func TestRootlessClusterServesAndSurvivesTheLossOfANode(t *testing.T) {
 	}
 }
 
-func TestRootlessDaemonsAreStartedAgain(t *testing.T) {
+func TestRootlessDaemonsAreRestarted(t *testing.T) {
 	b := startBare(t)
 	active := b.startSite()
 	for _, d := range daemons() {
@@ -238,7 +239,7 @@ func TestRootlessDaemonsAreStartedAgain(t *testing.T) {
 		}
 		lab.Until(t, settleTimeout, d.name+" is started again", func() error {
 			if !strings.Contains(active.Log()[len(before):], "starting again") {
-				return errors.New("not said")
+				return errors.New("the restart has not been logged")
 			}
 			return nil
 		})
@@ -247,7 +248,7 @@ func TestRootlessDaemonsAreStartedAgain(t *testing.T) {
 	}
 }
 
-func TestRootlessWritesFromAllNodesAreEverywhere(t *testing.T) {
+func TestRootlessConcurrentWritesReachAllNodes(t *testing.T) {
 	b := startBare(t)
 	const each = 20
 	var wg sync.WaitGroup
@@ -255,10 +256,10 @@ func TestRootlessWritesFromAllNodesAreEverywhere(t *testing.T) {
 		wg.Go(func() {
 			for i := range each {
 				id := fmt.Sprintf("w-%s-%d", n.Name, i)
-				_, complaint, code := n.Tool(t.Context(), "cibadmin", "-M", "-c", "-o", "crm_config", "-X",
+				_, stderr, code := n.Tool(t.Context(), "cibadmin", "-M", "-c", "-o", "crm_config", "-X",
 					fmt.Sprintf(`<cluster_property_set id="writes"><nvpair id="%s" name="%[1]s" value="1"/></cluster_property_set>`, id))
 				if code != 0 {
-					t.Errorf("%s: %d %s", id, code, complaint)
+					t.Errorf("%s: %d %s", id, code, stderr)
 				}
 			}
 		})
@@ -269,7 +270,7 @@ func TestRootlessWritesFromAllNodesAreEverywhere(t *testing.T) {
 			t.Errorf("%s has %d of %d writes", n.Name, got, 3*each)
 		}
 	}
-	lab.Until(t, settleTimeout, "the same CIB everywhere", func() error {
+	lab.Until(t, settleTimeout, "all nodes have the same CIB", func() error {
 		first := b.run(b.Nodes()[0], "cibadmin", "-Q", "-l")
 		for _, n := range b.Nodes()[1:] {
 			if other := b.run(n, "cibadmin", "-Q", "-l"); other != first {

@@ -14,15 +14,15 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A safePair is two nodes with watchdogs and no fence device.
+// A safePair is a two-node cluster with watchdogs and no fence device.
 type safePair struct {
 	*cluster
-	atBoot string // a script
+	atBoot string // a shell script to run on a node after each boot
 }
 
 func newSafePair(t *testing.T, atBoot string, quorum ...string) safePair {
 	t.Helper()
-	needWatchdogRows(t)
+	requireWatchdogTests(t)
 	p := safePair{newCluster(t, 2, quorum...), atBoot}
 	p.arm()
 	return p
@@ -37,16 +37,16 @@ func (p safePair) arm() {
 	p.typePage("two-nodes")
 }
 
-// holds puts the web group on a node whose watchdog is armed.
+// holds moves the web group to a node and waits until the node's watchdog is armed.
 func (p safePair) holds(n *lab.Node) {
 	p.t.Helper()
 	p.crmConfigure(n, "location here web inf: "+n.Name)
-	p.arrives(n)
+	p.awaitWebOn(n)
 	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
 }
 
-// loses does something to the holder, whose web server refuses to stop: only a reset keeps
-// the witness from seeing two holders.
+// loses moves the web group to a node, makes the web server's stop hang, and injects a fault. Only a watchdog reset
+// can then keep the service from running on both nodes.
 func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
 	p.t.Helper()
 	p.holds(n)
@@ -54,9 +54,9 @@ func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
 printf '[Service]\nExecStop=\nExecStop=/bin/sleep infinity\nTimeoutStopSec=infinity\n' >$d/hang.conf; systemctl daemon-reload`)
 	began := time.Now()
 	fault(n)
-	p.figure(what+": to the reset", p.awaitReset(n))
-	left := p.moved(n, formTimeout)
-	p.figure(what+": to the group whole elsewhere", time.Since(began))
+	p.figure(what+": time until the reset", p.awaitReset(n))
+	left := p.awaitMove(n, formTimeout)
+	p.figure(what+": time until the group runs elsewhere", time.Since(began))
 	p.must(left.Unblock(p.t.Context()), n.Boot(p.t.Context()))
 	p.run(n, "sh", "-ec", p.atBoot)
 	p.up()
@@ -68,8 +68,9 @@ func (p safePair) cut(n *lab.Node) {
 
 func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 
-// Each node reaches the file through a bindfs of its own, which can hang as a mount of NFS does.
-func TestSafeModeWithAFileForAWitness(t *testing.T) {
+// The quorum disk is a file. Each node accesses it through its own bindfs mount, which the test can suspend to
+// simulate a hung NFS mount.
+func TestSafeModeWithAQuorumFile(t *testing.T) {
 	needSBDPackages(t)
 	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && { [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
 		"device {", "model: disk", "votes: 1", "disk {", "path: /srv/server/witness", "}", "}")
@@ -94,10 +95,10 @@ func TestSafeModeWithAFileForAWitness(t *testing.T) {
 		n.Signal("bindfs", syscall.SIGSTOP)
 	}
 	p.awaitVotes(2, p.members()...)
-	p.stays(active, 12*time.Second)
+	p.staysOn(active, 12*time.Second)
 	p.cut(active)
-	lab.Until(t, formTimeout, "both halves give up", p.nobody(addressThing))
-	lab.For(t, 15*time.Second, "neither goes on", p.nobody(addressThing))
+	lab.Until(t, formTimeout, "both partitions stop the service", p.notHeld(addressThing))
+	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
 }
 
 func TestSafeModeWithATieBreakerAndAPingNode(t *testing.T) {
@@ -110,24 +111,24 @@ func TestSafeModeWithATieBreakerAndAPingNode(t *testing.T) {
 	p.awaitLine(one, "attrd_updater -QA -n pingd", `(?s)value="1".*value="1"`)
 	p.holds(one)
 	p.must(router.Block(t.Context(), one))
-	p.moved(one, formTimeout)
+	p.awaitMove(one, formTimeout)
 	p.must(router.Unblock(t.Context()))
-	p.arrives(one)
+	p.awaitWebOn(one)
 
-	p.loses(two, "cut between the nodes", p.cut) // both reach the router
+	p.loses(two, "cut between the nodes", p.cut) // both nodes can still reach the router
 	p.loses(two, "power loss", (*lab.Node).Kill)
 	p.loses(two, "stack hangs", stall)
 
 	p.holds(two)
 	one.Kill()
-	lab.Until(t, settleTimeout, "the second node gives up", p.nobody(addressThing))
-	lab.For(t, 15*time.Second, "it does not go on", p.nobody(addressThing))
+	lab.Until(t, settleTimeout, "the second node stops the service", p.notHeld(addressThing))
+	lab.For(t, 15*time.Second, "the second node does not start the service", p.notHeld(addressThing))
 	p.run(two, "corosync-quorumtool", "-e", "1")
-	p.arrives(two)
+	p.awaitWebOn(two)
 }
 
 func TestSafeModeWithAnArbitrationServer(t *testing.T) {
-	needWatchdogRows(t)
+	requireWatchdogTests(t)
 	p := safePair{newCluster(t, 2), "true"}
 	for _, n := range p.members() {
 		p.configureNode(n, lab.CorosyncConf(2, netDevice(p.Node(3))...))

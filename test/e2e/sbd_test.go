@@ -58,15 +58,16 @@ func (c sbdCluster) powerOn(n *lab.Node) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// hang stops the messaging of the node that has the web group, which only a reset frees then.
+// hang suspends messagingd on the node that runs the web group, so that only a reset can release the group. It
+// waits for the reset and the failover, and returns the node.
 func (c *cluster) hang(what string) *lab.Node {
 	c.t.Helper()
 	c.run(c.other(), "crm_resource", "--wait")
 	active, began := c.holder(settleTimeout), time.Now()
 	active.Signal("messagingd", syscall.SIGSTOP)
-	c.figure(what+": to the reset", c.awaitReset(active))
-	c.moved(active, formTimeout)
-	c.figure(what+": to the group whole elsewhere", time.Since(began))
+	c.figure(what+": time until the reset", c.awaitReset(active))
+	c.awaitMove(active, formTimeout)
+	c.figure(what+": time until the group runs elsewhere", time.Since(began))
 	return active
 }
 
@@ -76,11 +77,11 @@ func TestSBDWorksAsTyped(t *testing.T) {
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
 	c.typePage("sbd")
 	c.awaitLine(c.Node(1), "crm_attribute -qG -n have-watchdog", "true")
-	c.hang("pill")
+	c.hang("poison pill")
 }
 
-func TestSBDResetsOnlyWhomItMust(t *testing.T) {
-	needWatchdogRows(t)
+func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
+	requireWatchdogTests(t)
 	c := newSBDCluster(t, 3)
 	c.onAll("printf '%s\n' SBD_DEVICE=" + sbdDisk + " SBD_STARTMODE=clean >>/etc/default/quorate")
 	c.run(c.Node(1), "quorate", "sbd", "create")
@@ -91,22 +92,22 @@ func TestSBDResetsOnlyWhomItMust(t *testing.T) {
 	c.run(active, "systemctl", "restart", "quorate-lrmd")
 	other.Signal("lrmd", syscall.SIGKILL)
 	c.stop(third)
-	c.stays(active, 15*time.Second)
+	c.staysOn(active, 15*time.Second)
 	c.up()
 	c.run(other, "crm_attribute", "-D", "-n", "stonith-watchdog-timeout")
 
 	c.run(active, "rm", sbdDisk)
 	c.awaitLine(other, "crm_mon -1", active.Name+" cannot be fenced: .*does it watch this disk")
-	c.stays(active, 5*time.Second)
+	c.staysOn(active, 5*time.Second)
 	c.run(other, "stonith_admin", "--reboot", active.Name)
 	if took := c.awaitReset(active); took > time.Second {
-		t.Errorf("a member without its disk ran for %v after its fencing", took)
+		t.Errorf("a node that could not read its disk kept running for %v after it was fenced", took)
 	}
-	c.moved(active, settleTimeout)
+	c.awaitMove(active, settleTimeout)
 
 	c.powerOn(active)
 	if r := c.try(active, "systemctl", "start", "pacemaker"); r.Code == 0 {
-		t.Error("a fenced node starts in spite of SBD_STARTMODE=clean")
+		t.Error("a fenced node started despite SBD_STARTMODE=clean")
 	}
 	c.awaitLine(active, "systemctl status quorate-lrmd", "message LOCAL clear")
 	c.run(other, "crm_resource", "--wait")
@@ -117,7 +118,7 @@ func TestSBDResetsOnlyWhomItMust(t *testing.T) {
 }
 
 func TestSBDSharesTheQuorumDisk(t *testing.T) {
-	needWatchdogRows(t)
+	requireWatchdogTests(t)
 	c := newSBDCluster(t, 2, "device {", "model: disk", "votes: 1", "disk {", "path: "+sbdDisk, "}", "}")
 	c.onAll("systemctl daemon-reload")
 	c.up()
@@ -125,11 +126,12 @@ func TestSBDSharesTheQuorumDisk(t *testing.T) {
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
 	c.typePage("sbd")
 	c.powerOn(c.hang("pill on the quorum disk"))
-	c.up() // past the stale pill
+	c.up() // the stale poison pill must not reset the node again
 	c.awaitVotes(3, c.members()...)
 }
 
-// debianSBD leaves Debian's settings alone, but for those that reach beyond a node.
+// debianSBD returns a cluster that uses Debian's sbd with its default settings, except for those that would affect
+// the host.
 func debianSBD(t *testing.T) sbdCluster {
 	t.Helper()
 	needSBDPackages(t)
@@ -138,7 +140,7 @@ func debianSBD(t *testing.T) sbdCluster {
 	return c
 }
 
-func TestDebiansSBDStartsAndStopsWithTheStack(t *testing.T) {
+func TestDebianSBDStartsAndStopsWithTheStack(t *testing.T) {
 	c := debianSBD(t)
 	one := c.Node(1)
 	c.up()
@@ -148,14 +150,14 @@ func TestDebiansSBDStartsAndStopsWithTheStack(t *testing.T) {
 
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
 	if r := c.try(one, "systemctl", "start", "pacemaker"); r.Code == 0 || len(one.Processes("lrmd")) > 0 {
-		t.Errorf("the node starts although sbd has no formatted disk: %v", r)
+		t.Errorf("the node started although the sbd disk is not formatted: %v", r)
 	}
 	c.run(one, "sbd", "-d", sbdDisk, "create")
 	c.up()
 	c.awaitLine(one, "journalctl -u sbd", "(?s)SBD_PACEMAKER=yes has no effect.*SBD_SYNC_RESOURCE_STARTUP=yes")
 	c.awaitLine(one, "crm_attribute -qG -n have-watchdog", "true")
 	c.sameListings()
-	c.stays(c.startWeb(options{}, sbdDevice), 30*time.Second)
+	c.staysOn(c.startWeb(options{}, sbdDevice), 30*time.Second)
 	for _, unit := range []string{"quorate.target", "corosync"} {
 		c.run(one, "systemctl", "stop", unit)
 		c.awaitLine(one, "systemctl is-active sbd", "inactive")
@@ -164,20 +166,20 @@ func TestDebiansSBDStartsAndStopsWithTheStack(t *testing.T) {
 		c.run(one, "sh", "-xc", "[ $(systemctl show -P ActiveEnterTimestampMonotonic sbd) -le $(systemctl show -P InactiveExitTimestampMonotonic quorate-lrmd) ]")
 	}
 	c.run(one, "dd", "if=/dev/zero", "of="+sbdDisk, "count=1", "oflag=direct")
-	c.figure("sbd: from a wiped disk to the reset of a healthy node", c.awaitReset(one))
+	c.figure("sbd: time from wiping the disk to the reset of a healthy node", c.awaitReset(one))
 }
 
 func (c sbdCluster) sameListings() {
 	c.t.Helper()
 	for _, verb := range []string{"dump", "list"} {
 		if ours, its := c.run(c.other(), "quorate", "sbd", verb), c.run(c.other(), "sbd", "-d", sbdDisk, verb); ours != its {
-			c.t.Errorf("%s prints\n%s\nand sbd\n%s", verb, ours, its)
+			c.t.Errorf("quorate sbd %s prints\n%s\nbut Debian's sbd prints\n%s", verb, ours, its)
 		}
 	}
 }
 
-// Each agent against each watcher, on a disk that we have formatted.
-func TestDebiansSBDAndOursFenceEachOther(t *testing.T) {
+// This test combines each SBD fence agent with each disk watcher (sbd and lrmd), on a disk that Quorate formatted.
+func TestDebianSBDInteroperatesWithOurs(t *testing.T) {
 	c := debianSBD(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
 	c.run(c.Node(1), "quorate", "sbd", "create")
@@ -194,7 +196,7 @@ func TestDebiansSBDAndOursFenceEachOther(t *testing.T) {
 			c.awaitLine(n, "cibadmin -Q", `uname="`+n.Name+`".* sbd="`+watcher)
 			c.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name+".* by "+id)
 			c.crmConfigure(n, "location here "+webMembers[0]+" inf: "+n.Name)
-			c.arrives(n)
+			c.awaitWebOn(n)
 			c.powerOn(c.hang(id + " against " + watcher))
 			c.up()
 		}
@@ -205,13 +207,14 @@ func TestDebiansSBDAndOursFenceEachOther(t *testing.T) {
 func needSBDPackages(t *testing.T) {
 	t.Helper()
 	if os.Getenv("E2E_SBD") == "" || os.Getenv("E2E_SERVERS") != "" {
-		t.Skip("set E2E_SBD, without E2E_SERVERS, to a folder into which Debian's sbd and bindfs are installed")
+		t.Skip("unset E2E_SERVERS and set E2E_SBD to a directory in which to install Debian's sbd and bindfs")
 	}
 }
 
-// A write to a frozen file system cannot be interrupted, like one to a disk without paths.
-func TestSBDFencesPastADiskThatHangs(t *testing.T) {
-	needWatchdogRows(t)
+// A frozen file system simulates a disk that has lost all its paths, because a write to either cannot be
+// interrupted.
+func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
+	requireWatchdogTests(t)
 	c := newSBDCluster(t, 1)
 	c.run(c.Node(1), "sh", "-exc", `mkfs.ext4 -q $0; mount $0 /mnt; truncate -s 1M /a /b /mnt/c
 echo 'SBD_DEVICE=/a;/b;/mnt/c' >>/etc/default/quorate; quorate sbd -1 2 -2 0 create; quorate sbd allocate other

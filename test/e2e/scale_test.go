@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Each of 4,800 probes is a write that all sixteen nodes carry out, on this one machine.
+// This test causes 4,800 probes. Each result is a CIB write that all sixteen nodes apply, on a single machine.
 func TestFiguresOfSixteenNodes(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to measure")
@@ -32,7 +32,7 @@ func TestFiguresOfSixteenNodes(t *testing.T) {
 	began := time.Now()
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", "<resources>"+list.String()+"</resources>")
 	var answers []time.Duration
-	look := time.NewTicker(time.Second) // looking costs what the cluster is short of
+	look := time.NewTicker(time.Second) // poll rarely, because crm_mon competes with the cluster for CPU time
 	defer look.Stop()
 	lab.Until(t, 10*time.Minute, "all resources run", func() error {
 		<-look.C
@@ -40,7 +40,7 @@ func TestFiguresOfSixteenNodes(t *testing.T) {
 		out := b.run(one, "crm_mon", "-1")
 		answers = append(answers, time.Since(asked))
 		if n := strings.Count(out, "Started node"); n != resources {
-			return fmt.Errorf("%d run", n)
+			return fmt.Errorf("%d resources are running", n)
 		}
 		return nil
 	})
@@ -49,7 +49,7 @@ func TestFiguresOfSixteenNodes(t *testing.T) {
 		resources, time.Since(began), answers[len(answers)/2], answers[len(answers)-1])
 }
 
-// lightAgent starts no program besides its shell.
+// lightAgent is a cheap agent that uses only shell builtins.
 const lightAgent = `#!/bin/sh
 state=$HA_RSCTMP/light-$OCF_RESOURCE_INSTANCE
 case $1 in
@@ -60,7 +60,7 @@ monitor) [ -s "$state" ] || exit 7 ;;
 esac
 `
 
-// lightTree returns a tree whose only agent is ocf:test:light.
+// lightTree returns a source tree whose only agent is ocf:test:light.
 func lightTree(t *testing.T) string {
 	t.Helper()
 	tree := t.TempDir()

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A fence agent that lets in who knows the password.
+// lockedDevice is a fence agent that succeeds only with the correct password.
 const lockedDevice = `#!/bin/sh
 in=$(cat)
 case "$in" in
@@ -25,8 +25,7 @@ case "$in" in
 esac
 `
 
-// The configuration holds lrm:// in place of the password, which is a file on each
-// node.
+// The configuration has lrm:// in place of the password, which is stored in a file on each node.
 func TestFencingUsesTheStoredPassword(t *testing.T) {
 	b := startBare(t)
 	sum := md5.Sum([]byte("geheim")) //nolint:gosec // the format of cibsecret
@@ -56,6 +55,6 @@ func TestFencingUsesTheStoredPassword(t *testing.T) {
 				return nil
 			}
 		}
-		return errors.New("nobody has fenced it")
+		return errors.New("no node has fenced node3")
 	})
 }

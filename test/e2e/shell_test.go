@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// httpdScript is an init script for a web server on port 8080. Under a second name it is
-// somebody else who takes that port.
+// httpdScript is an init script for a web server on port 8080. Installed under a second name, it acts as an
+// unrelated program that occupies the port.
 const httpdScript = `#!/bin/sh
 run=/run/${0##*/}
 alive() { [ -s $run.pid ] && kill -0 "$(cat $run.pid)" 2>/dev/null; }
@@ -32,7 +32,7 @@ status) alive || exit 3 ;;
 esac
 `
 
-// A typist sits at the crm shell on node1.
+// A typist is an interactive crm shell session on node1.
 type typist struct {
 	*cluster
 
@@ -42,7 +42,7 @@ type typist struct {
 // waiting matches a prompt or a question at the end of the output.
 const waiting = `\n(crm\(live/node1\)[a-z ]*\*?#|.*\)\?) $`
 
-func (c *cluster) sitDown() typist {
+func (c *cluster) openShell() typist {
 	term, err := c.Node(1).Terminal(c.t.Context(), "crm")
 	if err != nil {
 		c.t.Fatal(err)
@@ -53,7 +53,7 @@ func (c *cluster) sitDown() typist {
 	return p
 }
 
-// press types keys and waits for a pattern.
+// press sends keystrokes and waits until the output matches a pattern.
 func (p typist) press(keys, pattern string) (screen string) {
 	p.t.Helper()
 	if err := p.term.Type(keys); err != nil {
@@ -66,15 +66,15 @@ func (p typist) press(keys, pattern string) (screen string) {
 	return screen
 }
 
-// enter types a line. The answer has to match all patterns, and an error or a question has
-// to be among them.
+// enter types a line and checks that the output matches all patterns. It fails on an error or a y/n question that
+// no pattern expects.
 func (p typist) enter(line string, patterns ...string) {
 	p.t.Helper()
 	_, answer, _ := strings.Cut(p.press(line+"\r", waiting), "\n")
 	p.t.Logf("%s %s\n%s", time.Now().Format("15:04:05.000"), line, answer)
 	for _, pattern := range patterns {
 		if !regexp.MustCompile(pattern).MatchString(answer) {
-			p.t.Fatalf("%s: the answer has no %q", line, pattern)
+			p.t.Fatalf("%s: the output does not match %q", line, pattern)
 		}
 	}
 	for _, surprise := range []string{"ERROR", "y/n"} {
@@ -84,14 +84,14 @@ func (p typist) enter(line string, patterns ...string) {
 	}
 }
 
-// agree types a line that touches something running, and answers the question.
+// agree types a line that affects running resources, checks the predicted actions and answers yes.
 func (p typist) agree(line, forecast string) {
 	p.t.Helper()
 	p.enter(line, forecast, "y/n")
 	p.enter("y")
 }
 
-// configure types one change at the top level, and commits it when asked.
+// configure types one configure command at the top level, and commits it when prompted.
 func (p typist) configure(line string, patterns ...string) {
 	p.t.Helper()
 	p.enter("configure "+line, "changes pending")
@@ -108,32 +108,32 @@ func (p typist) runOn(node string, ids ...string) {
 	})
 }
 
-// TestTheTutorialTypedAtATerminal is the two-node session that tutorials of crmsh share. It
-// differs from them in the addresses, a monitor of 1 s instead of 10 s, and a bind mount
-// instead of NFS, which containers cannot serve.
+// TestTheTutorialTypedAtATerminal runs the two-node session that is common to crmsh tutorials. It differs from them
+// in three ways: it uses other addresses, a monitor interval of 1 s instead of 10 s, and a bind mount instead of
+// NFS, which containers cannot serve.
 func TestTheTutorialTypedAtATerminal(t *testing.T) {
 	c := startedCluster(t, 2)
 	for _, n := range c.members() {
-		c.run(n, "rm", "-f", "/usr/lib/ocf/resource.d/heartbeat/IPaddr") // Debian's needs ping and ifconfig; ours stands in
+		c.run(n, "rm", "-f", "/usr/lib/ocf/resource.d/heartbeat/IPaddr") // Debian's agent needs ping and ifconfig, so use ours
 		if err := errors.Join(n.WriteFile("/etc/init.d/httpd", 0o755, httpdScript), n.WriteFile("/etc/init.d/squatter", 0o755, httpdScript)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	p := c.sitDown()
+	p := c.openShell()
 	p.lookAround()
 	p.moveAnAddress()
 	p.keepTogether()
 	p.loseTheServer()
 	p.findOutWhy()
 	p.press("quit\r", "bye")
-	p = c.sitDown()
-	p.press("\x12why", "resource why webservice") // Ctrl-R finds a line of the last session
+	p = c.openShell()
+	p.press("\x12why", "resource why webservice") // Ctrl-R finds a line from the previous session
 	p.enter("", "webip runs on")
-	p.commitOnTrial()
+	p.confirmedCommit()
 }
 
 func (p typist) lookAround() {
-	p.enter("options wait yes") // so that what does not happen can be seen not to
+	p.enter("options wait yes") // wait after each command, so that the test can check that nothing else happens
 	p.enter("crm status", "partition with quorum", "2 nodes configured", `Online: \[ node1 node2 \]`)
 	p.enter("ra")
 	p.enter("classes", "lsb", "ocf / .*heartbeat")
@@ -178,7 +178,7 @@ func (p typist) moveAnAddress() {
 	p.enter("node online")
 	p.runOn("node2", "webip")
 	p.stop(p.Node(2))
-	p.awaitStatus(p.Node(1), settleTimeout, "the stop without quorum", func(s *lab.Status) error {
+	p.awaitStatus(p.Node(1), settleTimeout, "the resource is stopped after the loss of quorum", func(s *lab.Status) error {
 		if !strings.Contains(p.run(p.Node(1), "crm", "status"), "WITHOUT quorum") {
 			return errors.New("node1 has quorum")
 		}
@@ -233,14 +233,15 @@ func (p typist) keepTogether() {
 func (p typist) loseTheServer() {
 	n := p.Node(1)
 	p.run(n, "/etc/init.d/httpd", "stop")
-	p.enter("resource show", `webserver\s.*Started`) // nobody looks
-	// This editor appends what is typed at it, which needs the terminal in its usual mode.
+	p.enter("resource show", `webserver\s.*Started`) // there is no monitor yet, so the cluster does not notice
+	// This editor appends a line that it reads from the terminal, so the shell must have restored the normal
+	// terminal mode.
 	p.enter(`options editor 'printf "add: "; read -r more; sed -i "s/$/ $more/"'`)
 	p.press("configure edit webserver\r", "\nadd: $")
 	p.enter("op monitor interval=1s timeout=20s", "changes pending")
 	p.enter("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// The process lives on under the other name: the port is never free.
+	// Hand the process to the other init script, so that httpd appears stopped while its port stays in use.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
 	p.enter("status", "Failed Resource Actions", "webserver.start.* on node1")
@@ -259,12 +260,12 @@ func (p typist) findOutWhy() {
 	p.enter("resource why webservice", "webstore is not running", "/srv/shared", "cleanup")
 	p.configure("set webstore.device " + lab.WebSource)
 	p.enter("resource cleanup webstore")
-	lab.Until(p.t, settleTimeout, "the page from the mount", func() error {
+	lab.Until(p.t, settleTimeout, "the server serves the page from the mount", func() error {
 		return p.try(p.Node(2), "curl", "-fsSm1", "http://"+floating.String()+":8080/").Err()
 	})
 }
 
-func (p typist) commitOnTrial() {
+func (p typist) confirmedCommit() {
 	p.enter("configure")
 	p.enter("property batch-limit=7")
 	p.enter("commit --confirm 5m", "takes back the commit")
@@ -276,7 +277,7 @@ func (p typist) commitOnTrial() {
 	p.enter("property stop-all-resources=true")
 	p.agree("commit --confirm 3s", "run nowhere: webip webserver webstore")
 	p.Node(1).Kill()
-	lab.Until(p.t, settleTimeout, "the way back without the node that committed", func() error {
+	lab.Until(p.t, settleTimeout, "the commit is rolled back although its node is down", func() error {
 		if log := p.run(p.Node(2), "crm", "configure", "log", "-n1"); !strings.Contains(log, "with "+trial.Client) {
 			return errors.New(log)
 		}

@@ -21,17 +21,17 @@ const (
 	geoInit  = "crm cluster geo_init -y -t main --expire 20 --acquire-after 8" + siteList
 )
 
-// threeSites returns three clusters of one node, named after it, that run booth.
+// threeSites returns three single-node clusters that run booth. Each cluster is named after its node.
 func threeSites(t *testing.T) *cluster {
 	t.Helper()
 	needServers(t)
 	c := freshMachines(t)
 	one, two := c.Node(1), c.Node(2)
 	c.onAll("quorate init -y -n $(uname -n) -i eth0")
-	// Whether booth hangs depends on the kernel; if it does, nothing may be left behind.
+	// booth hangs on some kernels. If it does, the command must explain that and leave no files behind.
 	if r := c.as(one, "root", geoInit); r.Code != 0 {
 		if t.Log(r); !strings.Contains(r.Stderr, "disable_ipv6") || c.run(one, "ls", "/etc/booth") != "" {
-			t.Fatal("the hang is not explained, or files are left")
+			t.Fatal("geo_init did not explain the hang, or left files behind")
 		}
 	}
 	c.onAll("sysctl net.ipv6.conf.all.disable_ipv6=1")
@@ -71,33 +71,33 @@ rsc_ticket ledger-here main: ledgers:Promoted loss-policy=demote`)
 	if c.try(c.Node(2), "booth", "grant", "-w", "main").Code == 0 {
 		t.Error("a second site was granted the ticket")
 	}
-	// A booth that starts again reads the ticket and its attributes from the CIB.
+	// After a restart, booth reads the ticket and its attributes from the CIB.
 	c.run(first, "sh", "-ec", "geostore set -t main replica fresh; crm resource restart booth-site")
 	c.awaitOutput(first, "booth list && geostore get -t main replica", "leader: 198.51.100.101", "fresh")
 
 	second := c.cutOffSite(first, "stop")
 	c.awaitOutput(first, "crm_mon -1 && crm resource locate archive", "Unpromoted: [ node1 ]", "archive is running")
 	c.awaitOutput(second, "crm_mon -1", "Promoted: [ "+second.Name)
-	c.byHand("restore the network of node1")
+	c.doManualStep("restore the network of node1")
 	c.awaitLine(first, "booth list", `leader: 198.51.100.10[23]`)
 
 	c.crmConfigure(second, "rsc_ticket shop-here main: shop loss-policy=fence")
 	third := c.cutOffSite(second, "fence")
 	if r := c.Fence().Records(); len(r) != 1 || r[0].Node != second.Name {
-		t.Errorf("fenced: %+v", r)
+		t.Errorf("got fencing operations %+v, want one for the disconnected site", r)
 	}
 	c.run(third, "booth", "revoke", "main")
-	lab.Until(t, settleTimeout, "nobody has the address", c.nobody(addressThing))
+	lab.Until(t, settleTimeout, "no node has the address", c.notHeld(addressThing))
 }
 
-// cutOffSite silences the site that has the service, and returns the one that takes over.
+// cutOffSite disconnects the site that runs the service, and returns the site that takes over.
 func (c *cluster) cutOffSite(lost *lab.Node, policy string) (next *lab.Node) {
 	c.t.Helper()
-	c.byHand("cut the network of " + lost.Name)
-	c.figure("site cut off, loss-policy="+policy+": to the address at another", lab.Until(c.t, pageTimeout, "another site", func() error {
+	c.doManualStep("cut the network of " + lost.Name)
+	c.figure("site cut off, loss-policy="+policy+": time until another site has the address", lab.Until(c.t, pageTimeout, "another site has the address", func() error {
 		holders := c.witness.Holders(addressThing)
 		if len(holders) != 1 || holders[0] == lost.Name {
-			return fmt.Errorf("%v have the address", holders)
+			return fmt.Errorf("the address is on %v", holders)
 		}
 		next = c.ByName(holders[0])
 		return nil

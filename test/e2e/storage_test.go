@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// stored waits until a node has the CIB on its disk and nobody is told otherwise.
+// stored waits until a node's CIB file contains id and the cluster no longer reports a storage problem.
 func (c *cluster) stored(n *lab.Node, id string) {
 	c.t.Helper()
 	lab.Until(c.t, formTimeout, n.Name+" stores the CIB", func() error {
@@ -30,14 +30,14 @@ func (c *cluster) stored(n *lab.Node, id string) {
 	})
 }
 
-// The folder of the CIB is lost on the active node, and made again as the guide has
-// it or by nobody. The service runs on, and the disk is filled again.
-func TestALostStateFolderIsFilledAgainUnderARunningService(t *testing.T) {
+// The CIB directory is deleted on the active node. The first time it is recreated as the manual describes, and the
+// second time it is not. In both cases the service must keep running and the CIB must be written to disk again.
+func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floating)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 	for i, repair := range []string{"systemd-tmpfiles --create quorate.conf", "true"} {
 		c.run(active, "sh", "-c", "rm -rf /var/lib/pacemaker/cib; "+repair)
 		id := fmt.Sprint("after-loss-", i)
@@ -49,13 +49,13 @@ func TestALostStateFolderIsFilledAgainUnderARunningService(t *testing.T) {
 		t.Errorf("the service went from %s to %s", active.Name, now.Name)
 	}
 	if away := client.Longest().Duration(); away > scaled(failoverLimit)/4 {
-		t.Errorf("the page was away for %v", away)
+		t.Errorf("the web page was unavailable for %v", away)
 	}
 }
 
-// A node that starts while its file system is read-only, as after an error of the
-// disk, stores again when that is over.
-func TestANodeStartedOnAReadOnlyDiskHeals(t *testing.T) {
+// A node starts while its file system is read-only, as after a disk error. It must resume storing the CIB once the
+// file system is writable.
+func TestNodeStartedOnReadOnlyDiskResumesStoring(t *testing.T) {
 	c := newCluster(t, 3)
 	node := c.Node(2)
 	c.run(node, "sh", "-c", "mount -t tmpfs tmpfs /var/lib/pacemaker && systemd-tmpfiles --create quorate.conf && "+
@@ -63,7 +63,7 @@ func TestANodeStartedOnAReadOnlyDiskHeals(t *testing.T) {
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
 	c.run(c.Node(1), "crm_attribute", "-n", "while-read-only", "-v", "1")
-	lab.Until(t, settleTimeout, "the others see it", func() error {
+	lab.Until(t, settleTimeout, "the other nodes report the storage problem", func() error {
 		if out := c.run(c.Node(1), "crm_mon", "-1A"); !strings.Contains(out, cib.AttrStorage) {
 			return errors.New(out)
 		}
@@ -75,17 +75,17 @@ func TestANodeStartedOnAReadOnlyDiskHeals(t *testing.T) {
 	c.stored(node, `name="after"`)
 }
 
-// The DC's disk takes 4 s for each sync, and the active node dies.
+// The active node dies while every sync on the DC's disk takes 4 s.
 func TestASlowDiskOfTheDCDoesNotDelayRecovery(t *testing.T) {
 	if _, err := exec.LookPath("strace"); err != nil {
-		t.Skip("strace is needed to slow a disk down")
+		t.Skip("this test requires strace to simulate a slow disk")
 	}
 	c := startedCluster(t, 3)
 	active := c.place(c.startWeb(noFencing), false)
 	dc := c.dc()
 	client := c.Fetch(floating)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 	c.run(dc, "sh", "-c", "systemd-run --unit=slow-disk strace -f -qq -o /run/slow-disk -p $(pidof cibd) "+
 		"-e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=4000000")
 	lab.Until(t, settleTimeout, "the disk is slow", func() error {
@@ -94,8 +94,8 @@ func TestASlowDiskOfTheDCDoesNotDelayRecovery(t *testing.T) {
 	})
 	active.Kill()
 	outage := c.takeover(client, active).Duration()
-	c.figure("power loss of the active node, fsync takes 4 s on the DC: page away", outage)
+	c.figure("power loss of the active node, fsync takes 4 s on the DC: downtime", outage)
 	if limit := scaled(failoverLimit) + c.slowAgents(c.holder(settleTimeout)); outage > limit {
-		t.Errorf("the page was away for %v, want at most %v", outage, limit)
+		t.Errorf("the web page was unavailable for %v, want at most %v", outage, limit)
 	}
 }

@@ -11,10 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// An upgrade of systemd has it execute itself again, which cuts the connections of
-// all who speak to it. Units with names that systemd made of paths are among those
-// that it runs.
-func TestSystemdUnitsOutliveTheReexecutionOfSystemd(t *testing.T) {
+// An upgrade makes systemd re-execute itself, which closes all client connections. That must not make healthy units
+// fail. The test includes a mount unit, whose name contains an escaped path.
+func TestSystemdUnitsSurviveDaemonReexec(t *testing.T) {
 	const services, mount = 12, `srv-my\x2ddata.mount`
 	c := newCluster(t, 1)
 	n := c.Node(1)
@@ -41,7 +40,7 @@ func TestSystemdUnitsOutliveTheReexecutionOfSystemd(t *testing.T) {
 	c.run(n, "cibadmin", "-C", "-o", "resources", "-X", group+"</group>")
 	started := func() error {
 		if out := c.run(n, "crm_mon", "-1"); strings.Count(out, "Started "+n.Name) != services+1 {
-			return fmt.Errorf("not all are started:\n%s", out)
+			return fmt.Errorf("some units are not started:\n%s", out)
 		}
 		return nil
 	}
@@ -59,6 +58,6 @@ func TestSystemdUnitsOutliveTheReexecutionOfSystemd(t *testing.T) {
 		t.Errorf("healthy units failed:\n%s", out)
 	}
 	if out := c.run(n, "systemctl", "show", "-p", "Before", mount); !strings.Contains(out, "pacemaker.service") {
-		t.Errorf("the mount is not stopped after the cluster at shutdown: %s", out)
+		t.Errorf("the mount unit is not ordered before pacemaker.service: %s", out)
 	}
 }

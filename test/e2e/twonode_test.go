@@ -12,32 +12,31 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Row 9: with two_node: 1 the one that is left keeps quorum and takes over.
+// With two_node: 1, the surviving node keeps quorum and takes over.
 func TestTwoNodesWithTwoNodeSet(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	active := c.startWeb(noFencing)
 	if out := c.run(active, "corosync-quorumtool", "-s"); !strings.Contains(out, "2Node") || !strings.Contains(out, "WaitForAll") {
-		t.Errorf("corosync-quorumtool -s does not tell the flags:\n%s", out)
+		t.Errorf("corosync-quorumtool -s does not show the 2Node and WaitForAll flags:\n%s", out)
 	}
 	active.Kill()
-	to := c.moved(active, settleTimeout)
-	c.awaitStatus(to, settleTimeout, "the group runs on the one that is left", func(s *lab.Status) error {
+	to := c.awaitMove(active, settleTimeout)
+	c.awaitStatus(to, settleTimeout, "the group runs on the surviving node", func(s *lab.Status) error {
 		if !s.Summary.DC.Quorum {
-			return errors.New("it has no quorum")
+			return errors.New("the node does not have quorum")
 		}
 		return webRuns(to)(s)
 	})
 	// A node that starts alone waits for the other (wait_for_all).
 	to.Kill()
 	c.boot(active)
-	lab.For(t, 5*time.Second, "nothing starts on a node that has not seen the other", c.nobody(addressThing))
+	lab.For(t, 5*time.Second, "nothing starts on a node that has not seen the other", c.notHeld(addressThing))
 	c.boot(to)
 	c.awaitOnline(c.members()...)
 	c.holder(settleTimeout)
 }
 
-// Row 9: two nodes without two_node: the one that is left has no quorum; with
-// no-quorum-policy=ignore it runs the group all the same.
+// Without two_node, the surviving node loses quorum. With no-quorum-policy=ignore it runs the group anyway.
 func TestTwoNodesWithNoQuorumPolicy(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
@@ -45,7 +44,7 @@ func TestTwoNodesWithNoQuorumPolicy(t *testing.T) {
 	active.Kill()
 	c.awaitStatus(left, settleTimeout, "no quorum", func(s *lab.Status) error {
 		if s.Summary.DC.Quorum || !s.Summary.DC.Present {
-			return errors.New("it has quorum, or no DC")
+			return errors.New("the node has quorum or has no DC")
 		}
 		return s.Stopped("webip")
 	})
@@ -53,7 +52,7 @@ func TestTwoNodesWithNoQuorumPolicy(t *testing.T) {
 		t.Errorf("crm_mon -1r:\n%s", out)
 	}
 	c.run(left, "crm_attribute", "-n", "no-quorum-policy", "-v", "ignore")
-	if to := c.moved(active, settleTimeout); to != left {
+	if to := c.awaitMove(active, settleTimeout); to != left {
 		t.Errorf("the group is on %s", to.Name)
 	}
 	c.boot(active)

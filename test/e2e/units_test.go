@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The service names of the field mean the daemons, and systemctl waits for them.
-func TestServiceNamesOfTheFieldStopAndStartTheDaemons(t *testing.T) {
+// The customary service names pacemaker and corosync control the Quorate daemons, and systemctl waits for the
+// daemons.
+func TestClassicServiceNamesStopAndStartTheDaemons(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	c.run(active, "systemctl", "stop", "pacemaker")
@@ -26,36 +27,36 @@ func TestServiceNamesOfTheFieldStopAndStartTheDaemons(t *testing.T) {
 		t.Error("systemctl stop pacemaker stopped messaging too")
 	}
 	if len(active.Processes("nginx")) > 0 {
-		t.Error("the node was not drained: its web server runs")
+		t.Error("the node was not drained: its web server is still running")
 	}
 	if out := c.run(active, "corosync-quorumtool", "-s"); !strings.Contains(out, "Total votes:      3") {
 		t.Errorf("messaging lost a vote:\n%s", out)
 	}
-	to := c.moved(active, settleTimeout)
+	to := c.awaitMove(active, settleTimeout)
 	c.run(active, "systemctl", "start", "pacemaker")
 	c.awaitOnline(c.members()...)
-	// Stopping messaging stops the manager first, so the node leaves in order.
+	// Stopping messaging stops the cluster manager first, so the node leaves cleanly.
 	for _, unit := range []string{"corosync", "quorate.target"} {
-		to = c.stopped(to, unit)
+		to = c.stopAndRestart(to, unit)
 	}
 	before := to.Processes("crmd")
 	c.run(to, "systemctl", "restart", "quorate.target")
 	if now := to.Processes("crmd"); len(now) != 1 || slices.Equal(now, before) {
-		t.Errorf("after systemctl restart quorate.target the controllers are %v, before it %v", now, before)
+		t.Errorf("systemctl restart quorate.target did not replace crmd: its PIDs are %v and were %v", now, before)
 	}
-	// A stop right after that finds all units in the middle of their start.
-	to = c.stopped(to, "quorate.target")
+	// A stop right after the restart arrives while all units are still starting.
+	to = c.stopAndRestart(to, "quorate.target")
 	c.run(to, "systemctl", "restart", "pacemaker")
 	c.awaitOnline(c.members()...)
 	if out := c.try(to, "systemctl", "--failed", "--no-legend", "--plain").Stdout; strings.Contains(out, "quorate") || strings.Contains(out, "pacemaker") {
-		t.Errorf("failed units after orderly stops:\n%s", out)
+		t.Errorf("some units failed although every stop was clean:\n%s", out)
 	}
 	c.holder(settleTimeout)
 }
 
-// stopped stops the active node by a unit's name: when that returns nothing of the
-// node may run. It starts the node again and returns the one that has the group.
-func (c *cluster) stopped(active *lab.Node, unit string) *lab.Node {
+// stopAndRestart stops the given unit on the active node and checks that no daemon or resource is running when
+// systemctl returns. It then starts the node again and returns the node that now runs the web group.
+func (c *cluster) stopAndRestart(active *lab.Node, unit string) *lab.Node {
 	c.t.Helper()
 	c.run(active, "systemctl", "stop", unit)
 	for _, d := range append(daemons(), daemonName{name: "nginx"}) {
@@ -63,35 +64,35 @@ func (c *cluster) stopped(active *lab.Node, unit string) *lab.Node {
 			c.t.Errorf("%s still runs after systemctl stop %s", d.name, unit)
 		}
 	}
-	to := c.moved(active, settleTimeout)
+	to := c.awaitMove(active, settleTimeout)
 	c.run(active, "systemctl", "start", "quorate.target")
 	if len(active.Processes("crmd")) != 1 {
-		c.t.Errorf("no controller runs after systemctl start quorate.target")
+		c.t.Errorf("crmd is not running after systemctl start quorate.target")
 	}
 	c.awaitOnline(c.members()...)
 	return to
 }
 
-// A machine that shuts down drains first and is not missed as a lost one.
+// When a machine shuts down, its resources move away first, and the cluster does not treat the node as lost.
 func TestShutdownOfTheMachineDrainsTheNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	client := c.Fetch(floating)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 	active.Exec(t.Context(), "systemctl", "poweroff")
-	c.figure("systemctl poweroff of the active node: page away", c.takeover(client, active).Duration())
-	to := c.moved(active, settleTimeout)
+	c.figure("systemctl poweroff of the active node: downtime", c.takeover(client, active).Duration())
+	to := c.awaitMove(active, settleTimeout)
 	c.awaitStatus(to, settleTimeout, "the node is offline, not unclean", func(s *lab.Status) error {
 		if len(s.Unclean()) > 0 {
-			t.Errorf("unclean: %v", s.Unclean())
+			t.Errorf("unclean nodes: %v", s.Unclean())
 		}
 		return webRuns(to)(s)
 	})
 	if r := c.Fence().Records(); len(r) > 0 {
-		t.Errorf("an orderly shutdown was fenced: %v", r)
+		t.Errorf("a node was fenced during a clean shutdown: %v", r)
 	}
-	active.Kill() // what is left of the container
+	active.Kill() // Remove what is left of the container.
 	c.boot(active)
 	c.awaitOnline(c.members()...)
 }
@@ -104,7 +105,7 @@ func TestShutdownCompletesIfTheSchedulerOfTheDCDies(t *testing.T) {
 	n := c.dc()
 	c.run(n, "crm", "configure", "primitive", "slow", "ocf:pacemaker:Dummy", "params", "op_sleep=2")
 	c.run(n, "crm_resource", "--wait")
-	n.Signal("pengined", syscall.SIGSTOP) // It must not plan the shutdown before it dies.
+	n.Signal("pengined", syscall.SIGSTOP) // The scheduler must not plan the shutdown before it is killed.
 	c.run(n, "systemctl", "stop", "--no-block", "pacemaker")
 	c.awaitLine(n, "systemctl show -P ActiveState quorate-crmd", "deactivating")
 	n.Signal("pengined", syscall.SIGKILL)

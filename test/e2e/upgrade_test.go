@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/test/release"
 )
 
-// moveLimit is what a planned move of the service may cost on a busy machine.
+// moveLimit is the downtime that a planned move of the service may cause on a busy machine.
 const moveLimit = 10 * time.Second
 
 // A build is one release, installed in a directory.
@@ -32,7 +32,7 @@ func upgradeSources() []string {
 	return strings.Fields(from)
 }
 
-// builds returns an earlier release and the present build.
+// builds installs an earlier release and the current source tree into temporary directories.
 func builds(t *testing.T, commit string) (old, present build) {
 	t.Helper()
 	old = build{commit, t.TempDir()}
@@ -51,7 +51,7 @@ func builds(t *testing.T, commit string) (old, present build) {
 	return old, present
 }
 
-// install puts a build over what a node has.
+// install copies a build over the files that are installed on a node.
 func (c *cluster) install(n *lab.Node, b build) {
 	c.t.Helper()
 	if out, err := exec.CommandContext(c.t.Context(), "cp", "-a", "--remove-destination", b.image+"/.", n.Root()).CombinedOutput(); err != nil {
@@ -60,8 +60,8 @@ func (c *cluster) install(n *lab.Node, b build) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// change takes a node of a running cluster to another build, as the guide has it.
-func (c *cluster) change(n *lab.Node, to build) {
+// switchBuild upgrades or downgrades one node of a running cluster, following the steps in the upgrade guide.
+func (c *cluster) switchBuild(n *lab.Node, to build) {
 	c.t.Helper()
 	c.stop(n)
 	c.install(n, to)
@@ -91,32 +91,32 @@ func upgradeAndDowngrade(t *testing.T, commit string) {
 	defer client.Stop()
 	for _, to := range []build{present, old} {
 		for _, n := range c.members() {
-			c.change(n, to)
+			c.switchBuild(n, to)
 			active := c.holder(settleTimeout)
-			lab.Until(t, settleTimeout, "the page", func() error { return answers(client, active.Name) })
+			lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
 			c.awaitStatus(n, settleTimeout, n.Name+" sees the service", webRuns(active))
-			c.allConfigure(strings.ReplaceAll(to.name, " ", "-") + "-" + n.Name)
+			c.writeFromEveryNode(strings.ReplaceAll(to.name, " ", "-") + "-" + n.Name)
 		}
 		away := client.Longest().Duration()
-		c.figure("nodes changed to "+to.name+" one by one: page away at most", away)
+		c.figure("nodes switched to "+to.name+" one by one: longest downtime", away)
 		if limit := scaled(moveLimit); away > limit {
-			t.Errorf("the page was away for %v, want at most %v", away, limit)
+			t.Errorf("the web page was unavailable for %v, want at most %v", away, limit)
 		}
 	}
 }
 
-// allConfigure has every node write to the CIB, by request and by attribute, and
-// every other one read it.
-func (c *cluster) allConfigure(mark string) {
+// writeFromEveryNode makes every node write the value mark to the CIB, once with crm_attribute and once with
+// attrd_updater. It then waits until every node has all of these writes.
+func (c *cluster) writeFromEveryNode(mark string) {
 	c.t.Helper()
 	for _, n := range c.members() {
 		c.run(n, "crm_attribute", "-n", "by-"+n.Name, "-v", mark)
 		c.run(n, "attrd_updater", "-n", "at", "-U", mark)
 	}
-	lab.Until(c.t, settleTimeout, "the same CIB everywhere", func() error {
+	lab.Until(c.t, settleTimeout, "all nodes have the same CIB", func() error {
 		first := c.run(c.members()[0], "cibadmin", "-Q")
 		if got := strings.Count(first, `value="`+mark+`"`); got != 2*len(c.members()) {
-			return errors.New("not all that was written is there")
+			return errors.New("some writes are missing from the CIB")
 		}
 		for _, n := range c.members()[1:] {
 			if other := c.run(n, "cibadmin", "-Q"); other != first {

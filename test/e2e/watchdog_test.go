@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Two nodes, an arbiter and no fence device.
+// The cluster has two nodes, an arbiter and no working fence device.
 func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
-	needWatchdogRows(t)
+	requireWatchdogTests(t)
 	c := newCluster(t, 2)
 	one, server := c.Node(1), c.Node(3)
 	for _, n := range c.members() {
@@ -36,15 +36,15 @@ func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
 	c.awaitLine(one, "crm_mon -1R", "fence "+active.Name+": .* software watchdog")
 	hung := time.Now()
 	active.Signal("messagingd", syscall.SIGSTOP)
-	c.figure("messaging hangs: to the reset by the watchdog", c.awaitReset(active))
-	c.moved(active, formTimeout)
-	c.figure("messaging hangs: to the group whole elsewhere", time.Since(hung))
+	c.figure("messaging hangs: time until the reset by the watchdog", c.awaitReset(active))
+	c.awaitMove(active, formTimeout)
+	c.figure("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
-// A node that nobody hears keeps its quorum view for several token timeouts. The witness
-// fails the test if the others start the web group while that node still holds it.
+// A node whose packets reach no other node believes that it has quorum for several token timeouts. The witness
+// fails the test if the other nodes start the web group while that node still runs it.
 func TestWatchdogFencesANodeBehindAOneWayLink(t *testing.T) {
-	needWatchdogRows(t)
+	requireWatchdogTests(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {", "totem {\n\ttoken: 5000", 1))
@@ -62,8 +62,8 @@ func TestWatchdogFencesANodeBehindAOneWayLink(t *testing.T) {
 		}
 	}
 	cut := time.Now()
-	c.moved(active, 2*time.Minute)
-	c.figure("one-way link, token 5 s: to the group whole elsewhere", time.Since(cut))
+	c.awaitMove(active, 2*time.Minute)
+	c.figure("one-way link, token 5 s: time until the group runs elsewhere", time.Since(cut))
 	for _, n := range others {
 		if len(n.Processes("cibd")) == 0 {
 			t.Errorf("%s was reset while the ring re-formed", n.Name)
@@ -71,21 +71,21 @@ func TestWatchdogFencesANodeBehindAOneWayLink(t *testing.T) {
 	}
 }
 
-func needWatchdogRows(t *testing.T) {
+func requireWatchdogTests(t *testing.T) {
 	t.Helper()
 	if os.Getenv("E2E_WATCHDOG") == "" {
-		t.Skip("set E2E_WATCHDOG=1")
+		t.Skip("set E2E_WATCHDOG=1 to run the watchdog tests")
 	}
 }
 
-// awaitReset waits until a node has reset itself. That ends only its processes, since its
-// kernel is not its own; the power is cut then.
+// awaitReset waits until a node has reset itself and then powers it off. A node shares the host's kernel, so the
+// reset only kills the node's processes.
 func (c *cluster) awaitReset(n *lab.Node) time.Duration {
 	c.t.Helper()
 	defer n.Kill()
-	return lab.Until(c.t, settleTimeout, "a reset of "+n.Name, func() error {
+	return lab.Until(c.t, settleTimeout, n.Name+" resets itself", func() error {
 		if len(n.Processes("cibd")) > 0 {
-			return errors.New("the node runs")
+			return errors.New("the node is still running")
 		}
 		return nil
 	})

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Row 8: 200 writes from three nodes at once while one of them is killed: every
-// acknowledged one is there afterwards, everywhere.
+// Three nodes make 200 concurrent writes while one of the nodes is killed. Afterwards, every node must have every
+// acknowledged write.
 func TestAcknowledgedWritesSurviveTheLossOfANode(t *testing.T) {
 	for _, killDC := range []bool{true, false} {
 		t.Run(map[bool]string{true: "the DC dies", false: "another node dies"}[killDC], func(t *testing.T) {
@@ -40,10 +40,10 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 		acked = append(acked, a)
 		wg.Go(func() { n.Output(t.Context(), a, "sh", "-c", writer(n.Name, each)) })
 	}
-	lab.Until(t, settleTimeout, "the victim's tenth write", func() error {
+	lab.Until(t, settleTimeout, "the node to be killed has made ten writes", func() error {
 		for i, n := range c.members() {
 			if got := len(acked[i].all()); n == victim && got < 10 {
-				return fmt.Errorf("%d writes", got)
+				return fmt.Errorf("only %d writes so far", got)
 			}
 		}
 		return nil
@@ -59,7 +59,7 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 			t.Errorf("%s: only %d of %d writes were acknowledged", n.Name, got, each)
 		}
 	}
-	t.Logf("%d writes acknowledged", total)
+	t.Logf("%d writes were acknowledged", total)
 	c.boot(victim)
 	c.awaitOnline(c.members()...)
 	c.sameCIB()
@@ -75,8 +75,7 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	}
 }
 
-// writer is a shell program that makes writes and prints the name of each that
-// was acknowledged.
+// writer returns a shell script that makes count CIB writes and prints the ID of each acknowledged write.
 func writer(node string, count int) string {
 	return fmt.Sprintf(`i=0
 while [ $i -lt %d ]; do
@@ -85,7 +84,7 @@ while [ $i -lt %d ]; do
 done`, count, node)
 }
 
-// lines collects what is written, by whole lines.
+// lines is an io.Writer that collects output and returns only the complete lines.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder // guarded by mu
@@ -102,6 +101,6 @@ func (l *lines) all() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	text := l.text.String()
-	end := strings.LastIndexByte(text, '\n') // what follows may be half a name
+	end := strings.LastIndexByte(text, '\n') // The text after the last newline may be an incomplete ID.
 	return strings.Fields(text[:end+1])
 }

@@ -10,5 +10,5 @@
 // tools. To add a release, see docs/testing.md.
 //
 // [Install] builds a release from the project's own history, for tests that run it
-// beside the present build.
+// together with the current build.
 package release

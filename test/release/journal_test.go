@@ -19,8 +19,8 @@ func operationKey(op lrmd.Op) string {
 	return fmt.Sprintf("%s_%s_%d", op.Resource, op.Action, op.Interval.Milliseconds())
 }
 
-// The journal was copied while one resource was monitored and another was starting.
-// It must agree with the operation history that the release showed at that time.
+// The journal was copied while one resource was being monitored and another was starting. It must agree with the
+// operation history that the release reported at that time.
 func TestTheExecutorJournalOfEachReleaseOpens(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {
@@ -60,7 +60,7 @@ func TestTheExecutorJournalOfEachReleaseOpens(t *testing.T) {
 	})
 }
 
-// history returns the operations in the status section that the release showed.
+// history returns the operations in the status section that the release reported.
 func history(t *testing.T, dir string) []string {
 	t.Helper()
 	status, err := document.Parse(read(t, dir, "said/status.xml"))
@@ -74,7 +74,7 @@ func history(t *testing.T, dir string) []string {
 			get("operation_key"), get("transition-key"), get("call-id"), get("rc-code")))
 	}
 	if len(ops) == 0 {
-		t.Fatal("the release showed no operations")
+		t.Fatal("the stored status section has no operations")
 	}
 	return ops
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// changeLog is the first part of the CIB's change log.
+// changeLog is the first file of the CIB's change log.
 const changeLog = "changes-1.log"
 
 // eachRelease runs a test on a copy of each release's state.
@@ -37,8 +37,8 @@ func eachRelease(t *testing.T, test func(t *testing.T, dir string)) {
 	}
 }
 
-// hasLogs reports whether the release under test wrote a change log and a journal
-// that later releases continue. Only the first release did not.
+// hasLogs reports whether the release under test wrote a change log and a journal that later releases can read.
+// Only the first release did not.
 func hasLogs(t *testing.T) bool { return path.Base(t.Name()) != First }
 
 func TestEveryStoredStateBelongsToARelease(t *testing.T) {
@@ -76,29 +76,30 @@ func TestTheCIBOfEachReleaseOpens(t *testing.T) {
 			}
 			root, notes := s.Load()
 			if root == nil {
-				t.Fatalf("nothing is read: %v", notes)
+				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// With a change log, even the backup leads to the latest configuration.
+			// If there is a change log, replaying it on the backup also gives the latest configuration.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
-				t.Errorf("read is\n%s\nthe release said\n%s", document.Format(got), document.Format(want))
+				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))
 			}
 			return notes
 		}
 		if notes := open(); len(notes) > 0 {
-			t.Errorf("it is not read in silence: %v", notes)
+			t.Errorf("loading the CIB produced warnings: %v", notes)
 		}
-		// And the older copy, where the newest file is lost.
+		// The backup must load if cib.xml is lost.
 		if err := os.Remove(filepath.Join(dir, "cib.xml")); err != nil {
 			t.Fatal(err)
 		}
 		if notes := open(); len(notes) != 2 || notes[1].Text != "older cib file is used" {
-			t.Errorf("without cib.xml: %v", notes)
+			t.Errorf("warnings after loading without cib.xml: %v, want two, of which the second names the backup", notes)
 		}
 	})
 }
 
-// The test above proves that the change log is read only if cib.xml is out of date.
+// TestTheCIBOfEachReleaseOpens exercises the change log only if the stored cib.xml is out of date. This test checks
+// that it is.
 func TestTheChangeLogOfEachReleaseIsAheadOfItsCIB(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {
@@ -130,23 +131,23 @@ func TestTheChangeLogOfEachReleaseIsAheadOfItsCIB(t *testing.T) {
 
 var ringID = regexp.MustCompile(`Ring ID: +1\.([0-9a-f]+)\n`)
 
-// A ring number that was used once must not come again.
-func TestTheRingNumberOfEachReleaseIsCountedOn(t *testing.T) {
+// A ring number must never be reused, even across an upgrade.
+func TestRingNumberOfEachReleaseIsNotReused(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		m := ringID.FindSubmatch(read(t, dir, "said/quorum"))
 		if m == nil {
-			t.Fatal("the release named no ring")
+			t.Fatal("the stored output of corosync-quorumtool has no ring ID")
 		}
 		used, err := strconv.ParseUint(string(m[1]), 16, 64)
 		if err != nil {
 			t.Fatal(err)
 		}
 		lost := func() time.Time {
-			t.Error("the file counts as lost")
+			t.Error("the ring number file was treated as missing")
 			return time.Time{}
 		}
 		if got, err := engine.NewRingFile(dir, 1, lost).Load(); err != nil || got < used {
-			t.Errorf("goes on at %x (%v), used was %x", got, err, used)
+			t.Errorf("Load() = %x, %v; want at least %x", got, err, used)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// First is the commit of the first release that clusters run.
+// First is the commit of the first release that was deployed.
 const First = "8dd9f1e"
 
 // Latest is the commit of the most recent release.
@@ -21,11 +21,11 @@ const Latest = "70c3bf3"
 // All returns the commits of all releases, oldest first.
 func All() []string { return []string{First, Latest} }
 
-// ErrHistory is a history without the release, as in a shallow clone.
-var ErrHistory = errors.New("release: the commit is not in this history (a shallow clone?)")
+// ErrHistory means that the Git history does not contain the release's commit, as in a shallow clone.
+var ErrHistory = errors.New("release: the commit is not in the Git history (is this a shallow clone?)")
 
-// Install builds a commit of the history that the folder tree is part of, and puts
-// the result below dest as `make install` does.
+// Install builds a commit of the Git repository that contains the directory tree, and installs the result under
+// dest with `make install`.
 func Install(ctx context.Context, tree, commit, dest string) error {
 	if exec.CommandContext(ctx, "git", "-C", tree, "cat-file", "-e", commit+"^{commit}").Run() != nil {
 		return fmt.Errorf("%w: %s", ErrHistory, commit)
@@ -42,7 +42,7 @@ func Install(ctx context.Context, tree, commit, dest string) error {
 		{"make", "-s", "-C", source, "install", "DESTDIR=" + dest, "PREFIX=/usr"},
 	} {
 		if out, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput(); err != nil {
-			return fmt.Errorf("release: %s of %s: %w\n%s", argv[0], commit, err, out)
+			return fmt.Errorf("release: %s failed for commit %s: %w\n%s", argv[0], commit, err, out)
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
-// conf is a node that needs the quorum disk's vote.
+// conf configures a single node that needs the quorum disk's vote.
 const conf = `totem {
 	version: 2
 	cluster_name: state
@@ -57,18 +57,18 @@ const (
 </primitive>`
 )
 
-// Paths below a node's root.
+// These paths are relative to a node's root directory.
 const (
 	cibDir      = "var/lib/pacemaker/cib"
 	journalPath = "run/quorate/lrmd/journal"
 )
 
-// TestWriteState is how a release's directory in testdata is made: it builds the
-// commit that $QUORATE_WRITE_STATE names and has a node of it write its state.
+// TestWriteState creates a release's directory in testdata. It builds the commit in $QUORATE_WRITE_STATE, runs one
+// node of that build and saves the node's state.
 func TestWriteState(t *testing.T) {
 	commit := os.Getenv("QUORATE_WRITE_STATE")
 	if commit == "" {
-		t.Skip("QUORATE_WRITE_STATE names no commit")
+		t.Skip("set QUORATE_WRITE_STATE to a commit to save the state of that release")
 	}
 	image, root := t.TempDir(), t.TempDir()
 	if err := Install(t.Context(), "../..", commit, image); err != nil {
@@ -76,7 +76,7 @@ func TestWriteState(t *testing.T) {
 	}
 	n := &node{t: t, root: root, program: filepath.Join(image, "usr/sbin/quorate")}
 	key := make([]byte, 128)
-	_, _ = rand.Read(key) // never fails
+	_, _ = rand.Read(key) // rand.Read never fails.
 	n.write("etc/hostname", []byte("node1\n"))
 	n.write("etc/corosync/corosync.conf", []byte(conf))
 	n.write("etc/corosync/authkey", key)
@@ -101,7 +101,7 @@ func TestWriteState(t *testing.T) {
 	files["said/quorum"] = []byte(n.tool("corosync-quorumtool", "-s"))
 	stop()
 	files["ringid_1"] = n.read("var/lib/corosync/ringid_1")
-	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00") // The rest is for other nodes.
+	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00") // The rest of the disk is reserved for other nodes.
 	for name, data := range files {
 		path := filepath.Join("testdata", commit, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644)); err != nil {
@@ -135,7 +135,7 @@ func (n *node) cibWithUnsettledChanges() map[string][]byte {
 	return nil
 }
 
-// A node is one that runs an installed release.
+// A node runs an installed release under its own root directory.
 type node struct {
 	t             *testing.T
 	root, program string
@@ -166,7 +166,7 @@ func (n *node) command(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// start runs the node; what it returns stops it in order.
+// start starts the node and returns a function that shuts it down cleanly.
 func (n *node) start() (stop func()) {
 	n.t.Helper()
 	cmd := n.command(context.Background(), "run", "--root", n.root)
@@ -187,11 +187,11 @@ func (n *node) start() (stop func()) {
 		select {
 		case err := <-ended:
 			if err != nil {
-				n.t.Errorf("the node's end: %v\n%s", err, log.String())
+				n.t.Errorf("the node exited with an error: %v\n%s", err, log.String())
 			}
 		case <-time.After(time.Minute):
 			_ = cmd.Process.Kill()
-			n.t.Error("the node does not stop")
+			n.t.Error("the node did not stop within a minute")
 		}
 	}
 	n.t.Cleanup(stop)
@@ -218,7 +218,7 @@ func (n *node) until(want string, argv ...string) {
 			return
 		}
 		if ctx.Err() != nil {
-			n.t.Fatalf("%v does not say %q: %v\n%s", argv, want, err, last)
+			n.t.Fatalf("the output of %v does not contain %q: %v\n%s", argv, want, err, last)
 		}
 		last = out
 		<-time.After(100 * time.Millisecond)

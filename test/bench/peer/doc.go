@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package peer runs our crm_simulate and the real one on the same file in turns
-// and compares time and memory. The real one is found by QUORATE_REAL_SIMULATE,
-// else by PATH; without it all is skipped. The programs are measured by what the
-// kernel counts for them, so this package keeps its own process small: a child
-// inherits the peak of its parent.
+// Package peer compares the time and memory use of our crm_simulate and Pacemaker's, by running them alternately on
+// the same file. It looks for Pacemaker's program in $QUORATE_REAL_SIMULATE and then in $PATH, and skips all
+// benchmarks if there is none.
+//
+// The measurements come from the kernel's resource accounting. A child process inherits the peak memory use of its
+// parent, so this package must keep its own process small.
 package peer

@@ -17,26 +17,26 @@ import (
 
 const root = "../../.."
 
-// real is the program to compare with.
-func real(b *testing.B) string {
+// findPacemaker returns the path of Pacemaker's crm_simulate, or skips the benchmark.
+func findPacemaker(b *testing.B) string {
 	b.Helper()
 	path := os.Getenv("QUORATE_REAL_SIMULATE")
 	if path == "" {
 		found, err := exec.LookPath("crm_simulate")
 		if err != nil {
-			b.Skip("no crm_simulate to compare with: neither QUORATE_REAL_SIMULATE nor PATH names one")
+			b.Skip("Pacemaker's crm_simulate was not found in QUORATE_REAL_SIMULATE or PATH")
 		}
 		path = found
 	}
 	version, err := exec.CommandContext(b.Context(), path, "--version").CombinedOutput()
 	if err != nil || bytes.Contains(version, []byte("Quorate")) {
-		b.Skipf("%s is no crm_simulate to compare with: %s", path, version)
+		b.Skipf("%s is not Pacemaker's crm_simulate: %s", path, version)
 	}
 	return path
 }
 
-// ours builds our program under the tool's name.
-func ours(b *testing.B) string {
+// buildOurs builds our program under the name crm_simulate and returns its path.
+func buildOurs(b *testing.B) string {
 	b.Helper()
 	path := filepath.Join(b.TempDir(), "crm_simulate")
 	cmd := exec.CommandContext(b.Context(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", path, "./cmd/quorate")
@@ -48,42 +48,42 @@ func ours(b *testing.B) string {
 	return path
 }
 
-// usage is what runs of a program took.
+// usage accumulates the resource use of several runs of a program.
 type usage struct {
-	wall, cpu time.Duration // sums
-	rss       int64         // the most of one run, KiB
+	wall, cpu time.Duration // totals over all runs
+	rss       int64         // the largest peak memory use of any run, in KiB
 }
 
-// run runs a program once.
+// run runs a program once and adds its resource use to u.
 func (u *usage) run(b *testing.B, program string, args ...string) {
 	b.Helper()
 	cmd := exec.CommandContext(b.Context(), program, args...)
 	cmd.Env = append(os.Environ(), "CIB_shadow_dir="+b.TempDir())
-	var complaint bytes.Buffer
-	cmd.Stderr = &complaint
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	begin := time.Now()
 	if err := cmd.Run(); err != nil {
-		b.Fatalf("%s: %v\n%s", program, err, complaint.Bytes())
+		b.Fatalf("%s: %v\n%s", program, err, stderr.Bytes())
 	}
 	u.wall += time.Since(begin)
 	u.cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	used, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	if !ok {
-		b.Fatal("the system does not tell what a process used")
+		b.Fatal("the system does not report the resource use of processes")
 	}
 	var own syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
 		b.Fatal(err)
 	}
 	if used.Maxrss <= own.Maxrss {
-		b.Fatalf("%s used no more memory (%d KiB) than this process (%d KiB): it cannot be told", program, used.Maxrss, own.Maxrss)
+		b.Fatalf("cannot measure the memory use of %s: its peak (%d KiB) does not exceed that of this process (%d KiB)", program, used.Maxrss, own.Maxrss)
 	}
 	u.rss = max(u.rss, used.Maxrss)
 }
 
-// compare runs both programs in turns and reports how they compare.
+// compare runs both programs alternately and reports their measurements and ratios.
 func compare(b *testing.B, option string, cases []bench.Case) {
-	theirs, mine := real(b), ours(b)
+	theirs, mine := findPacemaker(b), buildOurs(b)
 	for _, c := range cases {
 		b.Run(c.Name, func(b *testing.B) {
 			file := c.Generate(b, root)
@@ -101,15 +101,15 @@ func compare(b *testing.B, option string, cases []bench.Case) {
 			b.ReportMetric(their.wall.Seconds()/float64(runs), "their-s/run")
 			b.ReportMetric(float64(our.rss)/1024, "our-MiB")
 			b.ReportMetric(float64(their.rss)/1024, "their-MiB")
-			b.ReportMetric(0, "ns/op") // of both together: means nothing
+			b.ReportMetric(0, "ns/op") // suppress the combined time of both programs, which is meaningless
 		})
 	}
 }
 
-// BenchmarkRun compares the decision: status, decision, summary.
+// BenchmarkRun compares crm_simulate --run, which unpacks the status, schedules and prints a summary.
 
 func BenchmarkRun(b *testing.B) { compare(b, "--run", bench.Cases) }
 
-// BenchmarkSimulate compares also carrying the transition out. It takes the real
-// one a minute and more already where the decision takes half a second.
+// BenchmarkSimulate compares crm_simulate --simulate, which also executes the transition. It uses only the smallest
+// cases, because Pacemaker needs over a minute even when scheduling takes half a second.
 func BenchmarkSimulate(b *testing.B) { compare(b, "--simulate", bench.Cases[:2]) }

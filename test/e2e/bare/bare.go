@@ -20,30 +20,30 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// nobody is who the nodes are run as where the test program is root.
+// nobody is the UID and GID under which the nodes run if the test runs as root.
 const nobody = 65534
 
 // A Cluster is a set of nodes on this machine.
 type Cluster struct {
-	// Dir is the folder of all its files.
+	// Dir is the directory that contains all of the cluster's files.
 	Dir    string
-	bin    string // programs
-	agents string // OCF agents
+	bin    string // the directory of the programs
+	agents string // the directory of the OCF agents
 	nodes  []*Node
 }
 
-// A Node is one of them.
+// A Node is one node of a Cluster.
 type Node struct {
 	Name    string
 	Address netip.Addr
 	cluster *Cluster
 	root    string
-	run     *exec.Cmd     // the last one started
-	ended   chan struct{} // closed when it has ended
+	run     *exec.Cmd     // the most recently started supervisor process
+	ended   chan struct{} // closed when that process has exited
 }
 
-// New makes the folders of n nodes that use the programs in bin, with the agents
-// of a source tree. Nothing runs yet.
+// New creates the files of a cluster with n nodes, but does not start it. The nodes use the programs in bin and the
+// agents of the given source tree.
 func New(n int, bin, tree string) (*Cluster, error) {
 	dir, err := os.MkdirTemp("", "quorate-bare-")
 	if err != nil {
@@ -61,18 +61,19 @@ func New(n int, bin, tree string) (*Cluster, error) {
 		}
 	}
 	if os.Geteuid() == 0 {
-		err = c.give()
+		err = c.chownToNobody()
 	}
 	return c, err
 }
 
-// address is in a net that is this process's own, as far as 127/8 allows.
+// address returns the address of host i in a subnet of 127/8. The subnet is derived from the PID, so that
+// concurrent test processes rarely collide.
 func (c *Cluster) address(i int) netip.Addr {
 	pid := os.Getpid()
 	return netip.AddrFrom4([4]byte{127, byte(64 + pid>>8&0x3f), byte(pid), byte(i)})
 }
 
-// Service is an address that every node has, for a service that moves.
+// Service returns a loopback address and port that any node can bind, for use by a failover service.
 func (c *Cluster) Service() netip.AddrPort { return netip.AddrPortFrom(c.address(100), 18080) }
 
 func (c *Cluster) conf(n int) string {
@@ -102,8 +103,8 @@ func (n *Node) write(key []byte, conf string) error {
 	return nil
 }
 
-// give makes the folders nobody's.
-func (c *Cluster) give() error {
+// chownToNobody makes the user nobody the owner of the cluster's files.
+func (c *Cluster) chownToNobody() error {
 	return filepath.Walk(c.Dir, func(path string, _ os.FileInfo, err error) error {
 		if err != nil {
 			return err
@@ -115,7 +116,7 @@ func (c *Cluster) give() error {
 // Nodes returns all nodes.
 func (c *Cluster) Nodes() []*Node { return c.nodes }
 
-// Down ends every process of the cluster and removes its folder.
+// Down kills all of the cluster's processes and removes its directory.
 func (c *Cluster) Down() error {
 	for _, n := range c.nodes {
 		n.Kill()
@@ -140,7 +141,7 @@ func (n *Node) command(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// Start boots the node: its daemons start with an empty /run.
+// Start simulates a boot: it clears the node's /run and starts the daemons.
 func (n *Node) Start() error {
 	if err := os.RemoveAll(filepath.Join(n.root, "run")); err != nil {
 		return fmt.Errorf("bare: %w", err)
@@ -148,8 +149,7 @@ func (n *Node) Start() error {
 	return n.StartStack()
 }
 
-// StopStack stops the node's daemons in order, as before an upgrade, and waits for
-// their end.
+// StopStack shuts the node's daemons down cleanly, as before an upgrade, and waits for them to exit.
 func (n *Node) StopStack(ctx context.Context) error {
 	if err := n.run.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("bare: stop %s: %w", n.Name, err)
@@ -162,7 +162,7 @@ func (n *Node) StopStack(ctx context.Context) error {
 	}
 }
 
-// StartStack starts the node's daemons; their log goes to a file.
+// StartStack starts the node's daemons. They log to a file that [Node.Log] reads.
 func (n *Node) StartStack() error {
 	log, err := os.OpenFile(n.logName(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -195,17 +195,16 @@ func (n *Node) Log() string {
 func (n *Node) Tool(ctx context.Context, argv ...string) (stdout, stderr string, code int) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	var out, complaint bytes.Buffer
+	var out, errOut bytes.Buffer
 	cmd := n.command(ctx, argv...)
-	cmd.Stdout, cmd.Stderr = &out, &complaint
+	cmd.Stdout, cmd.Stderr = &out, &errOut
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
 		return "", err.Error(), -1
 	}
-	return out.String(), complaint.String(), cmd.ProcessState.ExitCode()
+	return out.String(), errOut.String(), cmd.ProcessState.ExitCode()
 }
 
-// Kill is power loss: every process of the node, also what its agents started,
-// is gone.
+// Kill simulates a power loss. It kills all of the node's processes, including those that its agents started.
 func (n *Node) Kill() {
 	for range 10 {
 		found := n.processes("")
@@ -218,11 +217,10 @@ func (n *Node) Kill() {
 	}
 }
 
-// KillDaemon kills one daemon of the node and returns how many there were.
+// KillDaemon kills the named daemon on the node and returns the number of matching processes.
 func (n *Node) KillDaemon(name string) int { return n.SignalDaemon(name, syscall.SIGKILL) }
 
-// SignalDaemon sends a signal to one daemon of the node and returns how many
-// there were.
+// SignalDaemon sends a signal to the named daemon on the node and returns the number of matching processes.
 func (n *Node) SignalDaemon(name string, sig syscall.Signal) int {
 	found := n.processes(name)
 	for _, p := range found {
@@ -231,11 +229,11 @@ func (n *Node) SignalDaemon(name string, sig syscall.Signal) int {
 	return len(found)
 }
 
-// processes lists the node's processes; name "" is any.
+// processes lists the node's processes with the given name, or all of them if name is "".
 func (n *Node) processes(name string) []int { return Processes(n.root, name) }
 
-// Processes lists the processes of a node below root by what is in their
-// environment, or those of a name among them.
+// Processes lists the processes whose QUORATE_ROOT environment variable equals root. If name is not "", it lists
+// only those with that name.
 func Processes(root, name string) []int {
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	want := []byte("QUORATE_ROOT=" + root + "\x00")
@@ -255,7 +253,7 @@ func Processes(root, name string) []int {
 	return out
 }
 
-// Configure changes the node's corosync.conf.
+// Configure edits the node's corosync.conf.
 func (n *Node) Configure(change func(conf string) string) error {
 	path := filepath.Join(n.root, "etc/corosync/corosync.conf")
 	b, err := os.ReadFile(path)
@@ -268,7 +266,7 @@ func (n *Node) Configure(change func(conf string) string) error {
 	return nil
 }
 
-// Link makes a file that nodes share appear at a path of the node.
+// Link creates a symbolic link at path on the node, pointing to a file that several nodes share.
 func (n *Node) Link(shared, path string) error {
 	if err := os.Symlink(shared, filepath.Join(n.root, path)); err != nil {
 		return fmt.Errorf("bare: share a file with %s: %w", n.Name, err)

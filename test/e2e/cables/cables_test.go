@@ -42,14 +42,14 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// patience is how long a test waits for what has to come.
-const patience = 30 * time.Second
+// waitTimeout is how long a test waits for an expected event.
+const waitTimeout = 30 * time.Second
 
-// cluster makes a network, starts all daemons and waits for one ring.
+// cluster creates a network, starts all daemons and waits until they form one ring.
 func cluster(t *testing.T, opt Options) *Cluster {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("no daemons in a short run")
+		t.Skip("tests with real daemons do not run with -short")
 	}
 	if why := Missing(); why != "" {
 		t.Skip(why)
@@ -94,10 +94,10 @@ func bus(t *testing.T, n *Node) *client.Bus {
 	return b
 }
 
-// poll asks again and again until f is content.
+// poll calls f until it returns true, and fails the test on timeout.
 func poll(t *testing.T, what string, f func(ctx context.Context) (string, bool)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	last := ""
 	for {
@@ -110,7 +110,7 @@ func poll(t *testing.T, what string, f func(ctx context.Context) (string, bool))
 		}
 		select {
 		case <-ctx.Done():
-			t.Fatalf("%s: never; last: %s", what, last)
+			t.Fatalf("timed out waiting for %s; last state: %s", what, last)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -136,7 +136,7 @@ func awaitRing(t *testing.T, n *Node, size int) messaging.Status {
 	return s
 }
 
-// awaitLink waits until a node says that its link to a peer is up or down.
+// awaitLink waits until a node reports its link to a peer as up or down.
 func awaitLink(t *testing.T, n *Node, peer, link int, up bool) {
 	t.Helper()
 	b := bus(t, n)
@@ -154,7 +154,7 @@ func awaitLink(t *testing.T, n *Node, peer, link int, up bool) {
 	})
 }
 
-// stat reads a number of a node's statistics.
+// stat returns a numeric value from a node's cmap statistics.
 func stat(t *testing.T, n *Node, key string) int {
 	t.Helper()
 	es, err := bus(t, n).Cmap(t.Context(), key)
@@ -168,8 +168,7 @@ func stat(t *testing.T, n *Node, key string) int {
 	return v
 }
 
-// A traffic sends messages from each node in turn; each has to come back to its
-// sender.
+// A traffic sends messages from each node in turn, and checks that every node receives each message.
 type traffic struct {
 	groups []messaging.Group
 	count  int
@@ -186,17 +185,18 @@ func newTraffic(t *testing.T, c *Cluster) *traffic {
 		}
 		tr.groups = append(tr.groups, g)
 	}
-	// Join returns before the ring has ordered it, and a member gets no earlier message.
+	// Join returns before the join is ordered on the ring, and a member does not receive messages that were ordered
+	// before its join. Wait until all members have joined.
 	for _, g := range tr.groups {
 		conformance.Read(t, g, func(ev messaging.Event) bool { return conformance.Members(ev) == len(tr.groups) })
 	}
 	return tr
 }
 
-// run sends messages of size bytes for a while.
+// run sends messages of the given size for the duration d.
 func (tr *traffic) run(t *testing.T, d time.Duration, size int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), d+patience)
+	ctx, cancel := context.WithTimeout(t.Context(), d+waitTimeout)
 	defer cancel()
 	tr.worst = 0
 	for end := time.Now().Add(d); time.Now().Before(end); {
@@ -215,7 +215,7 @@ func (tr *traffic) run(t *testing.T, d time.Duration, size int) {
 				}
 				if m, ok := ev.(*messaging.Message); ok {
 					if !strings.HasPrefix(string(m.Body), head) || len(m.Body) != len(head)+size {
-						t.Fatalf("node %d read another message than %d", i+1, tr.count)
+						t.Fatalf("node %d received a wrong message, want message %d", i+1, tr.count)
 					}
 					break
 				}
@@ -226,7 +226,7 @@ func (tr *traffic) run(t *testing.T, d time.Duration, size int) {
 	}
 }
 
-// sameRing fails the test if the ring is another one than before.
+// sameRing fails the test if the ring ID has changed on any node.
 func sameRing(t *testing.T, c *Cluster, ring messaging.RingID, after string) {
 	t.Helper()
 	for _, n := range c.Nodes {
@@ -235,7 +235,7 @@ func sameRing(t *testing.T, c *Cluster, ring messaging.RingID, after string) {
 			t.Fatal(err)
 		}
 		if s.View.Ring != ring {
-			t.Fatalf("%s: %s went from ring %v to %v", after, nodeName(n.Number), ring, s.View.Ring)
+			t.Fatalf("%s: the ring of %s changed from %v to %v", after, nodeName(n.Number), ring, s.View.Ring)
 		}
 	}
 }

@@ -15,20 +15,20 @@ import (
 	"strings"
 )
 
-// Options says what to make.
+// Options describes the cluster to create.
 type Options struct {
 	Nodes, Links int
-	// Six gives the nodes IPv6 addresses.
+	// Six selects IPv6 instead of IPv4 addresses.
 	Six bool
-	// Totem and Interface are lines for these sections of the configuration, the
-	// latter by link.
+	// Totem holds additional lines for the totem section of corosync.conf. Interface holds lines for the interface
+	// sections, keyed by link number.
 	Totem     string
 	Interface map[int]string
-	// System are lines of the section of that name.
+	// System holds the lines of the system section of corosync.conf.
 	System string
-	// Under is a command that runs the daemon.
+	// Under is a wrapper command that runs the daemon.
 	Under []string
-	// NoList leaves the nodelist out: transport udp with bindnetaddr.
+	// NoList omits the nodelist and sets bindnetaddr instead, for use with transport udp.
 	NoList bool
 }
 
@@ -36,12 +36,12 @@ type Options struct {
 type Cluster struct {
 	opt   Options
 	dir   string
-	bin   string // the daemon
+	bin   string // the path of messagingd
 	hub   *space
-	Nodes []*Node // node1 first
+	Nodes []*Node // node1 is at index 0
 }
 
-// A Node is one daemon in its namespace.
+// A Node is one messaging daemon in its own network namespace.
 type Node struct {
 	Number int
 	c      *Cluster
@@ -51,8 +51,7 @@ type Node struct {
 	ended  chan struct{}
 }
 
-// New makes the network and the files of a cluster in dir, for the daemon bin.
-// Nothing runs yet.
+// New creates a cluster's network, and its files in dir, but does not start it. bin is the path of the daemon.
 func New(opt Options, dir, bin string) (*Cluster, error) {
 	c := &Cluster{opt: opt, dir: dir, bin: bin}
 	var err error
@@ -130,7 +129,7 @@ func (c *Cluster) conf(self int) string {
 	return b.String()
 }
 
-// Start runs the node's daemon; its log goes to a file.
+// Start starts the node's daemon. It logs to a file that [Node.Log] reads.
 func (n *Node) Start() error {
 	log, err := os.OpenFile(n.logName(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -160,10 +159,10 @@ func (n *Node) Log() string {
 	return string(text)
 }
 
-// Socket is where the daemon serves clients.
+// Socket returns the path of the daemon's client socket.
 func (n *Node) Socket() string { return filepath.Join(n.root, "run/quorate/messagingd.sock") }
 
-// Kill ends the daemon at once.
+// Kill kills the daemon and waits for it to exit.
 func (n *Node) Kill() {
 	if n.cmd != nil {
 		_ = n.cmd.Process.Kill()
@@ -172,7 +171,7 @@ func (n *Node) Kill() {
 	}
 }
 
-// Down ends all daemons and the network.
+// Down kills all daemons and removes the network.
 func (c *Cluster) Down() error {
 	for _, n := range c.Nodes {
 		n.Kill()
@@ -182,28 +181,29 @@ func (c *Cluster) Down() error {
 	return nil
 }
 
-// Cable pulls a node's cable out of the switch, or plugs it in.
+// Cable plugs a node's cable into the switch, or unplugs it.
 func (n *Node) Cable(link int, in bool) error { return n.c.hub.set(plugName(n.Number, link), in) }
 
-// Interface sets a node's interface down (the kernel forgets its routes, and its
-// IPv6 addresses) or up; Address takes its address away or gives it back.
+// Interface sets a node's interface up or down. When it goes down, the kernel removes its routes and IPv6
+// addresses.
 func (n *Node) Interface(link int, up bool) error {
 	return n.space.set(ifaceName(link), up)
 }
 
-// Address takes the node's address on a link away or gives it back.
+// Address adds or removes the node's address on a link.
 func (n *Node) Address(link int, there bool) error {
 	return n.space.address(ifaceName(link), Address(n.Number, link, n.c.opt.Six), there)
 }
 
-// MTU makes a node's own end of a cable narrow: its kernel knows.
+// MTU sets the MTU of the node's own interface on a link. Unlike a packet filter, this limit is known to the node's
+// kernel.
 func (n *Node) MTU(link, size int) error { return n.space.mtu(ifaceName(link), size) }
 
-// table holds the rules of a node.
+// table is the name of the nftables table that holds a node's rules.
 const table = "cables"
 
-// Rules replaces the rules by which the node loses what comes in: nft's words
-// for what a packet is like, of which each is one rule.
+// Rules replaces the node's filter for incoming packets. Each argument is an nft match expression, and packets that
+// match any of them are dropped.
 func (n *Node) Rules(rules ...string) error {
 	var b strings.Builder
 	b.WriteString("table inet " + table + "; delete table inet " + table + "; table inet " + table + " { chain in { type filter hook prerouting priority -300; ")
@@ -213,7 +213,7 @@ func (n *Node) Rules(rules ...string) error {
 	return n.space.run("nft", b.String()+"}; }")
 }
 
-// From is the rule for packets of a node on a link.
+// From returns a rule that matches the packets that this node sends on a link.
 func (n *Node) From(link int) string {
 	family := "ip"
 	if n.c.opt.Six {
@@ -222,11 +222,11 @@ func (n *Node) From(link int) string {
 	return fmt.Sprintf("%s saddr %s", family, Address(n.Number, link, n.c.opt.Six))
 }
 
-// On is the rule for packets on a link.
+// On returns a rule that matches the packets that arrive on a link.
 func On(link int) string { return "iifname " + ifaceName(link) }
 
-// LargerThan is the rule for packets above a size, with all headers.
+// LargerThan returns a rule that matches packets above a size, including headers.
 func LargerThan(size int) string { return "meta length > " + strconv.Itoa(size) }
 
-// Percent is the rule for a share of the packets.
+// Percent returns a rule that matches a random percentage of the packets.
 func Percent(share int) string { return "numgen random mod 100 < " + strconv.Itoa(share) }

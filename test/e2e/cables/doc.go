@@ -1,12 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cables runs messaging daemons, each in a network namespace of its own,
-// with one or two cables to switches in another one. Its tests pull cables, take
-// addresses away, make ways narrow, lossy or deaf, and judge by what the daemons
-// say of their membership: a ring that has not changed is one whose number is
-// the same.
+// Package cables tests the messaging daemon on real network interfaces. Each daemon runs in its own network
+// namespace, with one or two virtual cables to bridges in another namespace. The tests unplug cables, remove
+// addresses, lower the MTU and drop packets. They detect a membership change by a change of the ring ID.
 //
-// They need root, nsenter and nft, and are skipped otherwise. No address of
-// theirs exists outside the namespaces, which end with the processes.
+// The tests require root, nsenter and nft, and are skipped otherwise. Their addresses exist only inside the
+// namespaces, which disappear when the processes exit.
 package cables

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// long tells whether the tests take their time: all modes and both versions of IP.
+// long reports whether to run the long variants of the tests, which cover all link modes and both IP versions.
 func long() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
 
-// Each transport carries a ring over either version of IP: large messages come
-// through, and a node whose cable is pulled is out and comes back.
+// Each transport must support a ring over IPv4 and IPv6. Large messages are delivered, and a node leaves the ring
+// when its cable is unplugged and rejoins when it is plugged in again.
 func TestTransportsCarryARing(t *testing.T) {
 	for name, opt := range map[string]Options{
 		"knet ipv4":            {Links: 1},
@@ -50,8 +50,8 @@ func TestTransportsCarryARing(t *testing.T) {
 	}
 }
 
-// Two links: lose one, lose the other, one lossy, each deaf somewhere. Messages
-// flow, and no membership changes.
+// With two links, messages must keep flowing and the membership must not change while either link is down or lossy,
+// or while both links fail between different nodes.
 func TestTwoLinksKeepTheMembership(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
 	if !long() {
@@ -99,18 +99,18 @@ func loseLinks(t *testing.T, mode string, six bool) {
 	step("link 1 lost")
 	awaitLink(t, two, 3, 1, false)
 	all(func(n *Node) error { return n.Rules(On(0)) })
-	step("link 0 lost, link 1 back at that moment")
+	step("link 0 fails just as link 1 returns")
 	all(func(n *Node) error { return n.Rules(On(1) + " " + Percent(30)) })
 	step("link 1 lossy")
 	all(func(n *Node) error { return n.Rules(On(0) + " " + Percent(30)) })
 	step("link 0 lossy")
 	all(func(n *Node) error { return n.Rules() })
 	check(t, two.Rules(one.From(0)), three.Rules(two.From(1)))
-	step("deaf on one link each")
+	step("each link blocked between one pair of nodes")
 	check(t, two.Rules(), three.Rules(), one.Interface(0, false))
 	step("an interface down")
 	check(t, one.Interface(0, true))
-	if six { // the kernel has dropped it
+	if six { // the kernel removed the IPv6 address when the interface went down
 		check(t, one.Address(0, true))
 	}
 	awaitLink(t, one, 2, 0, true)
@@ -123,9 +123,8 @@ func loseLinks(t *testing.T, mode string, six bool) {
 	step("an address back")
 }
 
-// With one link a node whose interface goes down (ifdown) or whose address is
-// taken away is alone and keeps its identity; it is a member again when it is
-// back, without a restart.
+// With one link, a node that loses its interface (ifdown) or its address is isolated but keeps its node ID and
+// address. It rejoins without a restart when the fault is repaired.
 func TestIfdownEndsAndBegins(t *testing.T) {
 	for _, six := range []bool{true, false} {
 		if !six && !long() {
@@ -158,7 +157,7 @@ func TestIfdownEndsAndBegins(t *testing.T) {
 			awaitRing(t, two, 2)
 		}
 		if strings.Contains(two.Log(), "127.0.0.1") {
-			t.Error("the daemon spoke of 127.0.0.1")
+			t.Error("the daemon's log mentions 127.0.0.1, so it fell back to loopback")
 		}
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// The network forwards multicast to all nodes, then no longer to node 3, as a switch
-// with IGMP snooping does when nobody asks for members. Messages flow, the membership
-// stays, the others say whom they do not reach, and a node that starts then gets in.
+// The network stops forwarding multicast to node 3, as a switch with IGMP snooping does when there is no querier.
+// Messages must keep flowing without a membership change, the other nodes must report that node 3 is unreachable by
+// multicast, and node 3 must be able to rejoin after a restart.
 func TestMulticastThatStopsCostsNoMembership(t *testing.T) {
 	c := cluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})
 	one, three := c.Nodes[0], c.Nodes[2]
@@ -37,7 +37,7 @@ func TestMulticastThatStopsCostsNoMembership(t *testing.T) {
 	sameRing(t, c, ring, "no multicast to node3")
 	t.Logf("%d messages, the slowest took %v", tr.count, tr.worst)
 	if !strings.Contains(one.Log(), "node3 hears no multicast of this node on link 0 (239.") {
-		t.Error("the log does not say that node3 hears no multicast")
+		t.Error("the log does not report that node3 receives no multicast")
 	}
 	three.Kill()
 	awaitRing(t, one, 2)

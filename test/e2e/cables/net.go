@@ -18,20 +18,20 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Missing tells why this machine cannot run a network, or "".
+// Missing returns the reason why this machine cannot run these tests, or "" if it can.
 func Missing() string {
 	if os.Geteuid() != 0 {
-		return "network namespaces need root"
+		return "network namespaces require root"
 	}
 	for _, p := range []string{"nsenter", "nft"} {
 		if _, err := exec.LookPath(p); err != nil {
-			return "the network needs " + p
+			return "these tests require " + p
 		}
 	}
 	return ""
 }
 
-// Address is that of a node on a link.
+// Address returns the address of a node on a link. six selects IPv6.
 func Address(node, link int, six bool) netip.Addr {
 	host := byte(10 + node)
 	switch {
@@ -43,7 +43,7 @@ func Address(node, link int, six bool) netip.Addr {
 	return netip.AddrFrom4([4]byte{203, 0, 113, host})
 }
 
-// prefix is an address with the length of its net.
+// prefix returns an address in CIDR notation.
 func prefix(a netip.Addr) string {
 	if a.Is6() {
 		return a.String() + "/64"
@@ -57,7 +57,7 @@ type space struct {
 	h  *netlink.Handle
 }
 
-// newSpace makes a namespace.
+// newSpace creates a network namespace.
 func newSpace() (*space, error) {
 	ns, err := lab.NewNamespace()
 	if err != nil {
@@ -100,7 +100,7 @@ func (s *space) address(name string, a netip.Addr, there bool) error {
 		return s.h.AddrDel(l, addr)
 	}
 	if a.Is6() {
-		addr.Flags = unix.IFA_F_NODAD // usable at once
+		addr.Flags = unix.IFA_F_NODAD // skip duplicate address detection, so that the address is usable at once
 	}
 	return s.h.AddrAdd(l, addr)
 }
@@ -113,7 +113,7 @@ func (s *space) mtu(name string, n int) error {
 	return s.h.LinkSetMTU(l, n)
 }
 
-// command makes one that runs inside.
+// command returns a command that runs inside the namespace, and a function that releases its file descriptor.
 func (s *space) command(argv ...string) (*exec.Cmd, func()) {
 	f := os.NewFile(uintptr(must(unix.FcntlInt(uintptr(s.ns), unix.F_DUPFD_CLOEXEC, 3))), "namespace")
 	cmd := exec.Command("nsenter", append([]string{"--net=/proc/self/fd/3", "--"}, argv...)...)
@@ -128,7 +128,7 @@ func must(n int, err error) int {
 	return n
 }
 
-// run runs a command inside.
+// run runs a command inside the namespace.
 func (s *space) run(argv ...string) error {
 	cmd, done := s.command(argv...)
 	defer done()
@@ -151,13 +151,12 @@ func wire(hub, node *space, number, link int) error {
 	if err := hub.h.LinkAdd(cable); err != nil {
 		return fmt.Errorf("cables: %w", err)
 	}
-	return errors.Join(singly(hub, plugName(number, link)), singly(node, ifaceName(link)),
+	return errors.Join(disableGSO(hub, plugName(number, link)), disableGSO(node, ifaceName(link)),
 		hub.set(plugName(number, link), true), node.set(ifaceName(link), true))
 }
 
-// singly makes a cable carry packets one by one, not in trains: rules look at the
-// size of each.
-func singly(s *space, name string) error {
+// disableGSO makes an interface send packets individually, so that filter rules see the real size of each.
+func disableGSO(s *space, name string) error {
 	l, err := s.h.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("cables: %s: %w", name, err)
@@ -165,11 +164,11 @@ func singly(s *space, name string) error {
 	return s.h.LinkSetGSOMaxSegs(l, 1)
 }
 
-// cableMTU is what cables take before anything makes them narrower.
+// cableMTU is the initial MTU of all interfaces.
 const cableMTU = 9000
 
 func newSwitch(hub *space, link int) error {
-	snooping := false // groups work without a querier
+	snooping := false // without snooping, multicast works without a querier
 	b := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: switchName(link), MTU: cableMTU}, MulticastSnooping: &snooping}
 	if err := hub.h.LinkAdd(b); err != nil {
 		return fmt.Errorf("cables: %w", err)

@@ -16,8 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// threads are the scheduling policies and priorities of a node's threads, with
-// how many have each.
+// threads counts the daemon's threads by scheduling policy and priority.
 func threads(t *testing.T, n *Node) map[string]int {
 	t.Helper()
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", n.cmd.Process.Pid))
@@ -27,7 +26,7 @@ func threads(t *testing.T, n *Node) map[string]int {
 		tid, err := strconv.Atoi(filepath.Base(dir))
 		check(t, err)
 		a, err := unix.SchedGetAttr(tid, 0)
-		if err == nil { // else it has ended
+		if err == nil { // on an error, the thread has exited
 			out[fmt.Sprintf("policy %d priority %d nice %d", a.Policy, a.Priority, a.Nice)]++
 		}
 	}
@@ -43,7 +42,7 @@ func locked(t *testing.T, n *Node) bool {
 	return kb != "0"
 }
 
-// mayLock tells whether the test itself may lock memory, and so the daemon.
+// mayLock reports whether this process, and therefore the daemon, is allowed to lock memory.
 func mayLock(t *testing.T) bool {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/status")
@@ -55,15 +54,15 @@ func mayLock(t *testing.T) bool {
 	return caps&(1<<unix.CAP_IPC_LOCK) != 0
 }
 
-// Every thread of the daemon has real-time priority, also those that load makes,
-// and its memory is locked; where that is refused it says so and runs on.
+// Every thread of the daemon must have the configured priority, including threads created under load, and its
+// memory must be locked. If the system denies that, the daemon logs a warning and continues.
 func TestThreadsHaveTheUrgencyAskedFor(t *testing.T) {
 	own, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
 	check(t, err)
-	ordinary := fmt.Sprintf("policy 0 priority 0 nice %d", 20-own) // as the system call counts
+	ordinary := fmt.Sprintf("policy 0 priority 0 nice %d", 20-own) // the system call returns 20 minus the nice value
 	for _, tc := range []struct {
 		system string
-		limit  []string // the command that the daemon runs under
+		limit  []string // a wrapper command that removes privileges from the daemon
 		want   string
 		locked bool
 		log    string
@@ -87,7 +86,7 @@ func TestThreadsHaveTheUrgencyAskedFor(t *testing.T) {
 			t.Errorf("%q: memory locked: %v", tc.system, got)
 		}
 		if !strings.Contains(n.Log(), tc.log) {
-			t.Errorf("%q: the log does not say %q:\n%s", tc.system, tc.log, n.Log())
+			t.Errorf("%q: the log does not contain %q:\n%s", tc.system, tc.log, n.Log())
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// awaitSize waits until the ring's packets to a peer are of a size.
+// awaitSize waits until a node uses the given packet size toward a peer.
 func awaitSize(t *testing.T, n *Node, peer, want int) {
 	t.Helper()
 	poll(t, fmt.Sprintf("%s: packets of %d bytes to node %d", nodeName(n.Number), want, peer), func(context.Context) (string, bool) {
@@ -19,9 +19,8 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 	})
 }
 
-// The way to a node gets narrower in every manner there is: a black hole, its own
-// interface, with jumbo frames configured that nobody passes on. Large messages
-// flow on, and the membership stays.
+// The path MTU to a node shrinks in several ways: a switch without jumbo frames, a tunnel, a black hole and a
+// smaller MTU on the local interface. Large messages must keep flowing without a membership change.
 func TestWaysGetNarrow(t *testing.T) {
 	if !long() {
 		t.Skip("QUORATE_CABLES_LONG is not set")
@@ -52,21 +51,21 @@ func TestWaysGetNarrow(t *testing.T) {
 			step("a tunnel of 1280", 1280)
 			check(t, three.Rules(LargerThan(1399)))
 			step("a tunnel of 1399", 1280)
-			if !six { // IPv6 has no smaller ones
+			if !six { // IPv6 does not allow an MTU below 1280
 				check(t, three.Rules(LargerThan(576)))
 				step("a black hole above 576", 576)
 			}
 			check(t, three.Rules())
-			step("all is well", 9000)
+			step("no size limit", 9000)
 			check(t, one.MTU(0, 1400))
-			step("the own interface takes 1400", 1400)
+			step("local interface MTU of 1400", 1400)
 			check(t, one.MTU(0, cableMTU))
-			step("the own interface takes all", 9000)
+			step("local interface MTU restored", 9000)
 		})
 	}
 }
 
-// No size of a message is the one that stalls.
+// With an MTU black hole on the path, no message size near the MTU may stall the ring.
 func TestNoSizeStalls(t *testing.T) {
 	c := cluster(t, Options{Nodes: 2, Links: 1})
 	two := c.Nodes[1]

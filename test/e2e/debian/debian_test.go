@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	commandTimeout = 5 * time.Minute // apt with a hundred packages, on a busy machine
+	commandTimeout = 5 * time.Minute // long enough for apt to install a hundred packages on a busy machine
 	settleTimeout  = 90 * time.Second
 )
 
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 
 func TestScripts(t *testing.T) {
 	if testing.Short() {
-		t.Skip("no lab in a short run")
+		t.Skip("lab tests do not run with -short")
 	}
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
@@ -57,7 +57,7 @@ func TestScripts(t *testing.T) {
 	})
 	scripts, _ := filepath.Glob("testdata/*.txtar")
 	for _, file := range scripts {
-		// A subtest each, because testscript would run them all at once.
+		// Use one subtest per script, because testscript would otherwise run the scripts in parallel.
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			s := &session{t: t, lab: l}
 			testscript.Run(t, testscript.Params{
@@ -73,7 +73,7 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// A session is the lab while one script uses it.
+// A session is one script's view of the lab.
 type session struct {
 	t      *testing.T
 	lab    *lab.Lab
@@ -82,15 +82,15 @@ type session struct {
 
 type command = func(ts *testscript.TestScript, neg bool, args []string)
 
-// commands are what scripts can say. A COMMAND of one word is a shell's line.
+// commands returns the commands that scripts can use. A COMMAND that is a single argument is run by a shell.
 //
-//	boot                    fresh nodes, with the script's files in /root
-//	node1 COMMAND           and node2, node3, all
-//	until NODE COMMAND      repeats it until it succeeds
-//	disk PATH               gives all nodes one empty disk
-//	first-release           puts what its make install wrote into /root/first
-//	fetch ADDRESS           starts to fetch the page each 50 ms
-//	no-failed-fetch         stops that
+//	boot                    boot fresh nodes, with the script's files in /root
+//	node1 COMMAND           run COMMAND on node1; likewise node2, node3 and all
+//	until NODE COMMAND      retry COMMAND until it succeeds
+//	disk PATH               attach one empty shared disk to all nodes
+//	first-release           copy the first release's installed files to /root/first
+//	fetch ADDRESS           start fetching the web page every 50 ms
+//	no-failed-fetch         stop fetching, and fail if any request failed
 func (s *session) commands() map[string]command {
 	cmds := map[string]command{
 		"boot": s.boot, "all": s.on(s.lab.Nodes()...), "until": s.until, "first-release": s.firstRelease,
@@ -159,7 +159,7 @@ func (s *session) on(nodes ...*lab.Node) command {
 	}
 }
 
-// scriptT makes a wait that runs out fail at the script's line.
+// scriptT reports a timeout as a failure of the current script line.
 type scriptT struct {
 	testing.TB
 	ts *testscript.TestScript

@@ -21,8 +21,8 @@ const (
 	maxPage      = 4 << 10
 )
 
-// A Client is a user of the web service: from the nodes' network it fetches the
-// page each 50 ms, each time with a connection of its own.
+// A Client simulates a user of the web service. It fetches the page from the nodes' network every 50 ms, with a new
+// connection each time.
 type Client struct {
 	url  string
 	http *http.Client
@@ -30,7 +30,7 @@ type Client struct {
 	done chan struct{}
 
 	mu      sync.Mutex
-	answers []answer // of the successes, by the time they came; guarded by mu
+	answers []answer // the successful responses, in order of arrival; guarded by mu
 	failed  int      // guarded by mu
 	lastErr error    // guarded by mu
 	since   time.Time
@@ -41,22 +41,22 @@ type answer struct {
 	page        string
 }
 
-// An Outage is a time in which no page came.
+// An Outage is a period during which no request succeeded.
 type Outage struct {
-	From, To time.Time // the last answer before and the first one after
-	Before   string    // who answered before; "" if nobody had
-	After    string    // "" if nobody does yet
+	From, To time.Time // the times of the last response before the outage and the first one after it
+	Before   string    // the node that responded before the outage, or "" if none had
+	After    string    // the node that responded after the outage, or "" if none has yet
 }
 
-// Duration is how long the service was away.
+// Duration returns the length of the outage.
 func (o Outage) Duration() time.Duration { return o.To.Sub(o.From) }
 
-// String tells the outage in words.
+// String describes the outage.
 func (o Outage) String() string {
 	return fmt.Sprintf("%v (%s, then %s)", o.Duration().Round(time.Millisecond), o.Before, o.After)
 }
 
-// Fetch starts a client of http://address/.
+// Fetch starts a client that repeatedly fetches http://address/.
 func (l *Lab) Fetch(address netip.Addr) *Client {
 	c := &Client{
 		url: "http://" + netip.AddrPortFrom(address, 80).String() + "/", quit: make(chan struct{}), done: make(chan struct{}), since: time.Now(),
@@ -69,7 +69,7 @@ func (l *Lab) Fetch(address netip.Addr) *Client {
 	return c
 }
 
-// Stop ends the client.
+// Stop stops the client and waits for its requests to finish.
 func (c *Client) Stop() {
 	select {
 	case <-c.quit:
@@ -90,12 +90,12 @@ func (c *Client) run() {
 		case <-c.quit:
 			return
 		case <-tick.C:
-			wg.Go(func() { _, _ = c.Get() }) // at most fetchTimeout/fetchPeriod at a time
+			wg.Go(func() { _, _ = c.Get() }) // at most fetchTimeout/fetchPeriod requests run at once
 		}
 	}
 }
 
-// Get fetches the page once more, now.
+// Get fetches the page immediately and records the result.
 func (c *Client) Get() (string, error) {
 	asked := time.Now()
 	page, err := c.once()
@@ -133,8 +133,7 @@ func (c *Client) once() (string, error) {
 	return strings.TrimSpace(string(body)), err
 }
 
-// AnsweredSince tells who answered first a request made after that time; "" if
-// nobody did.
+// AnsweredSince returns the node that first responded to a request made after t, or "" if none did.
 func (c *Client) AnsweredSince(t time.Time) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -146,8 +145,8 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages lists the times longer than least without an answer, from the first
-// answer on, or from the start where none came.
+// Outages returns the gaps between responses that are longer than least. It starts at the first response or, if
+// there was none, at the client's start.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -171,8 +170,8 @@ func (c *Client) Outages(least time.Duration) []Outage {
 	return out
 }
 
-// Takeover is the outage between the last page of one node and the first page
-// of another; ok is false while nobody else has answered.
+// Takeover returns the outage between the last response from one node and the first response from another. ok is
+// false if no other node has responded yet.
 func (c *Client) Takeover(from string) (o Outage, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -189,7 +188,7 @@ func (c *Client) Takeover(from string) (o Outage, ok bool) {
 	return o, o.After != ""
 }
 
-// Longest is the longest outage; its duration is 0 where there was none.
+// Longest returns the longest outage. Its duration is 0 if there was none.
 func (c *Client) Longest() Outage {
 	var longest Outage
 	for _, o := range c.Outages(3 * fetchPeriod) {

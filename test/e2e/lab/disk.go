@@ -14,22 +14,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Disk is an empty block device that several nodes can see, as on a storage network.
+// A Disk is an initially empty block device that several nodes can share, as on a SAN.
 type Disk struct{ device *os.File }
 
-// NewDisk makes a disk. It goes away once it is closed and no node uses it.
+// NewDisk creates a disk. The disk is removed once it is closed and no node uses it.
 func (l *Lab) NewDisk(ctx context.Context) (*Disk, error) {
 	const script = `image=$(mktemp -p "$0"); truncate -s 128M "$image"; losetup --find --show "$image"; rm "$image"`
 	out, err := exec.CommandContext(ctx, "sh", "-ec", script, l.dir).CombinedOutput()
 	if err != nil {
-		return nil, fmt.Errorf("lab: make a disk: %w\n%s", err, out)
+		return nil, fmt.Errorf("lab: cannot create a disk: %w\n%s", err, out)
 	}
 	name := strings.TrimSpace(string(out))
 	device, err := os.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
-	// The kernel puts this off until the last user is gone, however the test ends.
+	// The kernel defers the detach until the last user closes the device, so the device is freed however the test
+	// ends.
 	if out, err := exec.CommandContext(ctx, "losetup", "--detach", name).CombinedOutput(); err != nil {
 		device.Close()
 		return nil, fmt.Errorf("lab: %s: %w\n%s", name, err, out)
@@ -37,7 +38,8 @@ func (l *Lab) NewDisk(ctx context.Context) (*Disk, error) {
 	return &Disk{device}, nil
 }
 
-// Attach shows the disk at a path below /dev of a node, until that is powered off.
+// Attach creates a device file for the disk at a path under the node's /dev. The file lasts until the node is
+// powered off.
 func (d *Disk) Attach(ctx context.Context, n *Node, path string) error {
 	var st unix.Stat_t
 	if err := unix.Fstat(int(d.device.Fd()), &st); err != nil {
@@ -46,5 +48,5 @@ func (d *Disk) Attach(ctx context.Context, n *Node, path string) error {
 	return n.Shell(ctx, fmt.Sprintf("mkdir -p %s && mknod %s b %d %d", filepath.Dir(path), path, loopMajor, unix.Minor(st.Rdev))).Err()
 }
 
-// Close gives the disk up.
+// Close releases the disk.
 func (d *Disk) Close() error { return d.device.Close() }

@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// A Result is what a command in a node said and how it ended. Code is -1 where
-// it did not run to its end.
+// A Result holds the output and exit code of a command that ran on a node. Code is -1 if the command did not run to
+// completion.
 type Result struct {
 	Command string
 	Stdout  string
@@ -30,12 +30,12 @@ type Result struct {
 	Took    time.Duration
 }
 
-// String gives command, code and all output, for messages.
+// String returns the command, its exit code and all its output, for use in messages.
 func (r Result) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%s: exit code %d\n%s%s", r.Command, r.Code, r.Stdout, r.Stderr))
 }
 
-// Err is nil where the command ended with 0.
+// Err returns nil if the command exited with 0, and otherwise an error that describes the result.
 func (r Result) Err() error {
 	if r.Code == 0 {
 		return nil
@@ -43,27 +43,27 @@ func (r Result) Err() error {
 	return errors.New(r.String())
 }
 
-// environment is what a login of the administrator has.
+// environment is the environment of a root login.
 var environment = []string{
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "TERM=dumb", "LANG=C.UTF-8", "USER=root",
 }
 
-// Exec runs a command inside the node as its administrator.
+// Exec runs a command on the node as root.
 func (n *Node) Exec(ctx context.Context, argv ...string) Result {
 	return n.ExecInput(ctx, nil, argv...)
 }
 
-// Shell runs a shell command line inside the node.
+// Shell runs a shell command line on the node.
 func (n *Node) Shell(ctx context.Context, line string) Result {
 	return n.Exec(ctx, "/bin/sh", "-c", line)
 }
 
-// ExecInput is Exec with something on standard input.
+// ExecInput is like Exec, but also provides standard input.
 func (n *Node) ExecInput(ctx context.Context, stdin io.Reader, argv ...string) Result {
 	r := Result{Command: n.Name + "$ " + strings.Join(argv, " "), Code: -1}
 	pid := n.pid()
 	if pid == 0 {
-		r.Stderr = "the node is off"
+		r.Stderr = "the node is powered off"
 		return r
 	}
 	var stdout, stderr bytes.Buffer
@@ -92,25 +92,25 @@ func (n *Node) command(ctx context.Context, pid int, argv []string) *exec.Cmd {
 	args := []string{"-t", strconv.Itoa(pid), "-m", "-u", "-i", "-n", "-p", "-C", "--"}
 	cmd := exec.CommandContext(ctx, "nsenter", append(args, argv...)...)
 	cmd.Env = environment
-	// nsenter has a child inside the node; both end with the context.
+	// nsenter forks a child inside the node. Kill the whole process group when the context is canceled.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
 	return cmd
 }
 
-// WriteFile puts a file on the node's disk, whether the node is on or off.
+// WriteFile writes a file to the node's disk. It also works while the node is powered off.
 func (n *Node) WriteFile(path string, mode os.FileMode, text string) error {
 	return writeFiles(n.Root(), []file{{path, mode, text}})
 }
 
-// ReadFile reads a file of the node's disk.
+// ReadFile reads a file from the node's disk.
 func (n *Node) ReadFile(path string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(n.Root(), path))
 	return string(b), err
 }
 
-// Processes lists the node's processes of that name without their forks, as seen from here.
+// Processes returns the host PIDs of the node's processes with the given name. It omits their forked children.
 func (n *Node) Processes(name string) []int { return testkit.Instances(n.named(name), name) }
 
 func (n *Node) named(name string) []int {
@@ -127,8 +127,8 @@ func (n *Node) named(name string) []int {
 	return out
 }
 
-// Signal sends a signal to every process of that name and returns how many
-// there were, not counting their forks.
+// Signal sends a signal to all of the node's processes with the given name. It returns their number, not counting
+// forked children.
 func (n *Node) Signal(name string, sig syscall.Signal) int {
 	found := n.named(name)
 	count := len(testkit.Instances(found, name))
@@ -138,10 +138,10 @@ func (n *Node) Signal(name string, sig syscall.Signal) int {
 	return count
 }
 
-// Freeze stops all processes of the node, as a hypervisor's pause does.
+// Freeze suspends all of the node's processes, as when a hypervisor pauses a virtual machine.
 func (n *Node) Freeze() { n.signalAll(syscall.SIGSTOP) }
 
-// Thaw lets them run on.
+// Thaw resumes the node's processes after Freeze.
 func (n *Node) Thaw() { n.signalAll(syscall.SIGCONT) }
 
 func (n *Node) signalAll(sig syscall.Signal) {
@@ -149,7 +149,7 @@ func (n *Node) signalAll(sig syscall.Signal) {
 	if err != nil {
 		return
 	}
-	// Twice: one that was just being forked is missed the first time.
+	// Make two passes, because the first misses any process that is being forked.
 	for range 2 {
 		for _, p := range inNamespace(ns) {
 			_ = syscall.Kill(p, sig)
@@ -157,7 +157,7 @@ func (n *Node) signalAll(sig syscall.Signal) {
 	}
 }
 
-// Journal returns the node's log since it was made, also while it is off.
+// Journal returns the node's whole journal. It also works while the node is powered off.
 func (n *Node) Journal(ctx context.Context, args ...string) string {
 	dir := filepath.Join(n.Root(), "var/log/journal")
 	if n.Running() {
@@ -177,7 +177,7 @@ func (n *Node) saveLogs(ctx context.Context, to string) error {
 	if text, err := n.ReadFile("/var/lib/pacemaker/cib/cib.xml"); err == nil {
 		errs = append(errs, save("cib-on-disk.xml", text))
 	}
-	// What the policy engine was asked, to be asked again with crm_simulate.
+	// Save the scheduler inputs, so that they can be replayed with crm_simulate.
 	inputs, _ := filepath.Glob(filepath.Join(n.Root(), "var/lib/pacemaker/pengine/pe-*"))
 	for _, file := range inputs {
 		text, err := os.ReadFile(file)
@@ -195,12 +195,11 @@ func (n *Node) saveLogs(ctx context.Context, to string) error {
 	return errors.Join(errs...)
 }
 
-// Output runs a command inside the node and writes what it prints as it comes,
-// so that nothing is lost when the node dies.
+// Output runs a command on the node and streams its output to a writer, so that no output is lost if the node dies.
 func (n *Node) Output(ctx context.Context, to io.Writer, argv ...string) {
 	if pid := n.pid(); pid != 0 {
 		cmd := n.command(ctx, pid, argv)
 		cmd.Stdout = to
-		_ = cmd.Run() // the end of the node is one way to end
+		_ = cmd.Run() // an error is expected if the node is powered off during the command
 	}
 }

@@ -13,11 +13,11 @@ import (
 	"time"
 )
 
-// A Fence is the power switch of the lab, which the agent fence_lab asks. What
-// it did, and when, is the truth that a cluster's own reports are held against.
+// A Fence is the lab's power switch, which the agent fence_lab controls. Tests check the cluster's reports against
+// its records.
 type Fence struct {
 	lab  *Lab
-	dir  string // shared with the nodes
+	dir  string // the directory that is shared with the nodes
 	quit chan struct{}
 	done chan struct{}
 
@@ -29,12 +29,12 @@ type Fence struct {
 	powerOff func(*Node)   // guarded by mu
 }
 
-// A Fencing is one request to power a node off and what became of it.
+// A Fencing records one request to power off a node, and its outcome.
 type Fencing struct {
 	Node      string
 	Asked     time.Time
-	Off       time.Time // when the node was off; zero where refused
-	Confirmed time.Time // when the agent was told so
+	Off       time.Time // when the node was powered off; zero if the request was refused
+	Confirmed time.Time // when the agent was sent the confirmation
 	Refused   bool
 }
 
@@ -56,22 +56,22 @@ func newFence(l *Lab) (*Fence, error) {
 	return f, nil
 }
 
-// Refuse makes the switch refuse what it is asked, or not.
+// Refuse sets whether the switch refuses power-off requests.
 func (f *Fence) Refuse(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.refuse = yes
 }
 
-// Lie makes the switch say that it turned a node off, and do nothing: what fabric
-// fencing looks like to the node itself.
+// Lie sets whether the switch confirms requests without powering the node off. To the node, that looks like fabric
+// fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.lie = yes
 }
 
-// Delay makes the switch confirm only so long after it turned a node off.
+// Delay sets how long the switch waits after powering a node off before it confirms.
 func (f *Fence) Delay(d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -89,19 +89,18 @@ func (f *Fence) SetPowerOff(powerOff func(*Node)) {
 // SharedDir returns the directory that every node has mounted at /run/lab.
 func (l *Lab) SharedDir() string { return l.fence.dir }
 
-// Records lists what was asked of the switch, in order.
+// Records returns the power-off requests that the switch has received, in order.
 func (f *Fence) Records() []Fencing {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.records)
 }
 
-// Hung is how often a device with the parameter hang was asked to turn a node
-// off.
+// Hung returns the number of power-off requests made through a device with the hang parameter.
 func (f *Fence) Hung() int { return len(f.hung()) }
 
 func (f *Fence) hung() []string {
-	files, _ := filepath.Glob(filepath.Join(f.dir, "hung.*")) // the pattern is right
+	files, _ := filepath.Glob(filepath.Join(f.dir, "hung.*")) // the pattern is valid
 	return files
 }
 
@@ -140,8 +139,8 @@ func (f *Fence) serve() {
 	}
 }
 
-// answer carries a request out, whose name is VERB.NODE.UNIQUE, and leaves the
-// answer beside it.
+// answer executes a request, whose file name has the form VERB.NODE.UNIQUE. It replies by creating a file with the
+// same name and the suffix .yes or .no.
 func (f *Fence) answer(request string) {
 	asked := time.Now()
 	parts := strings.SplitN(filepath.Base(request), ".", 3)
@@ -179,7 +178,7 @@ func (f *Fence) off(n *Node, asked time.Time, reply func(string)) {
 		}
 	}
 	f.mu.Lock()
-	if i < len(f.records) { // else the lab was renewed meanwhile
+	if i < len(f.records) { // otherwise the lab was reset in the meantime
 		f.records[i].Off, f.records[i].Confirmed = off, time.Now()
 	}
 	f.mu.Unlock()

@@ -2,8 +2,8 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# fence_lab: the fence agent of the lab. It asks the lab, through a folder that
-# all nodes share, to power a node off, and waits for the answer.
+# fence_lab is the lab's fence agent. It sends a power-off request to the lab through a directory that all nodes
+# share, and waits for the reply.
 action=reboot
 plug=
 hang=
@@ -40,7 +40,7 @@ metadata() {
 XML
 }
 
-# ask REQUEST: 0 if the lab granted it, 1 if it refused, 2 for no answer.
+# ask REQUEST returns 0 if the lab granted the request, 1 if it refused, and 2 if it did not reply.
 ask() {
 	name="$1.$(cat /proc/sys/kernel/random/uuid)"
 	: >"/run/lab/$name.new"

@@ -9,15 +9,13 @@ import (
 	"strings"
 )
 
-// What the web service of the tests is made of.
+// These constants describe the web service that the tests use.
 const (
-	// WebSource is the folder that each node binds to WebRoot; its index.html
-	// holds the node's name.
+	// WebSource is the directory that a node bind-mounts on WebRoot. Its index.html contains the node's name.
 	WebSource = "/srv/source"
-	// WebRoot is where the Filesystem resource mounts it.
+	// WebRoot is the mount point of the Filesystem resource.
 	WebRoot = "/srv/www"
-	// WebUnit is the systemd unit of the web server, which listens on port 80 of
-	// every address and answers with what is in WebRoot.
+	// WebUnit is the systemd unit of the web server, which serves WebRoot on port 80 of every address.
 	WebUnit = "labweb"
 )
 
@@ -27,7 +25,7 @@ var fenceAgent string
 //go:embed service.sh
 var serviceAgent string
 
-// commonFiles are the same on every node.
+// commonFiles returns the files that are the same on every node.
 func commonFiles() []file {
 	return []file{
 		{"/usr/sbin/fence_lab", 0o755, fenceAgent},
@@ -57,7 +55,7 @@ http {
 }
 `
 
-// masked are units of the machine that a node has no use for.
+// masked lists the host's units that must not run on a node.
 var masked = []string{
 	"apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "e2scrub_all.timer", "fstrim.timer",
 	"man-db.timer", "logrotate.timer", "systemd-networkd.service", "systemd-resolved.service",
@@ -74,8 +72,8 @@ func hostsFile(nodes int) string {
 	return b.String()
 }
 
-// CorosyncConf writes a configuration for the first n nodes. quorum holds more
-// lines for the quorum section, as "two_node: 1".
+// CorosyncConf returns a corosync.conf for the first n nodes. quorum holds additional lines for the quorum section,
+// such as "two_node: 1".
 func CorosyncConf(n int, quorum ...string) string {
 	var b strings.Builder
 	b.WriteString("totem {\n\tversion: 2\n\tcluster_name: lab\n\ttransport: udpu\n}\nnodelist {\n")

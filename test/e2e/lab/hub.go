@@ -15,16 +15,16 @@ import (
 	"github.com/vishvananda/netns"
 )
 
-// The addresses are from TEST-NET-2; they exist in the hub and the nodes only.
+// The lab's addresses are in TEST-NET-2, and exist only in the hub and the nodes.
 const (
 	hubAddress = "198.51.100.1/24"
 	bridgeName = "br0"
 )
 
-// NodeAddress is the address of node i, counted from 1.
+// NodeAddress returns the address of node i, counting from 1.
 func NodeAddress(i int) netip.Addr { return netip.AddrFrom4([4]byte{198, 51, 100, byte(10 + i)}) }
 
-// A hub is the switch that the nodes hang on, in a network namespace of its own.
+// A hub is the bridge that connects the nodes. It has its own network namespace.
 type hub struct {
 	ns     netns.NsHandle
 	links  *netlink.Handle
@@ -50,8 +50,8 @@ func newHub() (*hub, error) {
 	return h, nil
 }
 
-// NewNamespace makes a network namespace on a thread that then ends, so that no
-// other goroutine ever runs in it.
+// NewNamespace creates a network namespace. It does so on a thread that then exits, so that no other goroutine ever
+// runs in the namespace.
 func NewNamespace() (netns.NsHandle, error) {
 	type result struct {
 		ns  netns.NsHandle
@@ -59,7 +59,7 @@ func NewNamespace() (netns.NsHandle, error) {
 	}
 	done := make(chan result)
 	go func() {
-		runtime.LockOSThread() // never unlocked: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		ns, err := netns.New()
 		done <- result{ns, err}
 	}()
@@ -96,7 +96,7 @@ func (h *hub) close() {
 	h.ns.Close()
 }
 
-// plug makes a cable from the bridge to the network namespace of a process.
+// plug creates a veth pair between the bridge and the network namespace of a process.
 func (h *hub) plug(name string, pid int) error {
 	h.unplug(name)
 	cable := &netlink.Veth{
@@ -116,7 +116,7 @@ func (h *hub) unplug(name string) {
 	}
 }
 
-// carrier pulls the plug of a cable (its node sees no carrier) or puts it in.
+// carrier connects or disconnects a cable. While it is disconnected, the node's interface has no carrier.
 func (h *hub) carrier(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
@@ -128,8 +128,7 @@ func (h *hub) carrier(name string, on bool) error {
 	return h.links.LinkSetDown(link)
 }
 
-// join takes a cable out of the bridge (its node notices nothing at once) or
-// puts it back.
+// join adds a cable to the bridge or removes it. While it is removed, the node's interface still has a carrier.
 func (h *hub) join(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
@@ -141,8 +140,8 @@ func (h *hub) join(name string, on bool) error {
 	return h.links.LinkSetNoMaster(link)
 }
 
-// dial connects from the hub, as a client on the nodes' network. The address
-// must be literal: the socket is made on this goroutine's thread.
+// dial opens a connection from the hub, as a client on the nodes' network would. The address must be an IP literal,
+// because name resolution could create the socket on another thread, outside the hub.
 func (h *hub) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
@@ -153,7 +152,7 @@ func (h *hub) dial(ctx context.Context, network, address string) (net.Conn, erro
 	}
 	done := make(chan result, 1)
 	go func() {
-		runtime.LockOSThread() // not unlocked: the thread stays in the hub and ends
+		runtime.LockOSThread() // never unlocked, so the thread stays in the hub and exits with the goroutine
 		if err := netns.Set(h.ns); err != nil {
 			done <- result{nil, err}
 			return

@@ -14,9 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// layer is the folder that holds what all nodes have and this machine has not.
-// It is a file system of its own, because two lower layers of an overlay may not
-// lie within each other, and the other one is this machine's root.
+// layer returns the directory of the overlay layer that all nodes share on top of the host's root. It is a separate
+// file system, because the lower layers of an overlay must not be nested.
 func (l *Lab) layer() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {
@@ -24,7 +23,7 @@ func (l *Lab) install(ctx context.Context) error {
 		return fmt.Errorf("lab: %w", err)
 	}
 	if err := unix.Mount("tmpfs", l.layer(), "tmpfs", 0, "mode=755"); err != nil {
-		return fmt.Errorf("lab: file system for the installation: %w", err)
+		return fmt.Errorf("lab: cannot mount a file system for the installation: %w", err)
 	}
 	if err := l.opt.Packages.addTo(ctx, l.layer()); err != nil {
 		return err
@@ -54,13 +53,13 @@ func moduleRoot() (string, error) {
 		}
 		up := filepath.Dir(dir)
 		if up == dir {
-			return "", errors.New("lab: no go.mod above the working directory")
+			return "", errors.New("lab: cannot find go.mod in the working directory or its parents")
 		}
 		dir = up
 	}
 }
 
-// A file is what a node is given before it boots.
+// A file is a file to create on a node before it boots.
 type file struct {
 	path string
 	mode os.FileMode
@@ -73,8 +72,8 @@ func writeFiles(root string, files []file) error {
 		if err := os.MkdirAll(filepath.Dir(p), 0o755); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
-		// A symbolic link there (to /dev/null, to another unit) is replaced, not
-		// followed out of the node.
+		// Remove any existing symbolic link, such as a masked or aliased unit, so that the write cannot follow it
+		// out of the node.
 		if err := os.RemoveAll(p); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}

@@ -16,30 +16,30 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Options says what to make.
+// Options describes the lab to create.
 type Options struct {
-	// Nodes is the number of machines, node1 to nodeN; at most 50.
+	// Nodes is the number of machines, at most 50. They are named node1 to nodeN.
 	Nodes int
-	// Image is a folder with what to lay over this machine's root in place of the
-	// result of make install: another build, or another stack to compare with.
+	// Image is a directory to overlay on the host's root instead of the output of make install. It can hold another
+	// build, or another stack to compare with.
 	Image string
-	// Packages lie between this machine's root and the image.
+	// Packages are installed in a layer between the host's root and the image.
 	Packages Packages
-	// Log takes one line of progress at a time.
+	// Log receives progress messages.
 	Log func(format string, args ...any)
 }
 
 // A Lab is a set of machines on one bridge.
 type Lab struct {
-	dir    string // all that the lab wrote
+	dir    string // the directory that holds everything that the lab writes
 	opt    Options
 	hub    *hub
 	nodes  []*Node
 	fence  *Fence
-	reaper io.Closer // closing it tells the reaper that all is done
+	reaper io.Closer // closing it makes the reaper clean up and exit
 }
 
-// Missing tells in one line why this machine cannot run a lab, or "".
+// Missing returns the reason why this machine cannot run a lab, or "" if it can.
 func Missing() string {
 	if os.Geteuid() != 0 {
 		return "the lab needs root (network namespaces, systemd-nspawn)"
@@ -52,10 +52,10 @@ func Missing() string {
 	return ""
 }
 
-// Start builds and installs the stack, makes the machines and boots them.
+// Start builds and installs the stack, creates the machines and boots them.
 func Start(ctx context.Context, opt Options) (*Lab, error) {
 	if opt.Nodes < 1 || opt.Nodes > 50 {
-		return nil, fmt.Errorf("lab: %d nodes", opt.Nodes)
+		return nil, fmt.Errorf("lab: the number of nodes must be between 1 and 50, not %d", opt.Nodes)
 	}
 	if opt.Log == nil {
 		opt.Log = func(string, ...any) {}
@@ -111,10 +111,10 @@ func (l *Lab) Boot(ctx context.Context) error {
 // Nodes returns all nodes.
 func (l *Lab) Nodes() []*Node { return l.nodes }
 
-// Node returns node i, counted from 1.
+// Node returns node i, counting from 1.
 func (l *Lab) Node(i int) *Node { return l.nodes[i-1] }
 
-// ByName returns the node of that name, or nil.
+// ByName returns the node with the given name, or nil.
 func (l *Lab) ByName(name string) *Node {
 	for _, n := range l.nodes {
 		if n.Name == name {
@@ -127,8 +127,7 @@ func (l *Lab) ByName(name string) *Node {
 // Fence returns the lab's fencing device.
 func (l *Lab) Fence() *Fence { return l.fence }
 
-// Renew gives every node the disk it was made with: all are powered off and
-// what they wrote is thrown away. They stay off.
+// Renew powers off all nodes and resets their disks to the initial state. It does not boot them.
 func (l *Lab) Renew(ctx context.Context) error {
 	l.fence.reset()
 	var g errgroup.Group
@@ -141,7 +140,7 @@ func (l *Lab) Renew(ctx context.Context) error {
 	return g.Wait()
 }
 
-// Down powers everything off and removes it.
+// Down powers off all nodes and removes the lab.
 func (l *Lab) Down() error {
 	if l.fence != nil {
 		l.fence.stop()
@@ -159,8 +158,7 @@ func (l *Lab) Down() error {
 	return err
 }
 
-// SaveLogs copies what tells of a run into a folder: each node's journal and
-// console, and the CIB that it has on disk.
+// SaveLogs copies each node's journal, console output, CIB and scheduler inputs to a directory.
 func (l *Lab) SaveLogs(ctx context.Context, to string) error {
 	if err := os.MkdirAll(to, 0o755); err != nil {
 		return fmt.Errorf("lab: %w", err)

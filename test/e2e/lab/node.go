@@ -28,26 +28,26 @@ type Node struct {
 
 	lab   *Lab
 	index int
-	dir   string // upper, work: its disk; root: what it sees
+	dir   string // contains the overlay's upper and work directories, and its mount point, root
 
 	mu     sync.Mutex
-	leader int // its PID 1 as seen from here, 0 while off; guarded by mu
+	leader int // the host PID of the node's PID 1, or 0 while the node is off; guarded by mu
 }
 
 const (
 	bootTimeout = 30 * time.Second
 	bootPoll    = 20 * time.Millisecond
-	busyTimeout = 30 * time.Second // for a file system whose processes were killed
+	busyTimeout = 30 * time.Second // how long a file system may stay busy after its processes were killed
 )
 
-// Address is the node's own address.
+// Address returns the node's IP address.
 func (n *Node) Address() netip.Addr { return NodeAddress(n.index) }
 
-// Root is what the node has as its root directory, seen from here. What is
-// mounted inside the node does not show.
+// Root returns the host path of the node's root directory. File systems that are mounted inside the node are not
+// visible there.
 func (n *Node) Root() string { return filepath.Join(n.dir, "root") }
 
-// Running tells whether the node is powered on.
+// Running reports whether the node is powered on.
 func (n *Node) Running() bool { return n.pid() != 0 }
 
 func (n *Node) pid() int {
@@ -56,8 +56,8 @@ func (n *Node) pid() int {
 	return n.leader
 }
 
-// create makes the node's disk: this machine's root, the installation, and what
-// makes it a machine of its own.
+// create sets up the node's disk. It overlays the installation on the host's root, and adds the node's own identity
+// files.
 func (n *Node) create(ctx context.Context) error {
 	for _, d := range []string{"upper", "work", "root"} {
 		if err := os.MkdirAll(filepath.Join(n.dir, d), 0o755); err != nil {
@@ -77,16 +77,16 @@ func (n *Node) create(ctx context.Context) error {
 	if err := writeFiles(n.Root(), files); err != nil {
 		return err
 	}
-	if err := n.quiet(); err != nil {
+	if err := n.disableHostServices(); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Join(n.Root(), WebRoot), 0o755); err != nil {
 		return fmt.Errorf("lab: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(n.Root(), "usr/lib/sysusers.d/quorate.conf")); err != nil {
-		return n.keepLogs() // another stack, with its accounts in its image
+		return n.keepLogs() // the image holds another stack, which brings its own user accounts
 	}
-	// What the installer does on a machine that runs.
+	// Run the steps that the installer would run on a live machine.
 	for _, c := range [][]string{{"systemd-sysusers", "--root=" + n.Root(), "quorate.conf"}, {"systemd-tmpfiles", "--root=" + n.Root(), "--create", "quorate.conf"}} {
 		if out, err := exec.CommandContext(ctx, c[0], c[1:]...).CombinedOutput(); err != nil {
 			return fmt.Errorf("lab: %s: %s: %w\n%s", n.Name, c[0], err, out)
@@ -95,9 +95,9 @@ func (n *Node) create(ctx context.Context) error {
 	return n.keepLogs()
 }
 
-// quiet keeps what this machine starts by itself from starting in the node,
-// where it can still be started by hand.
-func (n *Node) quiet() error {
+// disableHostServices keeps the services that are enabled on the host from starting when the node boots. They can
+// still be started manually.
+func (n *Node) disableHostServices() error {
 	units := filepath.Join(n.Root(), "etc/systemd/system")
 	if err := os.MkdirAll(filepath.Join(n.Root(), "var/log/journal"), 0o755); err != nil {
 		return fmt.Errorf("lab: %w", err)
@@ -123,8 +123,8 @@ func (n *Node) quiet() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// disable takes a link that starts a service away. That of an init script is renamed as
-// update-rc.d does it, which fails later if it finds none.
+// disable removes a link that starts a service at boot. An init script's link is renamed instead, as update-rc.d
+// does, because update-rc.d fails if it finds no link.
 func disable(link string) error {
 	if filepath.Ext(link) == ".service" {
 		return os.Remove(link)
@@ -142,8 +142,7 @@ func relink(to, name string) error {
 	return nil
 }
 
-// keepLogs makes the journal hold every line: a burst of messages is just what a
-// failed test is about.
+// keepLogs turns off the journal's rate limit, because a burst of messages often explains a failed test.
 func (n *Node) keepLogs() error {
 	return writeFiles(n.Root(), []file{{
 		"/etc/systemd/journald.conf.d/lab.conf", 0o644,
@@ -151,10 +150,10 @@ func (n *Node) keepLogs() error {
 	}})
 }
 
-// renew throws away what the node wrote. It must be off.
+// renew discards everything that the node has written. The node must be powered off.
 func (n *Node) renew(ctx context.Context) error {
 	var err error
-	for range busyTimeout / bootPoll { // until the last process is gone, on a busy machine too
+	for range busyTimeout / bootPoll { // retry until the node's last process has exited, which takes time on a busy machine
 		if err = unix.Unmount(n.Root(), 0); err == nil || errors.Is(err, unix.EINVAL) {
 			break
 		}
@@ -171,11 +170,10 @@ func (n *Node) renew(ctx context.Context) error {
 	return n.create(ctx)
 }
 
-// Boot powers the node on, with the disk that it has, and returns when systemd
-// has started what it starts.
+// Boot powers the node on with its existing disk, and waits until systemd has finished booting.
 func (n *Node) Boot(ctx context.Context) error {
 	if n.Running() {
-		return fmt.Errorf("lab: %s is on already", n.Name)
+		return fmt.Errorf("lab: %s is already powered on", n.Name)
 	}
 	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 	defer cancel()
@@ -209,8 +207,7 @@ func (n *Node) Boot(ctx context.Context) error {
 	return nil
 }
 
-// spawn starts the container's supervisor in control groups of its own and notes
-// it down for the reaper.
+// spawn starts the container's supervisor in its own control groups, and records its PID for the reaper.
 func (n *Node) spawn() (int, error) {
 	console, err := os.Create(filepath.Join(n.dir, "console"))
 	if err != nil {
@@ -222,7 +219,7 @@ func (n *Node) spawn() (int, error) {
 	args = append(args, "--", "systemd-nspawn", "--quiet", "--directory="+n.Root(), "--register=no", "--keep-unit",
 		"--machine="+n.Name, "--hostname="+n.Name, "--private-network", "--link-journal=no", "--console=read-only",
 		"--capability=CAP_NET_ADMIN,CAP_NET_RAW,CAP_SYS_NICE,CAP_IPC_LOCK,CAP_SYS_BOOT",
-		"--system-call-filter=open_by_handle_at", // for an NFS server in user space
+		"--system-call-filter=open_by_handle_at", // needed by user-space NFS servers
 		"--bind="+n.lab.fence.dir+":/run/lab", "--boot")
 	cmd := exec.Command("/bin/sh", args...)
 	cmd.Stdout, cmd.Stderr = console, console
@@ -253,7 +250,7 @@ func (n *Node) awaitLeader(ctx context.Context, supervisor int) (int, error) {
 	}
 }
 
-// connect gives the node its network.
+// connect connects the node to the hub and configures its address.
 func (n *Node) connect(pid int) error {
 	if err := n.lab.hub.plug(n.Name, pid); err != nil {
 		return err
@@ -275,8 +272,7 @@ func (n *Node) connect(pid int) error {
 	return nil
 }
 
-// Kill is power loss: every process of the node is gone at once. Its disk stays
-// as it was.
+// Kill simulates a power loss by killing all of the node's processes at once. The node's disk is preserved.
 func (n *Node) Kill() {
 	n.mu.Lock()
 	pid := n.leader
@@ -291,7 +287,7 @@ func (n *Node) Kill() {
 	killSupervisor(filepath.Join(n.dir, "supervisor"))
 }
 
-// pause waits, or returns the context's error.
+// pause waits for d. It returns the context's error if the context is canceled first.
 func pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
@@ -301,7 +297,7 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// NewKey makes the secret that the nodes of a cluster share.
+// NewKey returns a random authentication key for a cluster.
 func NewKey() []byte {
 	key := make([]byte, 256)
 	_, _ = rand.Read(key) // never fails

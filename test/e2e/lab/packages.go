@@ -14,14 +14,14 @@ import (
 //go:embed packages.sh
 var installPackages string
 
-// Packages are Debian's packages that the nodes have and this machine has not.
+// Packages lists Debian packages to install on the nodes but not on the host.
 type Packages struct {
 	Names []string
-	// Cache is a folder that keeps the installation for later labs.
+	// Cache is a directory in which the installed packages are kept for later runs.
 	Cache string
 }
 
-// addTo installs the packages unless the cache has them, and copies them into a layer.
+// addTo installs the packages into the cache if necessary, and copies them into an overlay layer.
 func (p Packages) addTo(ctx context.Context, layer string) error {
 	if len(p.Names) == 0 {
 		return nil
@@ -31,9 +31,10 @@ func (p Packages) addTo(ctx context.Context, layer string) error {
 		{"cp", "-a", filepath.Join(p.Cache, "upper") + "/.", layer},
 	} {
 		if out, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput(); err != nil {
-			return fmt.Errorf("lab: install packages in %s: %w\n%s", p.Cache, err, out)
+			return fmt.Errorf("lab: cannot install packages in %s: %w\n%s", p.Cache, err, out)
 		}
 	}
-	// Nodes reach no mirror: apt-get install succeeds just for what they have.
+	// The nodes cannot reach a mirror. Without sources, apt-get install succeeds only for packages that are already
+	// installed.
 	return writeFiles(layer, []file{{"/etc/apt/apt.conf.d/zz-lab", 0o644, `Dir::Etc { SourceList "/dev/null"; SourceParts "/dev/null"; };`}})
 }

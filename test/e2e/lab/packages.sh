@@ -2,9 +2,10 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# packages.sh FOLDER PACKAGE...: installs Debian's packages into a copy-on-write view
-# of this machine, and leaves what that changed in FOLDER/upper. It must run in a mount
-# namespace of its own.
+# Usage: packages.sh DIRECTORY PACKAGE...
+#
+# Installs Debian packages into a copy-on-write overlay of the host, and leaves the changed files in
+# DIRECTORY/upper. The script must run in its own mount namespace.
 set -eu
 mkdir -p "$1" && cd "$1" && shift
 [ "$(cat installed 2>/dev/null)" != "$*" ] || exit 0
@@ -20,7 +21,7 @@ done
 printf '#!/bin/sh\nexit 101\n' >root/usr/sbin/policy-rc.d
 chmod 755 root/usr/sbin/policy-rc.d
 
-# The nodes get Quorate without a package; this one keeps Debian's stack out.
+# The nodes get Quorate without a package. This dummy package keeps apt from installing Debian's cluster stack.
 mkdir -p root/tmp/stack/DEBIAN
 cat >root/tmp/stack/DEBIAN/control <<END
 Package: quorate-lab
@@ -28,7 +29,7 @@ Version: 1
 Architecture: all
 Maintainer: The Quorate authors
 Provides: pacemaker
-Description: stands for the stack that the lab installs
+Description: placeholder for the stack that the lab installs
 END
 dpkg-deb --build root/tmp/stack
 DEBIAN_FRONTEND=noninteractive chroot root apt-get -qy --no-install-recommends -o Dpkg::Options::=--force-unsafe-io install /tmp/stack.deb "$@"

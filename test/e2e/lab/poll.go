@@ -10,9 +10,8 @@ import (
 
 const pollPeriod = 50 * time.Millisecond
 
-// Until asks again and again until check is content, and returns how long that
-// took. It ends the test when the limit passes, with what check said last. It is
-// the one way in which the tests wait.
+// Until polls check until it returns nil, and returns the time that this took. If the limit is exceeded, it fails
+// the test with the last error. Tests should use Until instead of sleeping.
 func Until(t testing.TB, limit time.Duration, what string, check func() error) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -23,19 +22,18 @@ func Until(t testing.TB, limit time.Duration, what string, check func() error) t
 			return took
 		}
 		if took > limit {
-			t.Fatalf("%s: not within %v: %v", what, limit, err)
+			t.Fatalf("%s: timed out after %v: %v", what, limit, err)
 		}
 		<-time.After(pollPeriod)
 	}
 }
 
-// For asks again and again for a time and ends the test when check is not
-// content at any moment of it.
+// For polls check throughout a period, and fails the test as soon as check returns an error.
 func For(t testing.TB, period time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < period; <-time.After(pollPeriod) {
 		if err := check(); err != nil {
-			t.Fatalf("%s: no more after %v of %v: %v", what, time.Since(began).Round(time.Millisecond), period, err)
+			t.Fatalf("%s: stopped being true after %v of %v: %v", what, time.Since(began).Round(time.Millisecond), period, err)
 		}
 	}
 }

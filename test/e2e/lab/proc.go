@@ -13,14 +13,13 @@ import (
 	"time"
 )
 
-// startTime is when a process was started, in the kernel's ticks; "" if there is
-// no such process.
+// startTime returns the start time of a process in kernel ticks, or "" if the process does not exist.
 func startTime(pid int) string {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return ""
 	}
-	// The name in brackets may hold anything; what follows it is regular.
+	// The command name in parentheses may contain spaces, so split only the text after it.
 	_, rest, ok := strings.Cut(string(stat), ") ")
 	fields := strings.Fields(rest)
 	if !ok || len(fields) < 20 {
@@ -48,7 +47,7 @@ func processName(pid int) string {
 	return strings.TrimSpace(string(text))
 }
 
-// inNamespace lists the processes of a pid namespace.
+// inNamespace lists the processes in a PID namespace.
 func inNamespace(ns string) []int {
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	var out []int
@@ -62,9 +61,8 @@ func inNamespace(ns string) []int {
 	return out
 }
 
-// groupRoots are the control group hierarchies in which systemd makes groups: a
-// node gets a group of its own in each, so that it cannot see another node's
-// units of the same name.
+// groupRoots returns the cgroup hierarchies that systemd uses. Each node gets its own group in each hierarchy, so
+// that it cannot see another node's units of the same name.
 func groupRoots() []string {
 	var roots []string
 	for _, d := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"} {
@@ -75,7 +73,7 @@ func groupRoots() []string {
 	return roots
 }
 
-// makeGroups makes the groups of a node and returns their cgroup.procs files.
+// makeGroups creates a node's control groups and returns the paths of their cgroup.procs files.
 func makeGroups(labDir, node string) []string {
 	var files []string
 	for _, r := range groupRoots() {
@@ -87,8 +85,7 @@ func makeGroups(labDir, node string) []string {
 	return files
 }
 
-// removeGroups removes the groups of a lab, waiting a little for processes that
-// are being killed.
+// removeGroups removes a lab's control groups. It waits briefly for processes that are being killed.
 func removeGroups(labDir string) {
 	for _, r := range groupRoots() {
 		d := filepath.Join(r, filepath.Base(labDir))
@@ -101,7 +98,7 @@ func removeGroups(labDir string) {
 	}
 }
 
-// removeGroup removes a group and those in it, and tells whether it is gone.
+// removeGroup removes a control group and its descendants, and reports whether the group is gone.
 func removeGroup(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

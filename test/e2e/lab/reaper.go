@@ -21,18 +21,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reapVariable tells a copy of the test program that it is the reaper, and of
-// which folder.
+// reapVariable is the environment variable that makes a copy of the test program act as the reaper. Its value is
+// the directory to clean up.
 const reapVariable = "QUORATE_LAB_REAP"
 
-// Reap does the reaper's work and ends the process, where this process was
-// started as one. A test program that uses labs calls it first of all.
+// Reap returns immediately unless this process was started as a reaper. In a reaper, it waits for the parent to
+// exit, cleans up and exits. A test program that uses a lab must call it first.
 func Reap() {
 	dir := os.Getenv(reapVariable)
 	if dir == "" {
 		return
 	}
-	// The end of the input is the end of the program that made the lab.
+	// Standard input reaches EOF when the program that created the lab exits.
 	_, _ = io.Copy(io.Discard, os.Stdin)
 	if err := destroy(dir); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -41,12 +41,12 @@ func Reap() {
 	os.Exit(0)
 }
 
-// Guard has a folder destroyed, with all processes whose QUORATE_ROOT is below
-// it, once this process is gone; for clusters that are made without a [Lab].
-// Closing what it returns destroys the folder at once.
+// Guard arranges for a directory to be removed when this process exits, and for all processes whose QUORATE_ROOT is
+// under it to be killed. It is for clusters that are created without a [Lab]. Closing the result triggers the
+// cleanup immediately.
 func Guard(dir string) (io.Closer, error) { return startReaper(dir) }
 
-// startReaper starts a process that destroys the lab once this one is gone.
+// startReaper starts a process that destroys the lab when this process exits.
 func startReaper(dir string) (io.Closer, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -55,7 +55,7 @@ func startReaper(dir string) (io.Closer, error) {
 	cmd := exec.Command(self)
 	cmd.Env = append(os.Environ(), reapVariable+"="+dir)
 	cmd.Stderr = os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // a ^C is not for it
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // keep Ctrl-C from killing the reaper
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
@@ -67,8 +67,8 @@ func startReaper(dir string) (io.Closer, error) {
 	return in, nil
 }
 
-// destroy ends the processes of a lab and removes its mounts and its folder. It
-// works from the folder alone, and may be called twice.
+// destroy kills a lab's processes, and removes its mounts and its directory. It needs only the directory's
+// contents, and is idempotent.
 func destroy(dir string) error {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -79,14 +79,14 @@ func destroy(dir string) error {
 	}
 	killRoots(dir)
 	var err error
-	for range 50 { // a file system is busy until its processes are gone
+	for range 50 { // a file system stays busy until its processes have exited
 		if err = unmountBelow(dir); err == nil {
 			break
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
 	if err != nil {
-		return fmt.Errorf("lab: left behind: %w", err)
+		return fmt.Errorf("lab: cannot clean up: %w", err)
 	}
 	removeGroups(dir)
 	if err := os.RemoveAll(dir); err != nil {
@@ -95,8 +95,8 @@ func destroy(dir string) error {
 	return nil
 }
 
-// killSupervisor ends a node by the file that holds its supervisor's process id
-// and start time, which tell it from a later process of that id.
+// killSupervisor kills a node, given the file that holds its supervisor's PID and start time. The start time guards
+// against a reused PID.
 func killSupervisor(file string) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -113,7 +113,7 @@ func killSupervisor(file string) {
 	_ = syscall.Kill(p, syscall.SIGKILL)
 }
 
-// killRoots ends the processes of nodes whose root is below a folder.
+// killRoots kills the processes whose QUORATE_ROOT is under dir.
 func killRoots(dir string) {
 	files, _ := filepath.Glob("/proc/[0-9]*/environ")
 	for _, f := range files {

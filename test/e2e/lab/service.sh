@@ -2,10 +2,9 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# ocf:lab:service: a service of the tests with roles, which notes in a journal of
-# its own what is done to it, except monitors. Its state is a file in /run, so
-# that it is stopped by removing that, and by power loss. A second file, of the same
-# name with .stuck after it, makes its stop fail.
+# ocf:lab:service is a promotable test agent. It logs every action except monitor to its own journal file. Its
+# state is a file in /run, so removing that file or a power loss stops the service. If a file with the same name
+# and the suffix .stuck exists, the stop action fails.
 state=/run/lab-${OCF_RESOURCE_INSTANCE%%:*}
 journal=/var/log/lab-${OCF_RESOURCE_INSTANCE%%:*}
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// A Status is what a node's crm_mon says of the cluster.
+// A Status is the cluster status that a node's crm_mon reports.
 type Status struct {
 	Summary struct {
 		DC struct {
@@ -43,7 +43,7 @@ type Status struct {
 	} `xml:"fence_history>fence_event"`
 }
 
-// A NodeStatus is one node of it.
+// A NodeStatus is the status of one node.
 type NodeStatus struct {
 	Name        string `xml:"name,attr"`
 	Online      bool   `xml:"online,attr"`
@@ -53,7 +53,7 @@ type NodeStatus struct {
 	Unclean     bool   `xml:"unclean,attr"`
 }
 
-// A ResourceStatus is one resource of it.
+// A ResourceStatus is the status of one resource.
 type ResourceStatus struct {
 	ID      string `xml:"id,attr"`
 	Role    string `xml:"role,attr"`
@@ -76,7 +76,7 @@ func (r ResourceStatus) On() []string {
 	return out
 }
 
-// ParseStatus reads what crm_mon --output-as=xml prints.
+// ParseStatus parses the output of crm_mon --output-as=xml.
 func ParseStatus(text string) (*Status, error) {
 	s := &Status{}
 	if err := xml.Unmarshal([]byte(text), s); err != nil {
@@ -85,7 +85,7 @@ func ParseStatus(text string) (*Status, error) {
 	return s, nil
 }
 
-// Status asks the node's crm_mon.
+// Status runs crm_mon on the node and parses its output.
 func (n *Node) Status(ctx context.Context) (*Status, error) {
 	r := n.Exec(ctx, "crm_mon", "--output-as=xml")
 	if r.Code != 0 {
@@ -94,12 +94,12 @@ func (n *Node) Status(ctx context.Context) (*Status, error) {
 	return ParseStatus(r.Stdout)
 }
 
-// Online lists the nodes that are members and take part, standby ones too.
+// Online lists the nodes that are online, including those in standby.
 func (s *Status) Online() []string {
 	return s.nodes(func(n NodeStatus) bool { return n.Online && !n.Pending && !n.Unclean })
 }
 
-// Unclean lists the nodes that ought to be fenced.
+// Unclean lists the nodes that need to be fenced.
 func (s *Status) Unclean() []string { return s.nodes(func(n NodeStatus) bool { return n.Unclean }) }
 
 func (s *Status) nodes(keep func(NodeStatus) bool) []string {
@@ -113,8 +113,7 @@ func (s *Status) nodes(keep func(NodeStatus) bool) []string {
 	return out
 }
 
-// Resource finds a primitive by its id, in a group too. A clone's instances are
-// put together.
+// Resource returns the primitive with the given ID, which may be in a group. It merges the instances of a clone.
 func (s *Status) Resource(id string) (ResourceStatus, bool) {
 	all := slices.Clone(s.Resources)
 	for _, g := range s.Groups {
@@ -134,8 +133,7 @@ func (s *Status) Resource(id string) (ResourceStatus, bool) {
 	return found, found.ID != ""
 }
 
-// RunsOn tells that a resource is started, healthy, on just that node, or why
-// not.
+// RunsOn returns an error unless a resource is started and healthy on the given node, and on no other.
 func (s *Status) RunsOn(id, node string) error {
 	r, ok := s.Resource(id)
 	switch {
@@ -149,7 +147,7 @@ func (s *Status) RunsOn(id, node string) error {
 	return nil
 }
 
-// Stopped tells that a resource runs nowhere, or where it does.
+// Stopped returns an error if a resource is active on any node.
 func (s *Status) Stopped(id string) error {
 	r, ok := s.Resource(id)
 	if ok && (len(r.Nodes) > 0 || r.Active) {

@@ -15,7 +15,7 @@ import (
 	"github.com/creack/pty"
 )
 
-// A Terminal is a program in a node with somebody typing at it.
+// A Terminal is a pseudo-terminal that runs an interactive program on a node.
 type Terminal struct {
 	keys *os.File
 	stop func()
@@ -24,10 +24,10 @@ type Terminal struct {
 	unread []byte // guarded by mu
 }
 
-// controls are what moves the cursor or sets colours.
+// controls matches the control sequences that move the cursor or set colors.
 var controls = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]|[\r\a]")
 
-// Terminal starts a program inside the node on a terminal of its own.
+// Terminal starts a program on the node in a new pseudo-terminal.
 func (n *Node) Terminal(ctx context.Context, argv ...string) (*Terminal, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	cmd := n.command(ctx, n.pid(), append([]string{"env", "TERM=xterm"}, argv...))
@@ -41,33 +41,33 @@ func (n *Node) Terminal(ctx context.Context, argv ...string) (*Terminal, error) 
 	reading.Go(t.read)
 	t.stop = func() {
 		cancel()
-		_ = cmd.Wait() // it was killed, unless it had ended
+		_ = cmd.Wait() // an error is expected, because the program was just killed
 		_ = keys.Close()
 		reading.Wait()
 	}
 	return t, nil
 }
 
-// Type presses keys.
+// Type sends keystrokes to the program.
 func (t *Terminal) Type(keys string) error {
 	_, err := t.keys.WriteString(keys)
 	return err
 }
 
-// Take returns what was printed since the last time that it succeeded, without control
-// sequences, if that matches a pattern.
+// Take returns and consumes the unread output, without control sequences, if that output matches a pattern.
+// Otherwise it returns an error and leaves the output unread.
 func (t *Terminal) Take(pattern string) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	text := controls.ReplaceAllString(string(t.unread), "")
 	if ok, err := regexp.MatchString(pattern, text); !ok {
-		return "", errors.Join(err, fmt.Errorf("no %q on the terminal:\n%s", pattern, text))
+		return "", errors.Join(err, fmt.Errorf("the terminal output does not match %q:\n%s", pattern, text))
 	}
 	t.unread = nil
 	return text, nil
 }
 
-// Close ends the program.
+// Close kills the program.
 func (t *Terminal) Close() { t.stop() }
 
 func (t *Terminal) read() {

@@ -13,32 +13,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What ext4 and xfs take to stop at once, and the major number of loop devices.
+// These are the ioctl and flag that shut down ext4 or xfs without flushing, and the major number of loop devices.
 const (
 	ioctlShutdown = 0x8004587d
 	noLogFlush    = 2
 	loopMajor     = 7
 )
 
-// A Volume is a file system on a loop device in a node. What else a node writes is in
-// this machine's cache and outlasts [Node.Kill], synced or not.
+// A Volume is a file system on a loop device that can lose unsynced data. A node's other writes go to the host's
+// page cache, and survive [Node.Kill] whether or not they were synced.
 type Volume struct {
 	kind, image, at string
 }
 
-// NewVolume puts an empty ext4 or xfs in the place of a folder of a node that is off.
-func (n *Node) NewVolume(ctx context.Context, kind, folder string) (*Volume, error) {
-	v := &Volume{kind: kind, image: filepath.Join(n.dir, "volume"), at: filepath.Join(n.Root(), folder)}
+// NewVolume mounts an empty ext4 or xfs file system on a directory of a node. The node must be powered off.
+func (n *Node) NewVolume(ctx context.Context, kind, dir string) (*Volume, error) {
+	v := &Volume{kind: kind, image: filepath.Join(n.dir, "volume"), at: filepath.Join(n.Root(), dir)}
 	return v, v.shell(ctx, `owner=$(stat -c %u:%g "$at"); truncate -s 320M "$image"; "mkfs.$kind" -q "$image"
 mount -o loop "$image" "$at"; chown "$owner" "$at"; sync -f "$at"`)
 }
 
-// LosePower drops all that was not synced, and mounts what is left. The node must be off.
+// LosePower discards all unsynced data and remounts the volume. The node must be powered off.
 func (v *Volume) LosePower(ctx context.Context) error {
 	if err := v.shutDown(); err != nil {
-		return fmt.Errorf("lab: shut %s down: %w", v.at, err)
+		return fmt.Errorf("lab: cannot shut down %s: %w", v.at, err)
 	}
-	// A copy, because processes that are dying may still hold the file system.
+	// Mount a copy of the image, because exiting processes may still be using the old file system.
 	return v.shell(ctx, `cp --sparse=always "$image" "$image.left"; umount -l "$at"; mv "$image.left" "$image"
 [ "$kind" = xfs ] && twin=,nouuid; mount -o "loop$twin" "$image" "$at"`)
 }
@@ -54,12 +54,12 @@ func (v *Volume) shutDown() error {
 		return err
 	}
 	if unix.Major(st.Dev) != loopMajor {
-		return unix.ENODEV // never a file system of this machine
+		return unix.ENODEV // never shut down one of the host's file systems
 	}
 	return unix.IoctlSetPointerInt(int(dir.Fd()), ioctlShutdown, noLogFlush)
 }
 
-// Remove takes the volume away.
+// Remove unmounts and deletes the volume.
 func (v *Volume) Remove(ctx context.Context) error {
 	return v.shell(ctx, `rm -f "$image"; umount -l "$at"`)
 }

@@ -15,38 +15,38 @@ import (
 	"time"
 )
 
-// WitnessPeriod is how often a witness looks.
+// WitnessPeriod is the interval at which a witness samples the nodes.
 const WitnessPeriod = 50 * time.Millisecond
 
-// A Thing is what at most one node may hold at a time.
+// A Thing is something that at most one node may hold at a time, such as an address or a mount.
 type Thing struct {
 	Name string
 	held func(*Node) bool
 }
 
-// FloatingAddress is an address that a node has on any interface.
+// FloatingAddress returns a Thing that a node holds if it has the address on any interface.
 func FloatingAddress(a netip.Addr) Thing {
 	return Thing{"address " + a.String(), func(n *Node) bool { return n.hasAddress(a) }}
 }
 
-// MountedOn is a file system that a node has mounted on a folder.
+// MountedOn returns a Thing that a node holds if it has a file system mounted on dir.
 func MountedOn(dir string) Thing {
 	return Thing{"mount " + dir, func(n *Node) bool { return n.hasMount(dir) }}
 }
 
-// ListeningOn is a TCP port that a node listens on, on every address.
+// ListeningOn returns a Thing that a node holds if it listens on a TCP port with the wildcard address.
 func ListeningOn(port uint16) Thing {
 	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.listens(port) }}
 }
 
-// A Sighting is an interval in which the same nodes held a thing.
+// A Sighting is an interval during which the same set of nodes held a thing.
 type Sighting struct {
 	Thing    string
-	From, To time.Time // the first and the last look
-	Holders  []string  // by name, in order
+	From, To time.Time // the times of the first and the last sample
+	Holders  []string  // the names of the nodes, in node order
 }
 
-// String tells the interval in words.
+// String describes the sighting.
 func (s Sighting) String() string {
 	who := "nobody"
 	if len(s.Holders) > 0 {
@@ -55,7 +55,7 @@ func (s Sighting) String() string {
 	return fmt.Sprintf("%s %s %s for %v", s.From.Format("15:04:05.000"), s.Thing, who, s.To.Sub(s.From).Round(time.Millisecond))
 }
 
-// A Witness looks into every node that is on and keeps what it saw.
+// A Witness periodically inspects every running node from outside, and records which things each holds.
 type Witness struct {
 	lab    *Lab
 	things []Thing
@@ -63,18 +63,18 @@ type Witness struct {
 	done   chan struct{}
 
 	mu   sync.Mutex
-	seen [][]Sighting  // by thing; guarded by mu
-	gap  time.Duration // the longest time between two looks; guarded by mu
+	seen [][]Sighting  // one list for each thing; guarded by mu
+	gap  time.Duration // the longest time between two samples; guarded by mu
 }
 
-// Watch starts a witness.
+// Watch starts a witness for the given things.
 func (l *Lab) Watch(things ...Thing) *Witness {
 	w := &Witness{lab: l, things: things, quit: make(chan struct{}), done: make(chan struct{}), seen: make([][]Sighting, len(things))}
 	go w.run()
 	return w
 }
 
-// Stop ends the witness; what it saw stays.
+// Stop stops the witness. Its records remain available.
 func (w *Witness) Stop() {
 	select {
 	case <-w.quit:
@@ -106,7 +106,7 @@ func (w *Witness) run() {
 	}
 }
 
-// note looks for one thing on all nodes, as nearly at once as can be.
+// note samples one thing on all nodes in quick succession.
 func (w *Witness) note(i int, t Thing) {
 	now := time.Now()
 	var holders []string
@@ -127,7 +127,7 @@ func (w *Witness) note(i int, t Thing) {
 	w.seen[i] = append(w.seen[i], Sighting{Thing: t.Name, From: now, To: now, Holders: holders})
 }
 
-// Timeline lists what was seen, in order of time.
+// Timeline returns all sightings in chronological order.
 func (w *Witness) Timeline() []Sighting {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -144,15 +144,14 @@ func (w *Witness) Doubles() []Sighting {
 	return slices.DeleteFunc(w.Timeline(), func(s Sighting) bool { return len(s.Holders) < 2 })
 }
 
-// Gap is the longest time that the witness did not look, which tells how far
-// its silence can be trusted.
+// Gap returns the longest time between two samples. The witness may have missed any violation shorter than that.
 func (w *Witness) Gap() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.gap
 }
 
-// Holders returns who held the thing at the latest look.
+// Holders returns the nodes that held the thing in the latest sample.
 func (w *Witness) Holders(thing Thing) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -164,8 +163,8 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns when, after a time, the thing was first seen on a node
-// ("" is any); zero if it was not.
+// FirstHeld returns the first time, no earlier than after, at which a node held the thing. An empty node name
+// matches any node. It returns the zero time if there was none.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {
@@ -181,7 +180,7 @@ func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time
 	return time.Time{}
 }
 
-// hasAddress reads the kernel's tables of local addresses, which takes no lock
+// hasAddress reports whether the node has an address. It reads the kernel's tables in /proc, which avoids a lock
 // that a network change elsewhere could hold.
 func (n *Node) hasAddress(a netip.Addr) bool {
 	if a.Is6() {
@@ -190,9 +189,9 @@ func (n *Node) hasAddress(a netip.Addr) bool {
 	}
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", n.pid()))
 	if err != nil {
-		return false // it is off
+		return false // the node is powered off
 	}
-	leaf := false // within the entry of the address
+	leaf := false // whether the current lines belong to the address's entry
 	for line := range strings.Lines(string(text)) {
 		if _, entry, ok := strings.Cut(line, "|-- "); ok {
 			leaf = strings.TrimSpace(entry) == a.String()
@@ -217,8 +216,8 @@ func (n *Node) hasMount(dir string) bool {
 	return false
 }
 
-// listens looks for a socket that listens (state 0A) on every address in the
-// kernel's tables.
+// listens reports whether the node has a TCP socket in the listening state (0A) on the wildcard address and the
+// given port.
 func (n *Node) listens(port uint16) bool {
 	for table, any := range map[string]string{"tcp": "00000000", "tcp6": strings.Repeat("0", 32)} {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/%s", n.pid(), table))

@@ -88,7 +88,7 @@ func TestWritesOfFormerMajoritySurviveMerge(t *testing.T) {
 	}
 }
 
-func TestPrivateAttributesEndWithTheirNode(t *testing.T) {
+func TestPrivateAttributesAreClearedWhenNodeLeaves(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.run(3, "attrd_updater -n position -U 7 --private")
 	c.awaitOutput(1, "attrd_updater -Q -N node3 -n position", `value="7"`)
@@ -98,7 +98,7 @@ func TestPrivateAttributesEndWithTheirNode(t *testing.T) {
 	c.awaitOnline(1, 2, 3)
 	c.pause(2 * time.Second)
 	if out, _ := c.try(1, "attrd_updater -Q -N node3 -n position"); strings.Contains(out, `value="7"`) {
-		t.Errorf("the attribute has outlived its node: %s", out)
+		t.Errorf("the attribute survived the restart of its node: %s", out)
 	}
 }
 

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	limit = time.Minute // for anything that is expected to happen
-	// allDaemons runs a node's daemons under one supervisor.
+	limit = time.Minute // the timeout for any expected event
+	// allDaemons is the daemon list for running all of a node's daemons under one supervisor.
 	allDaemons = "messagingd,cibd,lrmd,pengined,transitiond,crmd"
 )
 
@@ -195,7 +195,8 @@ func (c *cluster) stop(nodes ...int) {
 	}
 }
 
-// powerOff ends all processes and services of the nodes at once.
+// powerOff simulates a simultaneous power loss on the nodes: it kills their processes and removes their volatile
+// state.
 func (c *cluster) powerOff(nodes ...int) {
 	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 		for _, n := range nodes {
@@ -270,7 +271,7 @@ func (c *cluster) contains(file, text string) func() error {
 	}
 }
 
-// pause lets a fault last for some time.
+// pause waits for d, for example to let a fault take effect.
 func (c *cluster) pause(d time.Duration) {
 	lab.For(c.t, d, "the test", c.t.Context().Err)
 }

@@ -55,8 +55,8 @@ location device switch 100: node3`)
 	c.awaitService(1, 2)
 }
 
-// fenceNode3 plays the power switch for a reboot that an administrator requests. It
-// calls beforeConfirming while node3 is off, and returns the running request.
+// fenceNode3 requests a reboot of node3 with stonith_admin and acts as the power switch. It calls beforeConfirming
+// while node3 is off, and returns the running stonith_admin command.
 func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	c.t.Helper()
 	c.write("hold-fencing", 0o644, "")

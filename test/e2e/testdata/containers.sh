@@ -2,9 +2,11 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# containers.sh podman|docker: sets the engine up on a node of the lab, with the image
-# localhost/shop, which has busybox and one agent. A node is itself a container and has no
-# control groups or keyrings to hand out, so the engine is told to do without them.
+# Usage: containers.sh podman|docker
+#
+# Sets up a container engine on a lab node, with the image localhost/shop, which contains busybox and one agent. A
+# node is itself a container and cannot delegate control groups or keyrings, so the engine is configured not to use
+# them.
 set -eu
 case $1 in
 podman)

@@ -2,9 +2,9 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# guest.sh: makes a node of the lab a host for the virtual machine /etc/pacemaker/vm1.xml,
-# which is emulated and runs from memory: Debian's kernel, busybox, the remote daemon and
-# the tools. The first node builds its files in the folder that all nodes share.
+# Makes a lab node a host for the virtual machine in /etc/pacemaker/vm1.xml. The machine is emulated and runs from
+# memory, with Debian's kernel, busybox, the remote daemon and the tools. The first node builds the machine's files
+# in the directory that all nodes share.
 set -eu
 address=$(ip -o -4 addr show eth0 | awk '{print $4}')
 ip link add br0 address "$(cat /sys/class/net/eth0/address)" up type bridge
@@ -12,7 +12,7 @@ ip addr del "$address" dev eth0
 ip link set eth0 master br0
 ip addr add "$address" dev br0
 
-# A node is itself a container, without control groups or devices to hand out.
+# A node is itself a container, so it cannot delegate control groups or devices.
 cat >/etc/libvirt/qemu.conf <<'END'
 user = "root"
 group = "root"

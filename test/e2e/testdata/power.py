@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One machine's power switch, the file /run/power, behind the web interfaces of Redfish,
-vCenter and Proxmox. Arguments: the address to listen on, and a certificate with its key."""
+"""Fakes the Redfish, vCenter and Proxmox APIs for one machine, whose power state is the last
+line of /run/power. The arguments are the address to listen on and a file with a certificate
+and its key."""
 import http.server
 import json
 import pathlib

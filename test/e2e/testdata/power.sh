@@ -1,11 +1,11 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Starts the doubles of five fence devices on node2. Each appends 0 or 1 to /run/power.
+# Starts five fake fence devices on node2. Each appends 0 (off) or 1 (on) to /run/power.
 echo 1 >/run/power
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node2 -keyout /run/power.pem -out /run/power.pem
 systemd-run /usr/bin/python3 /root/power.py 198.51.100.12 /run/power.pem
 
-# fence_virsh logs in, and is killed while it does: the host's profile may leave a lock then.
+# fence_virsh may be killed during its login, which could make the host's shell profile leave a lock behind.
 : >/root/.bashrc
 cat >/usr/local/bin/virsh <<'END'
 #!/bin/sh
@@ -21,7 +21,7 @@ esac
 END
 chmod 755 /usr/local/bin/virsh
 
-# OpenIPMI's simulator is a management controller; it calls the same script.
+# OpenIPMI's simulator acts as a management controller, and calls the same script.
 cat >/run/bmc.conf <<'END'
 name "bmc"
 set_working_mc 0x20

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Stands in for sg_persist and mpathpersist. A disk is a folder that all nodes share, with a
-# file for each key that names the node which registered it.
+# A fake sg_persist and mpathpersist. Each disk is a directory that all nodes share. It has one file for each key,
+# which contains the name of the node that registered the key.
 set -- $(echo " $*" | tr = ' ')
 while [ $# -gt 0 ]; do
 	case $1 in

@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Fills a folder with what the nodes find below /srv.
+# Creates the files that the nodes see under /srv, in the directory given as the argument.
 set -eu
 srv=$1/srv
 chmod 755 "$1"

@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Makes a node an ordinary Debian machine whose only sources are the lab's folders.
+# Turns a node into an ordinary Debian machine whose only apt sources are the lab's directories.
 set -eu
 rm -f /usr/sbin/policy-rc.d /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/*packagekit /etc/apt/apt.conf.d/*appstream /var/lib/man-db/auto-update
 for source in /srv/apt/quorate /srv/apt/debian; do

@@ -9,10 +9,10 @@ import (
 	"strconv"
 )
 
-// Cut pulls the node's network cable: it has no carrier any more.
+// Cut unplugs the node's network cable, so that its interface loses the carrier.
 func (n *Node) Cut() error { return n.lab.hub.carrier(n.Name, false) }
 
-// Heal plugs the cable in again, after Cut or Silence.
+// Heal reconnects the node after Cut or Silence.
 func (n *Node) Heal() error {
 	if err := n.lab.hub.join(n.Name, true); err != nil {
 		return err
@@ -20,24 +20,23 @@ func (n *Node) Heal() error {
 	return n.lab.hub.carrier(n.Name, true)
 }
 
-// Silence lets the switch lose all that the node sends and all that is sent to
-// it; the node sees no difference at its interface.
+// Silence makes the switch drop all packets to and from the node. The node's interface keeps its carrier.
 func (n *Node) Silence() error { return n.lab.hub.join(n.Name, false) }
 
-// Block makes the node deaf to another, in this direction only.
+// Block makes the node drop all packets from another node. The opposite direction is not affected.
 func (n *Node) Block(ctx context.Context, from *Node) error {
 	return n.Exec(ctx, "nft", "add", "rule", "inet", "lab", "block", "ip", "saddr", from.Address().String(), "drop").Err()
 }
 
-// Unblock lets the node hear everyone again.
+// Unblock removes all rules that Block added to the node.
 func (n *Node) Unblock(ctx context.Context) error {
 	return n.Exec(ctx, "nft", "flush", "chain", "inet", "lab", "block").Err()
 }
 
-// Loss makes the node lose percent of what arrives; 0 ends it.
+// Loss makes the node drop a percentage of incoming packets. A percentage of 0 turns that off.
 func (n *Node) Loss(ctx context.Context, percent int) error {
 	if percent < 0 || percent > 100 {
-		return fmt.Errorf("lab: loss of %d percent", percent)
+		return fmt.Errorf("lab: packet loss must be between 0 and 100 percent, not %d", percent)
 	}
 	if err := n.Exec(ctx, "nft", "flush", "chain", "inet", "lab", "lossy").Err(); err != nil || percent == 0 {
 		return err
