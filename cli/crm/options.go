@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/crm/prefs"
@@ -191,8 +191,8 @@ func (sh *shell) painter() func(grammar.Part, string) string {
 // rows returns the height of the terminal, or 0 if standard output is not a terminal.
 func (sh *shell) rows() int {
 	if f, ok := sh.io.Stdout.(*os.File); ok {
-		if size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ); err == nil {
-			return int(size.Row)
+		if _, height, err := term.GetSize(int(f.Fd())); err == nil {
+			return height
 		}
 	}
 	return 0

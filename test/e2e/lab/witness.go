@@ -4,7 +4,6 @@
 package lab
 
 import (
-	"bufio"
 	"fmt"
 	"net/netip"
 	"os"
@@ -13,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/moby/sys/mountinfo"
 )
 
 // WitnessPeriod is the interval at which a witness samples the nodes.
@@ -208,12 +209,8 @@ func (n *Node) hasMount(dir string) bool {
 		return false
 	}
 	defer f.Close()
-	for sc := bufio.NewScanner(f); sc.Scan(); {
-		if fields := strings.Fields(sc.Text()); len(fields) > 4 && fields[4] == dir {
-			return true
-		}
-	}
-	return false
+	mounts, err := mountinfo.GetMountsFromReader(f, mountinfo.SingleEntryFilter(dir))
+	return err == nil && len(mounts) > 0
 }
 
 // listens reports whether the node has a TCP socket in the listening state (0A) on the wildcard address and the
