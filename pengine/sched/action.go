@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// actionFlags are an action's yes-or-no properties.
+// actionFlags is a set of boolean properties of an action.
 type actionFlags uint
 
 const (
@@ -32,7 +32,7 @@ const (
 	onDC
 )
 
-// The tasks of actions.
+// Task names of actions.
 const (
 	taskStart       = "start"
 	taskStarted     = "running"
@@ -57,7 +57,7 @@ const (
 	taskMaintenance = "maintenance_nodes"
 )
 
-// action is one step that may have to be taken.
+// action is an operation, a cluster event or a pseudo action that the transition may include.
 type action struct {
 	id         int
 	s          *scheduler
@@ -75,17 +75,17 @@ type action struct {
 	config     *etree.Element
 	before     []*related // in the order of creation
 	after      []*related
-	// runnableBefore counts, of the actions before, those that can run;
-	// where wantRunnable is set, so many have to.
+	// runnableBefore counts the runnable actions that are ordered before this one. If wantRunnable
+	// is not zero, this action is runnable only when at least that many of them are.
 	runnableBefore, wantRunnable int
-	walk                         int // the last one of orderProbes that came here
+	walk                         int // number of the last graph traversal that visited this action
 }
 
 // related is one end of an ordering between two actions.
 type related struct {
 	action *action
 	rel    relation
-	graph  bool // became an input of the graph
+	graph  bool // the ordering was added to the graph as an input
 }
 
 func (a *action) is(f actionFlags) bool     { return a.flags&f == f }
@@ -93,14 +93,14 @@ func (a *action) set(f actionFlags)         { a.flags |= f }
 func (a *action) clear(f actionFlags)       { a.flags &^= f }
 func (f actionFlags) is(o actionFlags) bool { return f&o == o }
 
-// because sets the reason of an action that has none; force replaces it.
+// because sets the reason for the action. An existing reason is replaced only if force is set.
 func (a *action) because(why string, force bool) {
 	if a.reason == "" || force {
 		a.reason = why
 	}
 }
 
-// asReason words an action as the reason of another's change.
+// asReason describes the action as the cause of another action losing flag f.
 func (a *action) asReason(f actionFlags) string {
 	word := "required"
 	switch f {
@@ -115,7 +115,7 @@ func (a *action) asReason(f actionFlags) string {
 	return word + " " + a.task
 }
 
-// lose clears a flag because of another action.
+// lose clears flag f and records which action caused that.
 func (a *action) lose(f actionFlags, cause *action) {
 	if a.is(f) {
 		a.clear(f)
@@ -140,7 +140,7 @@ func (a *action) intervalMS() uint {
 	return uint(n)
 }
 
-// opAction finds or makes an action of a resource. on may be nil.
+// opAction finds or creates an action of a resource. The node may be nil.
 func (s *scheduler) opAction(r *rsc, key, task string, on *node, isOptional bool) *action {
 	a := r.existing(key, on)
 	if a == nil {
@@ -160,7 +160,7 @@ func (s *scheduler) opAction(r *rsc, key, task string, on *node, isOptional bool
 	return a
 }
 
-// plainAction finds or makes an action of no resource.
+// plainAction finds or creates an action that does not belong to a resource.
 func (s *scheduler) plainAction(key, task string, on *node, isOptional bool) *action {
 	a := s.singletons[key]
 	if a == nil {
@@ -172,7 +172,7 @@ func (s *scheduler) plainAction(key, task string, on *node, isOptional bool) *ac
 	return a
 }
 
-// pseudoAction is a mere point in the order, of no resource.
+// pseudoAction finds or creates an ordering point that does not belong to a resource.
 func (s *scheduler) pseudoAction(name string) *action {
 	a := s.singletons[name]
 	if a == nil {
@@ -214,7 +214,8 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	return a
 }
 
-// existing finds an action by key; one without node is bound to the node given.
+// existing returns the oldest action with the given key on a node. Matching actions that have no
+// node yet are bound to that node.
 func (r *rsc) existing(key string, on *node) *action {
 	var oldest *action
 	for _, a := range r.actions {
@@ -225,8 +226,8 @@ func (r *rsc) existing(key string, on *node) *action {
 	return oldest
 }
 
-// bind tells whether the action is on the node (nil: any); one without node is
-// bound to it.
+// bind reports whether the action is on the given node, where nil matches any node. An action that
+// has no node yet is bound to the given one.
 func (a *action) bind(on *node) bool {
 	if on != nil && a.node == nil {
 		a.node = on
@@ -234,13 +235,13 @@ func (a *action) bind(on *node) bool {
 	return on == nil || a.node == on
 }
 
-// sameName compares keys of one resource, or tasks, letters without case.
+// sameName compares two action keys or task names, ignoring case.
 func sameName(a, b string) bool {
 	return len(a) == len(b) && (a == b || strings.EqualFold(a, b))
 }
 
-// find finds the actions with the key on the node (nil: any), the oldest first.
-// One without node is bound to the node given.
+// find returns the actions with the given key on a node, oldest first. A nil node matches any node.
+// Matching actions that have no node yet are bound to the given one.
 func (r *rsc) find(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
@@ -251,7 +252,7 @@ func (r *rsc) find(key string, on *node) []*action {
 	return out
 }
 
-// findExact finds the actions with the key that are bound to the node.
+// findExact returns the actions with the given key that are already bound to the node.
 func (r *rsc) findExact(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
@@ -262,7 +263,7 @@ func (r *rsc) findExact(key string, on *node) []*action {
 	return out
 }
 
-// findTask finds the actions of a task without interval.
+// findTask returns the non-recurring actions of a task.
 func (r *rsc) findTask(task string, on *node, exact bool) []*action {
 	if exact {
 		return r.findExact(r.key(task), on)
@@ -270,8 +271,8 @@ func (r *rsc) findTask(task string, on *node, exact bool) []*action {
 	return r.find(r.key(task), on)
 }
 
-// latest finds the newest action by key or task ("" matches any) on a node (nil:
-// any).
+// latest returns the newest action with the given key, task and node. An empty key, an empty task
+// or a nil node matches any value.
 func (r *rsc) latest(key, task string, on *node) *action {
 	for _, a := range slices.Backward(r.actions) {
 		if (on == nil || a.node == on) && (task == "" || sameName(a.task, task)) && (key == "" || sameName(a.key, key)) {
@@ -281,7 +282,7 @@ func (r *rsc) latest(key, task string, on *node) *action {
 	return nil
 }
 
-// key names an action without interval.
+// key returns the action key of a non-recurring task.
 func (r *rsc) key(task string) string {
 	for i := range r.keys {
 		if r.keys[i].task == task {
@@ -293,7 +294,7 @@ func (r *rsc) key(task string) string {
 	return key
 }
 
-// opKey names an action.
+// opKey returns the action key for a task and an interval.
 func (r *rsc) opKey(task string, intervalMS uint) string {
 	if intervalMS == 0 {
 		return r.key(task)
@@ -301,14 +302,14 @@ func (r *rsc) opKey(task string, intervalMS uint) string {
 	return graph.OpKey(r.ID, task, intervalMS)
 }
 
-// taskKey is a key that was asked for.
+// taskKey caches the action key of a task.
 type taskKey struct{ task, key string }
 
 func (r *rsc) act(task string, on *node, isOptional bool) *action {
 	return r.s.opAction(r, r.key(task), task, on, isOptional)
 }
 
-// pseudoOp makes a pseudo action of a resource.
+// pseudoOp finds or creates a pseudo action of the resource.
 func (r *rsc) pseudoOp(task string, isOptional, isRunnable bool) *action {
 	a := r.act(task, nil, isOptional)
 	a.set(pseudo)
@@ -318,7 +319,7 @@ func (r *rsc) pseudoOp(task string, isOptional, isRunnable bool) *action {
 	return a
 }
 
-// quorumPolicy is what lack of quorum means for the resource now.
+// quorumPolicy returns the no-quorum policy that currently applies to the resource.
 func (s *scheduler) quorumPolicy(r *rsc) status.NoQuorumPolicy {
 	p := s.c.Options.NoQuorum
 	switch {
@@ -335,7 +336,7 @@ func (s *scheduler) quorumPolicy(r *rsc) status.NoQuorumPolicy {
 	return status.NoQuorumStop
 }
 
-// updateRunnable finds out whether an action can run.
+// updateRunnable sets or clears the action's runnable flag, depending on its node and on quorum.
 func (s *scheduler) updateRunnable(a *action) {
 	r, n := a.rsc, a.node
 	switch {
@@ -372,7 +373,8 @@ func (s *scheduler) updateRunnable(a *action) {
 	}
 }
 
-// order makes then come after first. It is false where that is known already.
+// order orders the action first before the action then. It returns false if no ordering was added,
+// for example because it already exists.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false
@@ -388,7 +390,7 @@ func order(first, then *action, rel relation) bool {
 	return true
 }
 
-// slabSize is how many small things of a kind are allocated at once.
+// slabSize is the number of small objects that are allocated together in one slab.
 const slabSize = 256
 
 func (s *scheduler) relate(a *action, rel relation) *related {
@@ -401,15 +403,15 @@ func (s *scheduler) relate(a *action, rel relation) *related {
 	return r
 }
 
-// takeIntents makes actions of what the history demands.
+// takeIntents creates the actions that were requested while the operation history was unpacked.
 func (s *scheduler) takeIntents() {
 	list := s.c.Intents
-	s.c.Intents = nil // what follows may demand more, and takes that itself
+	s.c.Intents = nil // processing an intent may add new ones, which a nested call handles
 	for _, i := range list {
 		r := s.of[i.Rsc]
 		unmanaged := i.Managed && !r.Is(status.Managed)
 		if unmanaged {
-			r.Set(status.Managed) // as it was then
+			r.Set(status.Managed) // the resource was still managed when the intent was recorded
 		}
 		if a := s.takeIntent(i, r); a != nil && i.Offline && !a.is(onDC) {
 			a.clear(runnable)
@@ -420,7 +422,7 @@ func (s *scheduler) takeIntents() {
 	}
 }
 
-// takeIntent gives the action that one demand is for, if any.
+// takeIntent processes one intent and returns the resource action that it created, if any.
 func (s *scheduler) takeIntent(i status.Intent, r *rsc) *action {
 	switch i.Kind {
 	case status.IntentFence:

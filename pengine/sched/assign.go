@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// assignResources gives each resource its place.
+// assignResources assigns each resource to a node.
 func (s *scheduler) assignResources() {
 	if s.c.Options.Placement != "default" {
 		s.sortResources()
@@ -28,7 +28,7 @@ func (s *scheduler) assignResources() {
 	s.showCapacities("Remaining")
 }
 
-// placeBest chooses the best place.
+// placeBest assigns the resource to its best allowed node.
 func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 	if free := r.banInsufficient(); prefer == nil {
 		prefer = free
@@ -65,7 +65,7 @@ func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 	r.place(chosen, false, stopIfFail)
 }
 
-// place assigns the resource, and all below, to a place (nil: nowhere).
+// place assigns the resource and its descendants to a node, or to no node if to is nil.
 func (r *rsc) place(to *alloc, force, stopIfFail bool) (moved bool) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {
@@ -96,7 +96,7 @@ func (r *rsc) place(to *alloc, force, stopIfFail bool) (moved bool) {
 	return moved
 }
 
-// placedNowhere makes the actions known so far fit.
+// placedNowhere adjusts the existing actions of a resource that could not be assigned to any node.
 func (r *rsc) placedNowhere() {
 	r.SetNextRole(status.RoleStopped, "unable to assign")
 	for _, a := range r.actions {

@@ -9,25 +9,25 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// bundle is a bundle while it is scheduled.
+// bundle holds the scheduler's state for a bundle.
 type bundle struct {
-	most     int  // nodes
-	child    *rsc // the clone inside, or nil
+	limit    int  // maximum number of replicas per node
+	child    *rsc // the clone that runs inside the containers, or nil
 	replicas []*replica
 }
 
-// replica is one copy of a bundle.
+// replica is one instance of a bundle.
 type replica struct {
 	*status.BundleReplica
 	container, ip, remote, child *rsc
 }
 
-// bundleVariant is the variant of containers with what runs in them.
+// bundleVariant implements variant for bundles.
 type bundleVariant struct{ primitive }
 
 func (s *scheduler) wrapBundle(r *rsc) {
 	b := r.Resource.Bundle
-	r.bundle = &bundle{most: b.PerHost, child: s.of[b.Child]}
+	r.bundle = &bundle{limit: b.PerHost, child: s.of[b.Child]}
 	for _, rep := range b.Replicas {
 		w := &replica{BundleReplica: rep, container: s.of[rep.Container], ip: s.of[rep.IP], remote: s.of[rep.Remote], child: s.of[rep.Child]}
 		if w.remote != nil {
@@ -45,14 +45,14 @@ func (b *bundle) containers() []*rsc {
 	return out
 }
 
-func (b *bundle) perHost() int { return b.most }
+func (b *bundle) perHost() int { return b.limit }
 
-// outer are the resources of a replica that run on the host.
+// outer returns the resources of a replica that run on the host and not in the container.
 func (rep *replica) outer() []*rsc {
 	return slices.DeleteFunc([]*rsc{rep.ip, rep.container, rep.remote}, func(r *rsc) bool { return r == nil })
 }
 
-// bundleOf is the bundle that holds the resource, or nil.
+// bundleOf returns the bundle that contains the resource, or nil.
 func (r *rsc) bundleOf() *bundle {
 	for r.parent != nil {
 		r = r.parent
@@ -60,7 +60,7 @@ func (r *rsc) bundleOf() *bundle {
 	return r.bundle
 }
 
-// inContainer is what runs inside the container.
+// inContainer returns the resource that runs inside the container r, or nil.
 func (r *rsc) inContainer() *rsc {
 	if b := r.bundleOf(); b != nil {
 		for _, rep := range b.replicas {
@@ -72,16 +72,15 @@ func (r *rsc) inContainer() *rsc {
 	return nil
 }
 
-// inBundle tells whether the node is a container and the resource belongs to the
-// clone that runs inside a bundle.
+// inBundle reports whether n is a bundle node and r belongs to the clone that runs inside a bundle.
 func (r *rsc) inBundle(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
 }
 
-// maxBundleDepth bounds how often the assignment of bundles leads to that of
-// others, or of the same: what is inside one may be colocated with the bundle
-// itself. Pacemaker has no such bound, and crashes.
+// maxBundleDepth limits the recursion depth of bundle assignment. Assigning a bundle can trigger
+// the assignment of another bundle, or of the same one if its inner resource is colocated with it.
+// Pacemaker has no such limit and crashes in that case.
 const maxBundleDepth = 200
 
 func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
@@ -96,7 +95,7 @@ func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
 	s.showScores(r, "pcmk__bundle_assign")
 	containers := r.bundle.containers()
 	sortInstances(containers)
-	s.assignInstances(r, containers, len(r.bundle.replicas), r.bundle.most)
+	s.assignInstances(r, containers, len(r.bundle.replicas), r.bundle.limit)
 	for _, rep := range r.bundle.replicas {
 		s.assignReplica(rep, prefer, stopIfFail)
 	}
@@ -114,15 +113,15 @@ func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
 	return nil
 }
 
-// settleHosts notes where containers will be in the end; what was given a place
-// may have lost it.
+// settleHosts records the final host of each container. A container can lose its node after it was
+// first assigned.
 func (b *bundle) settleHosts() {
 	for _, rep := range b.replicas {
 		rep.Host = rep.container.node()
 	}
 }
 
-// assignReplica places what goes with a container.
+// assignReplica assigns the IP address, remote connection and inner resource of a replica.
 func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	if rep.ip != nil {
 		rep.ip.v.assign(prefer, stopIfFail)
@@ -218,7 +217,8 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 	}
 }
 
-// compatibleContainer finds the container that goes with the dependent.
+// compatibleContainer returns the container of the primary bundle that is on the same node as the
+// dependent, or on the best node that the dependent could use.
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := func(n *node) *node {
 		if n != nil && n.IsGuest() && n.Connection.InBundle() {
@@ -282,7 +282,7 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// seesColocations tells whether the bundle's colocations are those of orig too.
+// seesColocations reports whether the bundle's colocations also apply to orig.
 func (b bundleVariant) seesColocations(orig *rsc) bool {
 	r := b.rsc
 	if orig == r || orig.Is(status.ReplicaContainer) {

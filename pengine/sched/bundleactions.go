@@ -56,7 +56,7 @@ func (b bundleVariant) createProbe(n *node) bool {
 		c := rep.container
 		if c.v.createProbe(n) {
 			any = true
-			if r.bundle.most == 1 {
+			if r.bundle.limit == 1 {
 				b.startAfterProbe(rep)
 			}
 		}
@@ -71,8 +71,8 @@ func (b bundleVariant) createProbe(n *node) bool {
 	return any
 }
 
-// startAfterProbe orders the starts of the other containers on a node after the
-// probe of one.
+// startAfterProbe orders the probe of one container before the starts of the bundle's other
+// containers on the same node.
 func (b bundleVariant) startAfterProbe(probed *replica) {
 	for _, rep := range b.bundle.replicas {
 		if rep != probed {

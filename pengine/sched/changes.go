@@ -13,19 +13,19 @@ import (
 
 // A Change is one line of a transition summary.
 type Change struct {
-	// Node is set for what happens to a node, with Verb "Shutdown" or "Fence
-	// (reboot)".
+	// Verb names the change. For a change to a node, it is "Shutdown" or, for example, "Fence
+	// (reboot)", and Node is set.
 	Verb     string
 	Node     string
 	Resource string
-	From, To string // nodes, "" where there is none
+	From, To string // node names; empty if there is no such node
 	Role     status.Role
 	Next     status.Role
 	Reason   string
 	Blocked  bool
 }
 
-// result gathers the outcome.
+// result builds the Result of the scheduler run.
 func (s *scheduler) result() *Result {
 	r := &Result{Cluster: s.c, Graph: s.graph, Scores: s.scores, Notes: s.notes, RecheckBy: s.c.RecheckBy, Errors: s.c.Errors, Warnings: s.c.Warnings, s: s}
 	for _, a := range slices.Backward(s.actions) {
@@ -58,7 +58,7 @@ func (s *scheduler) result() *Result {
 	return r
 }
 
-// FencingCauses says of each node that the graph fences why, for the log.
+// FencingCauses returns a log message for each node that the graph fences, stating the reason.
 func (r *Result) FencingCauses() []string {
 	var list []string
 	for _, c := range r.Changes {
@@ -117,7 +117,7 @@ func (r *rsc) line(verb string, from, to *node, a, source *action) []Change {
 	return []Change{c}
 }
 
-// change words what becomes of one resource.
+// change returns the transition summary lines for one resource.
 func (r *rsc) change(current, next *node) []Change {
 	moving := current != nil && next != nil && current != next
 	start := first(r.findTask(taskStart, next, false))

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// clone is the variant of instances of one thing on several nodes.
+// clone implements variant for clones.
 type clone struct{ primitive }
 
 func (c clone) assign(prefer *node, stopIfFail bool) *alloc {
@@ -77,7 +77,7 @@ func (c clone) internalConstraints() {
 	}
 }
 
-// interleaves tells whether a colocation is of instances one by one.
+// interleaves reports whether a colocation applies to pairs of instances instead of whole clones.
 func (s *scheduler) interleaves(c *colocation) bool {
 	if c.dependent.Variant <= status.Group || !value.True(c.dependent.Meta["interleave"]) {
 		return false
@@ -233,7 +233,7 @@ func (c clone) graphMeta(attrs *attrSet) {
 
 func (c clone) shutdownLock() {}
 
-// instanceNumber is the number at the end of an instance's id.
+// instanceNumber returns the number at the end of an instance ID, or 0 if there is none.
 func instanceNumber(id string) int {
 	i := len(id)
 	for i > 0 && id[i-1] >= '0' && id[i-1] <= '9' {

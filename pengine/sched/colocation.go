@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// colocation is the wish that dependent runs where primary does, or not there.
+// colocation places the dependent resource with the primary resource or, if the score is negative,
+// away from it.
 type colocation struct {
 	id                         string
 	dependent, primary         *rsc
@@ -20,7 +21,7 @@ type colocation struct {
 	influence, explicit        bool
 }
 
-// selectFlags choose which colocations pass scores on, and how.
+// selectFlags select which colocations propagate node scores, and how.
 type selectFlags uint
 
 const (
@@ -29,8 +30,8 @@ const (
 	selectActive
 )
 
-// newColocation records a colocation; a mandatory negative one also orders stops
-// before starts on the same node.
+// newColocation records a colocation. A mandatory anti-colocation also orders the stop of each
+// resource before the start of the other on the same node.
 func (s *scheduler) newColocation(c colocation) {
 	if c.score == 0 {
 		return
@@ -68,8 +69,8 @@ func antiOrder(first *rsc, firstRole status.Role, then *rsc, thenRole status.Rol
 	}
 }
 
-// insertSorted puts a colocation before the first one in the list that is not
-// ahead of it: by the priority of the other side, clones first.
+// insertSorted inserts a colocation into a sorted list. The list is sorted by the resource on the
+// other side of each colocation: higher priority first, then clones before groups and primitives.
 func insertSorted(list *[]*colocation, c *colocation, dependent bool) {
 	side := func(x *colocation) *rsc {
 		if dependent {
@@ -98,9 +99,8 @@ func compareSides(a, b *rsc) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// addColocations appends colocations to a list. Where the list has some
-// already, Pacemaker inserts the first of them again and again; scores depend on
-// it.
+// addColocations adds colocations to a list. If the list is not empty, Pacemaker inserts the first
+// new colocation repeatedly instead of inserting each one. That affects scores, so we do the same.
 func addColocations(list *[]*colocation, more []*colocation, dependent bool) {
 	if len(*list) == 0 {
 		*list = append([]*colocation(nil), more...)
@@ -123,8 +123,8 @@ func (r *rsc) thisWithColocations() []*colocation {
 	return list
 }
 
-// influences tells whether the dependent's wishes count for the primary (rsc,
-// where it is another).
+// influences reports whether the dependent's node preferences affect the placement of r. If r is
+// nil, the colocation's primary resource is used.
 func (c *colocation) influences(r *rsc) bool {
 	if r == nil {
 		r = c.primary
@@ -135,7 +135,7 @@ func (c *colocation) influences(r *rsc) bool {
 	return c.influence || len(r.ActiveOn) == 0
 }
 
-// nodeAttr is the value that a colocation compares.
+// nodeAttr returns the value of the node attribute that a colocation compares.
 func nodeAttr(n *node, attr string, r *rsc) (string, bool) {
 	target := ""
 	if r != nil {
@@ -164,8 +164,8 @@ const (
 	affectsRole
 )
 
-// roleRsc is the resource whose role counts: for a bundle's container, what is
-// inside.
+// roleRsc returns the resource whose role a colocation checks. For a bundle's container, that is
+// the resource inside the container.
 func (r *rsc) roleRsc() *rsc {
 	if r.Is(status.ReplicaContainer) {
 		if k := r.inContainer(); k != nil {
@@ -175,7 +175,7 @@ func (r *rsc) roleRsc() *rsc {
 	return r
 }
 
-// affects tells what a colocation does to the dependent.
+// affects returns whether a colocation affects the dependent's location, its role or neither.
 func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
 	if !preview && primary.has(unassigned) {
 		return affectsNothing
@@ -194,8 +194,8 @@ func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
 	return affectsLocation
 }
 
-// blockDependents makes what is colocated with an unrunnable start (or promote)
-// unrunnable too.
+// blockDependents makes the actions of colocated resources unrunnable if the start or promote
+// action that they depend on is unrunnable.
 func (s *scheduler) blockDependents(a *action) {
 	if a.is(runnable) || a.task != taskStart && a.task != taskPromote || a.rsc == nil {
 		return

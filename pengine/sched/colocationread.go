@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// unpackColocation reads one rsc_colocation.
+// unpackColocation parses an rsc_colocation element.
 func (s *scheduler) unpackColocation(e *etree.Element) {
 	x, ok := s.expandTwo(e, "rsc", "with-rsc", "rsc-role", "with-rsc-role", "role")
 	if !ok {
@@ -51,7 +51,7 @@ func (s *scheduler) unpackColocation(e *etree.Element) {
 func (s *scheduler) colocateTwo(e *etree.Element, c colocation, inf opt) {
 	c.dependent, c.primary = s.resource(document.Get(e, "rsc")), s.resource(document.Get(e, "with-rsc"))
 	if c.dependent == nil || c.primary == nil {
-		s.errorf("ignoring constraint '" + c.id + "' because a resource of it does not exist")
+		s.errorf("ignoring constraint '" + c.id + "' because it refers to a resource that does not exist")
 		return
 	}
 	r1, has1 := document.Lookup(e, "rsc-role")
@@ -60,7 +60,7 @@ func (s *scheduler) colocateTwo(e *etree.Element, c colocation, inf opt) {
 	s.colocate(c, opt{r1, has1}, opt{r2, has2}, inf, c.dependent)
 }
 
-// colocate completes and records a colocation.
+// colocate fills in the roles and the influence of a colocation and records it.
 func (s *scheduler) colocate(c colocation, role1, role2, inf opt, critical *rsc) {
 	var ok bool
 	if c.dependentRole, ok = s.constraintRole(c.id, role1.value, role1.has); !ok {
@@ -81,7 +81,7 @@ func (s *scheduler) colocate(c colocation, role1, role2, inf opt, critical *rsc)
 	s.newColocation(c)
 }
 
-// colocateSet colocates the members of a set.
+// colocateSet colocates the members of a resource set with each other.
 func (s *scheduler) colocateSet(set *etree.Element, c colocation, inf opt) {
 	c.id = document.ID(set)
 	if v, has := document.Lookup(set, "score"); has {
@@ -123,7 +123,7 @@ func (s *scheduler) colocateSet(set *etree.Element, c colocation, inf opt) {
 	}
 }
 
-// colocateSets colocates a set with the next one.
+// colocateSets colocates a resource set with the set that follows it.
 func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf opt) {
 	if c.score == 0 {
 		return
@@ -147,8 +147,8 @@ func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf op
 	}
 }
 
-// sideOfSet gives the members of a set that count for another set: of a
-// sequential one the first or the last, else all that exist.
+// sideOfSet returns the members of a set that are colocated with an adjacent set. For a sequential
+// set, that is the first or last member. Otherwise, it is all members that exist.
 func (s *scheduler) sideOfSet(set *etree.Element, last bool) (list []*rsc, ok bool) {
 	var ids []string
 	for ref := range document.Children(set, "resource_ref") {

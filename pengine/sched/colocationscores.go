@@ -65,7 +65,7 @@ func (c *colocation) toPriority(dependent, primary *rsc) score {
 	return delta
 }
 
-// intersect bans the dependent where none of the nodes is.
+// intersect bans the dependent from all nodes that are not in the given list.
 func (c *colocation) intersect(dependent *rsc, nodes []*alloc, merge bool) {
 	for _, a := range dependent.allowed.list() {
 		var found *alloc
@@ -83,12 +83,13 @@ func (c *colocation) intersect(dependent *rsc, nodes []*alloc, merge bool) {
 	}
 }
 
-// spent marks a score that a negative one used up, while scores are passed on.
+// spent is a temporary marker for a positive score that a negative score canceled out during score
+// propagation.
 const spent = infinity * -100
 
-// wishes are the places of r as they matter to a colocation: those of a group's
-// explicitly colocated member have the locations of the group.
-func (r *rsc) wishes(c *colocation) table {
+// colocationScores returns the node scores that r contributes through a colocation. For an
+// explicitly colocated group member, they include the group's location constraints.
+func (r *rsc) colocationScores(c *colocation) table {
 	if r != c.dependent || !c.explicit || !r.parent.isVariant(status.Group) || r == r.parent.children[0] {
 		return r.allowed
 	}
@@ -97,23 +98,23 @@ func (r *rsc) wishes(c *colocation) table {
 	for _, l := range slices.Backward(r.parent.locations) {
 		r.v.applyLocation(l)
 	}
-	wished := r.allowed
+	preferred := r.allowed
 	r.allowed = allowed
-	return wished
+	return preferred
 }
 
-// bestMatching is the best score of r, as wished, on nodes that have the same
-// value of the attribute as n has for target.
-func (s *scheduler) bestMatching(wished table, r *rsc, attr string, n *node, target *rsc) score {
+// bestMatching returns the highest score in preferred among the available nodes that have the same
+// value for attr as node n.
+func (s *scheduler) bestMatching(preferred table, r *rsc, attr string, n *node, target *rsc) score {
 	if attr == status.AttrName && s.plainNames {
-		if a := wished.get(n); a != nil && available(n) {
+		if a := preferred.get(n); a != nil && available(n) {
 			return max(a.score, -infinity)
 		}
 		return -infinity
 	}
 	value, known := nodeAttr(n, attr, target)
 	best := -infinity
-	for _, a := range wished {
+	for _, a := range preferred {
 		if a == nil || a.score <= best || !available(a.node) {
 			continue
 		}
@@ -134,15 +135,15 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatching adds a part of the source's scores to places with the same value
-// of the colocation's attribute.
+// addMatching adds a fraction of the source's scores to the nodes in t that have the same value for
+// the colocation's node attribute.
 func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
-	wished := source.wishes(c)
+	preferred := source.colocationScores(c)
 	for _, a := range t {
 		if a == nil {
 			continue
 		}
-		best := s.bestMatching(wished, source, c.attr, a.node, target)
+		best := s.bestMatching(preferred, source, c.attr, a.node, target)
 		if factor < 0 && best < 0 && (c.primary.Stickiness >= -best || !c.influences(nil) || !c.dependent.allowedOnOne()) {
 			continue
 		}
@@ -162,7 +163,8 @@ func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, fac
 	}
 }
 
-// part is a fraction of a score, rounded away from zero, never to zero.
+// part multiplies a score by a factor and rounds the result. A nonzero product never rounds to
+// zero.
 func part(factor float32, v score) score {
 	f := factor * float32(v)
 	var d score
@@ -181,8 +183,8 @@ func part(factor float32, v score) score {
 	return d
 }
 
-// addColocatedScores adds, to the places of target, what source and all that is
-// colocated with it wish. A nil table becomes source's own places.
+// passScores adds the node preferences of r, and of all resources colocated with r, to the target's
+// node table. If that table is nil, it starts as a copy of r's own table.
 func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float32, flags selectFlags) {
 	if r.has(updatingScores) {
 		return
@@ -226,7 +228,7 @@ func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float3
 	*nodes = work
 }
 
-// addDependentScores lets a dependent's wishes count for the primary.
+// addDependentScores adds the dependent's node preferences to the primary's scores.
 func (c *colocation) addDependentScores(primary *rsc) {
 	if !c.influences(nil) {
 		return

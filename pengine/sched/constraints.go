@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// unpackConstraints reads the constraints section.
+// unpackConstraints parses the constraints section of the CIB.
 func (s *scheduler) unpackConstraints() {
 	list := document.At(s.c.Root, "configuration", "constraints")
 	for e := range document.Children(list, "") {
@@ -39,7 +39,7 @@ func (s *scheduler) unpackConstraints() {
 	}
 }
 
-// maxErrors bounds the list of complaints.
+// maxErrors limits the number of configuration errors that are recorded.
 const maxErrors = 1000
 
 func (s *scheduler) errorf(text string) {
@@ -51,8 +51,8 @@ func (s *scheduler) errorf(text string) {
 	}
 }
 
-// resource finds a resource by the id that a constraint names. An id that the
-// history gave an instance of an anonymous clone means the clone.
+// resource returns the resource that a constraint refers to by ID. If the ID is the history ID of
+// an anonymous clone instance, it returns the clone.
 func (s *scheduler) resource(id string) *rsc {
 	if id == "" {
 		return nil
@@ -64,7 +64,7 @@ func (s *scheduler) resource(id string) *rsc {
 	return r
 }
 
-// tagRefs gives what a template or tag stands for.
+// tagRefs returns the IDs that a template or tag expands to.
 func (s *scheduler) tagRefs(id string) []string {
 	if refs := s.c.Templates[id]; len(refs) > 0 {
 		return refs
@@ -72,13 +72,13 @@ func (s *scheduler) tagRefs(id string) []string {
 	return s.c.Tags[id]
 }
 
-// maxSetRefs bounds how many tags and resources one set stands for; tags may
-// refer to each other.
+// maxSetRefs limits how many tags and resources one set can expand to, because tags may refer to
+// each other in a loop.
 const maxSetRefs = 100_000
 
-// expandSets replaces tags in resource sets by what they stand for. It gives nil
-// where nothing had to be done, and where a set names what does not exist: the
-// constraint then counts as it stands, without any tag.
+// expandSets returns a copy of a constraint in which the tags in resource sets are expanded. It
+// returns nil if there are no tags, or if a set refers to an unknown ID. The caller then uses the
+// constraint unchanged.
 func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	if document.Child(e, "resource_set") == nil {
 		return nil
@@ -102,7 +102,7 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 				return nil
 			}
 			any = true
-			todo = append(slices.Clone(refs), todo...) // which may be tags again
+			todo = append(slices.Clone(refs), todo...) // the references may be tags themselves
 		}
 		set.Child = nil
 		for _, id := range out {
@@ -115,8 +115,8 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	return cp
 }
 
-// toSet turns an attribute that names a tag (or, where convert is set, a
-// resource) into a set of its own.
+// toSet replaces an attribute that refers to a tag with an equivalent resource set. If convert is
+// set, it also does so for an attribute that refers to a resource.
 func (s *scheduler) toSet(e *etree.Element, attr string, convert bool) *etree.Element {
 	id, has := document.Lookup(e, attr)
 	if !has {
@@ -141,7 +141,7 @@ func (s *scheduler) toSet(e *etree.Element, attr string, convert bool) *etree.El
 	return set
 }
 
-// valid tells whether an id names a resource, template or tag.
+// valid reports whether id refers to a resource, template or tag.
 func (s *scheduler) valid(constraint, id string) bool {
 	if s.resource(id) == nil && len(s.tagRefs(id)) == 0 {
 		s.errorf("ignoring constraint '" + constraint + "' because '" + id + "' is not a valid resource or tag")
@@ -150,7 +150,7 @@ func (s *scheduler) valid(constraint, id string) bool {
 	return true
 }
 
-// expandOne is for constraints that name one resource in rsc.
+// expandOne expands tags in a constraint that refers to one resource in its rsc attribute.
 func (s *scheduler) expandOne(e *etree.Element, roleAttr string) (*etree.Element, bool) {
 	if x := s.expandSets(e); x != nil {
 		return x, true
@@ -175,7 +175,7 @@ func (s *scheduler) expandOne(e *etree.Element, roleAttr string) (*etree.Element
 	return cp, true
 }
 
-// expandTwo is for constraints that name two resources.
+// expandTwo expands tags in a constraint that refers to two resources.
 func (s *scheduler) expandTwo(e *etree.Element, attr1, attr2, from1, from2, to string) (*etree.Element, bool) {
 	if x := s.expandSets(e); x != nil {
 		return x, true
@@ -207,7 +207,7 @@ func (s *scheduler) expandTwo(e *etree.Element, attr1, attr2, from1, from2, to s
 	return cp, true
 }
 
-// refs lists the resources of a set; ok is false where one does not exist.
+// refs returns the resources of a set. If one of them does not exist, ok is false.
 func (s *scheduler) refs(set *etree.Element) (list []*rsc, ok bool) {
 	for ref := range document.Children(set, "resource_ref") {
 		r := s.resource(document.ID(ref))
@@ -220,10 +220,11 @@ func (s *scheduler) refs(set *etree.Element) (list []*rsc, ok bool) {
 	return list, true
 }
 
-// boolAttr reads a boolean attribute; set reports whether it is there and valid.
+// boolAttr parses a boolean attribute. The result set is true if the attribute is present and
+// valid.
 func boolAttr(e *etree.Element, name string) (v, set bool) { return value.Bool(document.Get(e, name)) }
 
-// constraintRole reads a role that limits a constraint; Started means any.
+// constraintRole parses the role that a constraint is limited to. Started means any role.
 func (s *scheduler) constraintRole(id, spec string, has bool) (status.Role, bool) {
 	if !has {
 		return status.RoleUnknown, true
@@ -239,7 +240,7 @@ func (s *scheduler) constraintRole(id, spec string, has bool) (status.Role, bool
 	}
 }
 
-// location is a preference of a resource for nodes.
+// location holds a resource's scores for nodes, from a location constraint or from node health.
 type location struct {
 	kind  CauseKind
 	id    string
@@ -300,7 +301,7 @@ func (s *scheduler) unpackLocation(e *etree.Element) {
 	}
 }
 
-// opt is an attribute that may be absent.
+// opt is an optional attribute value.
 type opt struct {
 	value string
 	has   bool
@@ -322,7 +323,7 @@ func (s *scheduler) locatePattern(e *etree.Element, pattern string) {
 	}
 }
 
-// locate makes the preference of one resource.
+// locate applies an rsc_location element to one resource.
 func (s *scheduler) locate(e *etree.Element, r *rsc, role, value opt, sub []string) {
 	if r == nil {
 		return
@@ -414,7 +415,7 @@ func (s *scheduler) locateRule(e *etree.Element, r *rsc, sub []string) {
 	s.newLocation(id, r, document.Get(e, "resource-discovery"), places).role = role
 }
 
-// apply applies a location to one resource.
+// applyOwnLocation applies a location to the resource but not to its children.
 func (r *rsc) applyOwnLocation(l *location) {
 	if l.role > status.RoleUnknown && l.role != r.NextRole {
 		return

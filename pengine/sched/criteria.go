@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// applyHealth makes locations of the nodes' health.
+// applyHealth converts node health scores to location constraints.
 func (s *scheduler) applyHealth() {
 	o := &s.c.Options
 	if o.HealthStrategy == "none" {
@@ -37,7 +37,8 @@ func (s *scheduler) applyHealth() {
 	}
 }
 
-// applyNodeCriteria applies all that speaks for or against nodes on its own.
+// applyNodeCriteria applies the node scores that do not depend on other resources: shutdown locks,
+// locations, stickiness, migration thresholds and exclusive discovery.
 func (s *scheduler) applyNodeCriteria() {
 	if s.c.Options.ShutdownLock {
 		for _, r := range s.rscs {
@@ -75,7 +76,7 @@ func (r *rsc) applyStickiness() {
 	r.ban(n, r.Stickiness, r.s.cause(CauseStickiness, "", nil))
 }
 
-// applyThreshold bans a resource from where it failed too often.
+// applyThreshold bans a resource from a node on which it has reached its migration threshold.
 func (r *rsc) applyThreshold(n *node) {
 	for _, k := range r.children {
 		k.applyThreshold(n)
@@ -88,7 +89,8 @@ func (r *rsc) applyThreshold(n *node) {
 	}
 }
 
-// thresholdReached gives what is to be banned from the node, nil for nothing.
+// thresholdReached returns the resource to ban from the node if r has reached its migration
+// threshold there. Otherwise, it returns nil.
 func (r *rsc) thresholdReached(n *node) *rsc {
 	if r.MigrationThreshold == 0 || r.Is(status.IgnoreFailure) {
 		return nil
@@ -115,7 +117,7 @@ func (r *rsc) applyExclusive(n *node) {
 	}
 }
 
-// lockToShutdown keeps a resource off other nodes while its own one restarts.
+// lockToShutdown bans a resource from all other nodes while its node is shut down (shutdown-lock).
 func (r *rsc) lockToShutdown() {
 	if r.Any(status.FenceDevice | status.IsConnection) {
 		return

@@ -16,19 +16,19 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A FenceDevice is a fence device as the configuration has it for a node.
+// A FenceDevice is the configuration of a fence device, evaluated for one node.
 type FenceDevice struct {
 	ID, Agent string
 	Params    map[string]string
-	Unfences  bool            // a node has to be let in by it before it runs anything
-	Banned    map[string]bool // nodes that must not run it, by name
+	Unfences  bool            // the device must unfence a node before the node runs resources
+	Banned    map[string]bool // names of the nodes that must not use the device
 }
 
-// FenceDevices lists the fence devices that target-role does not stop, sorted by
-// id, with the parameters that they have on a node ("" is none in particular). A
-// node may run a device where the sum of its location constraints is not negative:
-// what only matters to resources that run, such as standby, failures and health,
-// keeps no node from fencing.
+// FenceDevices returns the fence devices that are not disabled by target-role, sorted by ID. Their
+// parameters are evaluated for the named node, or for no particular node if the name is empty.
+//
+// A node may use a device if the sum of its location scores is not negative. Standby, failures and
+// node health affect only running resources and never prevent a node from fencing.
 func FenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice, error) {
 	c, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {
@@ -49,7 +49,7 @@ func FenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice,
 	return list, nil
 }
 
-// fenceDevices adds the devices among resources to a list, each clone's once.
+// fenceDevices appends the fence devices in rscs to list. A cloned device is added only once.
 func fenceDevices(rscs []*rsc, on *node, list []FenceDevice) []FenceDevice {
 	for _, r := range rscs {
 		list = fenceDevices(r.children, on, list)
@@ -66,7 +66,8 @@ func fenceDevices(rscs []*rsc, on *node, list []FenceDevice) []FenceDevice {
 	return list
 }
 
-// takeTransientAttributes adds what rules may ask for to the nodes' attributes.
+// takeTransientAttributes adds the transient attributes to each node, because rules may refer to
+// them.
 func takeTransientAttributes(c *status.Cluster) {
 	for e := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		n := c.FindNodeID(document.ID(e))
@@ -79,7 +80,7 @@ func takeTransientAttributes(c *status.Cluster) {
 	}
 }
 
-// bannedNodes lists the nodes where the resource, or what holds it, may not run.
+// bannedNodes returns the nodes from which the resource or one of its ancestors is banned.
 func (r *rsc) bannedNodes() map[string]bool {
 	banned := map[string]bool{}
 	for _, n := range r.s.nodes {

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// fenceCIB has three nodes, of which node2 has no network at the moment, and node3
-// is in standby, failed to start the devices, and is of ill health.
+// fenceCIB has three nodes. Node 2 is offline. Node 3 is in standby, has failed to start a device
+// and has a red health attribute.
 const fenceCIB = `<cib><configuration>
 <crm_config><cluster_property_set id="o">%s<nvpair id="o1" name="node-health-strategy" value="only-green"/></cluster_property_set></crm_config>
 <nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"><instance_attributes id="a3"><nvpair id="a31" name="standby" value="on"/><nvpair id="a32" name="rack" value="b"/></instance_attributes></node></nodes>
@@ -38,14 +38,14 @@ func TestFenceDevicesFollowLocationScores(t *testing.T) {
 	const optIn = `<nvpair id="o2" name="symmetric-cluster" value="false"/>`
 	for _, c := range []struct{ name, options, constraints, want string }{
 		{"no constraint", "", "", "cloned: | first: | plain: | second:"},
-		{"the sum counts", "", `<rsc_location id="l1" rsc="plain" node="node1" score="-5"/><rsc_location id="l2" rsc="plain" node="node2" score="-5"/>` +
+		{"scores are added up", "", `<rsc_location id="l1" rsc="plain" node="node1" score="-5"/><rsc_location id="l2" rsc="plain" node="node2" score="-5"/>` +
 			`<rsc_location id="l3" rsc="plain" node="node2" score="5"/>`, "cloned: | first: | plain: node1 | second:"},
 		{
 			"rule on a transient attribute", "", `<rsc_location id="l1" rsc-pattern="pl.*"><rule id="r1" score="-INFINITY"><expression id="e1" attribute="pingd" operation="not_defined"/></rule></rsc_location>`,
 			"cloned: | first: | plain: node2 | second:",
 		},
 		{
-			"a group's constraint is its members'", "", `<rsc_location id="l1" rsc="grp" node="node3" score="-INFINITY"/>`,
+			"group constraint applies to members", "", `<rsc_location id="l1" rsc="grp" node="node3" score="-INFINITY"/>`,
 			"cloned: | first: node3 | plain: | second: node3",
 		},
 		{"a clone's constraint", "", `<rsc_location id="l1" rsc="cl" node="node3" score="-1"/>`, "cloned: node3 | first: | plain: | second:"},
@@ -59,7 +59,7 @@ func TestFenceDevicesFollowLocationScores(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			list, err := sched.FenceDevices(root, moment, "")
+			list, err := sched.FenceDevices(root, testTime, "")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -68,19 +68,19 @@ func TestFenceDevicesFollowLocationScores(t *testing.T) {
 				got = append(got, strings.TrimSpace(d.ID+": "+strings.Join(slices.Sorted(maps.Keys(d.Banned)), " ")))
 			}
 			if diff := cmp.Diff(c.want, strings.Join(got, " | ")); diff != "" {
-				t.Error("devices with the nodes that must not run them (-want +got):\n" + diff)
+				t.Error("devices and their banned nodes (-want +got):\n" + diff)
 			}
 		})
 	}
 }
 
-func TestParametersOfAFenceDeviceMayDependOnTheNode(t *testing.T) {
+func TestFenceDeviceParametersCanDependOnNode(t *testing.T) {
 	root, err := document.Parse(fmt.Appendf(nil, fenceCIB, "", ""))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for on, want := range map[string]string{"": "192.0.2.1", "node1": "192.0.2.1", "node3": "192.0.2.2"} {
-		list, err := sched.FenceDevices(root, moment, on)
+		list, err := sched.FenceDevices(root, testTime, on)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package sched is the scheduler: one pure function, [Schedule], from the state
-// of the cluster to a transition graph. Its body is the list of stages; each
-// stage, and each kind of resource (the variants), has a file of its own.
+// Package sched is the scheduler. [Schedule] is a pure function that computes a transition graph
+// from the state of the cluster. It runs a list of stages. Each stage and each resource variant
+// (primitive, group, clone and bundle) has its own file.
 //
-// Decisions depend on nothing but the input: no clock, no randomness, and no
-// order of a map. Where Input.Trace asks for it, every node score keeps what made
-// it and every action why it is needed or cannot run; [Result.Trace] tells.
+// The result depends only on the input, and never on the clock, on randomness or on map iteration
+// order. If Input.Trace is set, the scheduler records what contributed to each node score and why
+// each action is required or unrunnable. [Result.Trace] returns that information.
 package sched

@@ -11,19 +11,18 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A DotNode is one action as a picture of the transition shows it.
+// A DotNode is an action in the Graphviz drawing of a transition.
 type DotNode struct {
 	Name               string
 	Style, Color, Font string
-	After              []DotEdge // what comes before it
+	After              []DotEdge // the actions that are ordered before this one
 }
 
-// A DotEdge is one ordering in the picture.
+// A DotEdge is an ordering in the Graphviz drawing of a transition.
 type DotEdge struct{ From, Style string }
 
-// Picture gives the actions of the graph, all of them where asked for, with
-// their order; ids adds to each name the number that the action has in the
-// graph.
+// Picture returns the actions and orderings of the transition for drawing with Graphviz. If all is
+// set, optional actions are included. If ids is set, each name ends with the action's ID.
 func (r *Result) Picture(all, ids bool) []DotNode {
 	title := func(a *action) string {
 		if ids {

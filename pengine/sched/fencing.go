@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// fenceNode marks a node for fencing and makes the action.
+// fenceNode marks a node as unclean and creates its fencing action.
 func (s *scheduler) fenceNode(n *node, reason string, priorityDelay bool) {
 	s.c.FenceNode(n, reason, priorityDelay)
 	s.takeIntents()
 }
 
-// fenceOp finds or makes the fencing action of a node. op is off, reboot or on,
-// "" for what is configured.
+// fenceOp finds or creates a fencing action for a node. The op is "off", "reboot" or "on", or empty
+// for the configured fencing action.
 func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, priorityDelay bool) *action {
 	if op == "" {
 		op = s.c.Options.FencingAction
@@ -50,7 +50,8 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// unfencingDigests notes the devices' parameters; true where they changed.
+// unfencingDigests adds the parameter digests of the unfencing devices to the action and reports
+// whether any digest has changed.
 func (s *scheduler) unfencingDigests(a *action, n *node) bool {
 	changed := false
 	var all, secure strings.Builder
@@ -66,8 +67,8 @@ func (s *scheduler) unfencingDigests(a *action, n *node) bool {
 	return changed
 }
 
-// priorityDelay is the seconds by which fencing of the node waits, for that the
-// side with the more important resources wins.
+// priorityDelay returns how many seconds to delay the fencing of a node, so that the partition with
+// the higher-priority resources wins a fencing race.
 func (s *scheduler) priorityDelay(n *node) int {
 	if n.Remote || n.Online {
 		return 0
@@ -99,7 +100,7 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// unfence asks for unfencing where a device changed.
+// unfence schedules unfencing, for example after the definition of a fence device has changed.
 func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	if !s.c.EnableUnfencing || r != nil && !r.Is(status.FenceDevice) {
 		return
@@ -122,7 +123,7 @@ func unfenced(n *node) bool {
 	return ok && v != "0"
 }
 
-// orderVsUnfencing makes an action wait for the unfencing of its node.
+// orderVsUnfencing orders an action after the unfencing of its node.
 func (r *rsc) orderVsUnfencing(n *node, a *action, rel relation) {
 	if !(r.Is(status.FenceDevice) && r.s.c.EnableUnfencing) && !r.Is(status.NeedsUnfencing) {
 		return
@@ -133,7 +134,7 @@ func (r *rsc) orderVsUnfencing(n *node, a *action, rel relation) {
 	}
 }
 
-// fenceAndShutDown makes the actions that end nodes.
+// fenceAndShutDown creates the actions that fence nodes or shut them down.
 func (s *scheduler) fenceAndShutDown() {
 	var dcDown *action
 	var fencing, shutdowns []*action
@@ -212,7 +213,7 @@ func (s *scheduler) shutdownOp(n *node) *action {
 	return a
 }
 
-// fenceGuest recovers what a guest node runs in.
+// fenceGuest fences a guest node by recovering the resource that launches it.
 func (s *scheduler) fenceGuest(n *node) {
 	op := "off"
 	conn := s.of[n.Connection]
@@ -238,7 +239,7 @@ func (s *scheduler) fenceGuest(n *node) {
 	s.orderVsFencing(f)
 }
 
-// orderVsFencing orders everything against a fencing.
+// orderVsFencing orders the actions of all resources relative to a fencing action.
 func (s *scheduler) orderVsFencing(f *action) {
 	for _, r := range s.rscs {
 		r.orderVsFencing(f)
@@ -258,7 +259,7 @@ func (r *rsc) orderVsFencing(f *action) {
 	}
 }
 
-// parts are the resources directly below.
+// parts returns the direct children of the resource.
 func (r *rsc) parts() []*rsc {
 	return r.children
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// makeGraph turns actions and relations into the graph.
+// makeGraph builds the transition graph from the actions and their orderings.
 func (s *scheduler) makeGraph() {
 	o := &s.c.Options
 	startOffset := "1"
@@ -68,7 +68,7 @@ func (s *scheduler) maintenanceNodes() []graph.MaintenanceNode {
 	return out
 }
 
-// wanted tells whether an action is to be carried out.
+// wanted reports whether the action belongs in the transition graph.
 func (a *action) wanted() bool {
 	if !a.is(runnable) || a.is(optional) && !a.is(alwaysInGraph) {
 		return false
@@ -91,8 +91,8 @@ func (a *action) wanted() bool {
 	return n.Online && !n.Unclean
 }
 
-// wantedInput tells whether an action has to wait for the input; relations that
-// turn out void are cleared.
+// wantedInput reports whether action a has to wait for the given input. It also clears orderings
+// that turn out not to apply.
 func (s *scheduler) wantedInput(a *action, in *related) bool {
 	if in.graph {
 		return true
@@ -134,7 +134,7 @@ func (s *scheduler) wantedInput(a *action, in *related) bool {
 	return true
 }
 
-// hasLoop tells whether following inputs leads back.
+// hasLoop reports whether following the input and its own inputs leads back to start.
 func (s *scheduler) hasLoop(start, a *action, in *related) bool {
 	if in.action.is(detectLoop) || !s.wantedInput(a, in) {
 		return false
@@ -152,7 +152,7 @@ func (s *scheduler) hasLoop(start, a *action, in *related) bool {
 	return false
 }
 
-// deduplicate makes one input of several with the same action.
+// deduplicate merges inputs that refer to the same action.
 func (a *action) deduplicate() {
 	if a.is(deduplicated) {
 		return
@@ -211,7 +211,7 @@ func (s *scheduler) toGraph(a *action) {
 	}
 }
 
-// graphed is a synapse with its one action.
+// graphed holds a synapse and its only action in one allocation.
 type graphed struct {
 	synapse graph.Synapse
 	action  graph.Action
@@ -227,7 +227,7 @@ func (s *scheduler) newGraphed() *graphed {
 	return g
 }
 
-// graphInput names an action for those that wait for it.
+// graphInput returns the reference by which other synapses wait for the action.
 func (s *scheduler) graphInput(a *action) graph.Input {
 	in := graph.Input{Kind: graph.RscOp, ActionID: a.id, Operation: a.task, OperationKey: a.key}
 	switch {
@@ -250,12 +250,12 @@ func (s *scheduler) graphInput(a *action) graph.Input {
 	return in
 }
 
-// shownOnNode tells whether the graph says on which node the action is.
+// shownOnNode reports whether the graph includes the action's node.
 func (a *action) shownOnNode() bool {
 	return a.node != nil && (!a.is(pseudo) || a.task == taskFence || a.task == taskShutdown || a.task == taskClear || a.task == taskLRMDelete)
 }
 
-// graphAction writes an action with all its details.
+// graphAction fills in the graph element g from action a.
 func (s *scheduler) graphAction(a *action, g *graph.Action) {
 	in := s.graphInput(a)
 	*g = graph.Action{
@@ -280,7 +280,7 @@ func (s *scheduler) graphAction(a *action, g *graph.Action) {
 	}
 }
 
-// historyKey is the action's key with the name that the history has.
+// historyKey returns the action's key, using the ID that the resource has in the operation history.
 func (a *action) historyKey() string {
 	if a.task == taskNotify {
 		return graph.NotifyKey(a.rsc.HistoryID, a.meta.get("notify_type"), a.meta.get("notify_operation"))
@@ -314,7 +314,7 @@ func (s *scheduler) graphPrimitive(a *action, g *graph.Action) {
 	g.Primitive, r.graphed = p, p
 }
 
-// graphAttributes gathers what the agent gets.
+// graphAttributes collects the parameters and meta-attributes that are passed to the agent.
 func (s *scheduler) graphAttributes(a *action, g *graph.Action) {
 	attrs := &s.attrs
 	attrs.list = attrs.list[:0]
@@ -346,7 +346,7 @@ func (s *scheduler) graphAttributes(a *action, g *graph.Action) {
 	}
 }
 
-// graphParams adds the resource's parameters.
+// graphParams adds the resource's parameters to a graph action.
 func (s *scheduler) graphParams(a *action, g *graph.Action) {
 	r := a.rsc
 	params := s.c.Params(r.Resource, a.node)
@@ -368,8 +368,8 @@ func (s *scheduler) graphParams(a *action, g *graph.Action) {
 	}
 }
 
-// attributeName tells whether a parameter can be an attribute of an element; the
-// others become elements of their own.
+// attributeName reports whether a parameter name is a valid XML attribute name. Other parameters
+// are written as child elements.
 func attributeName(k string) bool {
 	for i, c := range k {
 		letter := c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0xc0 && c <= 0x24f && c != 0xd7 && c != 0xf7
@@ -380,7 +380,8 @@ func attributeName(k string) bool {
 	return k != ""
 }
 
-// guestMeta tells an agent in a guest which machine is below.
+// guestMeta adds the meta-attributes that tell an agent on a guest node the name of the physical
+// host.
 func (s *scheduler) guestMeta(a *action, attrs *attrSet) {
 	if !a.node.IsGuest() {
 		return
@@ -406,7 +407,7 @@ func (s *scheduler) guestMeta(a *action, attrs *attrSet) {
 	attrs.add("CRM_meta_physical_host", host.Name)
 }
 
-// graphDowned lists the nodes that an action takes down.
+// graphDowned records which nodes are expected to go down as a result of the action.
 func (s *scheduler) graphDowned(a *action, g *graph.Action) {
 	switch {
 	case a.task == taskShutdown:

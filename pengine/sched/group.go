@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// group is the variant of members that run together, one after the other.
+// group implements variant for groups, whose members run on one node and start in order.
 type group struct{ primitive }
 
 func (g group) last() *rsc { return g.children[len(g.children)-1] }
@@ -64,7 +64,7 @@ func (g group) internalConstraints() {
 	}
 }
 
-// member orders and colocates one member.
+// member creates the implicit orderings and colocations of one group member.
 func (g group) member(m, previous *rsc, lastActive **rsc) {
 	r := g.rsc
 	promotable := r.top().Is(status.Promotable)
@@ -195,7 +195,7 @@ func (g group) actionFlags(a *action, n *node) actionFlags {
 	return f
 }
 
-// primitiveTask is the task of a part that a collective's task stands for.
+// primitiveTask maps the task of a collective resource to the corresponding task of its child r.
 func primitiveTask(r *rsc, task string) string {
 	if r.Variant != status.Primitive {
 		switch task {

@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// internalConstraints makes the constraints that resources have by nature.
+// internalConstraints creates the implicit constraints of all resources.
 func (s *scheduler) internalConstraints() {
 	for _, r := range s.rscs {
 		r.v.internalConstraints()
 	}
 }
 
-// checkHistory compares what runs with what is configured.
+// checkHistory compares the operation history with the configuration to detect changed resources.
 func (s *scheduler) checkHistory() {
 	for _, n := range s.nodes {
 		if !n.Maintenance && !available(n) {
@@ -39,7 +39,8 @@ func (s *scheduler) checkHistory() {
 	}
 }
 
-// agentChanged tells whether the resource is another agent's now.
+// agentChanged reports whether the resource's class, provider or type differs from its history
+// entry. If it does and the resource is active, a restart is scheduled.
 func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 	is := false
 	for _, name := range []string{"type", "class", "provider"} {
@@ -101,7 +102,7 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 	}
 }
 
-// scheduleCancel ends a recurring operation.
+// scheduleCancel schedules the cancellation of a recurring operation.
 func (r *rsc) scheduleCancel(op *etree.Element, task string, interval uint, n *node) {
 	c := r.cancelAction(task, interval, n)
 	if id, has := document.Lookup(op, "call-id"); has {
@@ -110,8 +111,8 @@ func (r *rsc) scheduleCancel(op *etree.Element, task string, interval uint, n *n
 	r.s.addOrdering(ordering{first: r, firstKey: r.key(taskStop), then: r, thenAction: c, rel: relOrdered})
 }
 
-// checkConfig tells whether an active operation's configuration changed, and
-// makes the actions for that.
+// checkConfig reports whether the configuration of an active operation has changed, and schedules
+// the resulting restart, reload or cancellation.
 func (r *rsc) checkConfig(n *node, op *etree.Element) bool {
 	s := r.s
 	task, interval := document.Get(op, "operation"), status.HistoryInterval(op)
@@ -161,7 +162,7 @@ func (r *rsc) forceRestart(task string, interval uint, n *node) {
 	r.s.unfence(r, n, "Device parameters changed")
 }
 
-// reload makes the agent take over parameters without a restart.
+// reload schedules a reload, which applies new parameters without restarting the resource.
 func (r *rsc) reload(n *node) {
 	if !r.Is(status.Managed) || r.Is(status.Failed) {
 		return
@@ -178,7 +179,7 @@ func (r *rsc) reload(n *node) {
 	}
 }
 
-// checkParams makes the comparisons that had to wait.
+// checkParams runs the parameter checks that were deferred until resources were assigned.
 func (s *scheduler) checkParams() {
 	for _, c := range s.c.ParamChecks {
 		r := s.of[c.Rsc]

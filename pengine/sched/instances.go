@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// canRun tells whether an instance may run on a node at all.
+// canRun reports whether an instance is allowed to run on a node.
 func (r *rsc) canRun(n *node, perNode int) bool {
 	if r.Is(status.Removed) || !available(n) {
 		return false
@@ -20,7 +20,7 @@ func (r *rsc) canRun(n *node, perNode int) bool {
 	return a != nil && a.score >= 0 && a.count < perNode
 }
 
-// banUnavailable bans an instance where it cannot run now.
+// banUnavailable bans an instance from the nodes on which it cannot run now.
 func (r *rsc) banUnavailable(perNode int) {
 	for _, a := range r.allowed.list() {
 		if r.canRun(a.node, perNode) {
@@ -35,7 +35,7 @@ func (r *rsc) banUnavailable(perNode int) {
 	}
 }
 
-// colocationScore is what the colocations of an instance say about its node.
+// colocationScore returns the score that an instance's colocations give to node n.
 func (r *rsc) colocationScore(n *node) score {
 	t := make(table, len(r.s.nodes))
 	t[n.Index] = &alloc{node: n, score: n.Base}
@@ -52,7 +52,7 @@ func (r *rsc) colocationScore(n *node) score {
 
 func (r *rsc) didFail() bool { return r.anyFlag(status.Failed) }
 
-// compareInstances orders instances by which is assigned first.
+// compareInstances defines the order in which instances are assigned.
 func compareInstances(x, y *rsc) int {
 	n1, all1, _ := x.ActiveNode()
 	n2, all2, _ := y.ActiveNode()
@@ -95,7 +95,7 @@ func compareInstances(x, y *rsc) int {
 	return x.number - y.number
 }
 
-// mayRun forgets the node where the resource may not run there.
+// mayRun reports whether the resource is allowed on node *n. If it is not, *n is set to nil.
 func (r *rsc) mayRun(n **node) bool {
 	if *n == nil {
 		return true
@@ -142,8 +142,8 @@ func (b backup) restore(r *rsc) {
 	}
 }
 
-// assignEarly tries to leave an instance where it is. Better nodes are reserved
-// for others, as many as there are left.
+// assignEarly tries to keep an instance on its current node. If the instance prefers another node,
+// that node is reserved for one of the remaining instances and the assignment is retried.
 func (r *rsc) assignEarly(current *node, perNode, left int) bool {
 	if !r.allowed.get(current).usable() {
 		return false
@@ -172,7 +172,7 @@ func (r *rsc) assignEarly(current *node, perNode, left int) bool {
 	return chosen != nil
 }
 
-// preferred is the node where an instance should stay.
+// preferred returns the instance's current node if the instance should stay there, or nil.
 func (r *rsc) preferred(optimal int) *node {
 	if len(r.ActiveOn) == 0 || !r.has(unassigned) || r.Is(status.Failed) {
 		return nil
@@ -187,8 +187,8 @@ func (r *rsc) preferred(optimal int) *node {
 	return n
 }
 
-// assignInstances gives each instance its place.
-func (s *scheduler) assignInstances(collective *rsc, list []*rsc, most, perNode int) {
+// assignInstances assigns the instances of a clone or bundle to nodes.
+func (s *scheduler) assignInstances(collective *rsc, list []*rsc, limit, perNode int) {
 	nodes := 0
 	for _, a := range collective.allowed.list() {
 		a.count = 0
@@ -198,17 +198,17 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, most, perNode 
 	}
 	optimal := 1
 	if nodes > 0 {
-		optimal = max(1, most/nodes)
+		optimal = max(1, limit/nodes)
 	}
 	done := 0
 	for _, k := range list {
-		if done >= most {
+		if done >= limit {
 			break
 		}
 		if !k.has(unassigned) {
 			continue
 		}
-		if n := k.preferred(optimal); n != nil && k.assignEarly(n, perNode, most-done) {
+		if n := k.preferred(optimal); n != nil && k.assignEarly(n, perNode, limit-done) {
 			done++
 		}
 	}
@@ -216,7 +216,7 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, most, perNode 
 		if !k.has(unassigned) {
 			continue
 		}
-		if done >= most {
+		if done >= limit {
 			k.ban(nil, -infinity, s.cause(CauseInstances, "all", collective))
 		} else if k.assignInstance(nil, perNode) != nil {
 			done++
@@ -224,7 +224,7 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, most, perNode 
 	}
 }
 
-// instanceState is what happens to instances.
+// instanceState summarizes the actions that are scheduled for a set of instances.
 type instanceState struct{ starting, stopping, restarting, active bool }
 
 func (r *rsc) addState(st *instanceState) {
@@ -252,7 +252,8 @@ func (r *rsc) addState(st *instanceState) {
 	st.restarting = st.restarting || starting && stopping
 }
 
-// instanceActions makes the actions of instances and of their collective.
+// instanceActions creates the actions of the instances and the pseudo actions of their clone or
+// bundle.
 func (s *scheduler) instanceActions(r *rsc, list []*rsc) {
 	var st instanceState
 	for _, k := range list {
@@ -276,7 +277,7 @@ func (s *scheduler) instanceActions(r *rsc, list []*rsc) {
 	}
 }
 
-// instances are the parts that are placed one by one.
+// instances returns the instances of a clone or the containers of a bundle.
 func (r *rsc) instances() []*rsc {
 	if r.bundle != nil {
 		return r.bundle.containers()
@@ -284,7 +285,7 @@ func (r *rsc) instances() []*rsc {
 	return r.children
 }
 
-// matches tells whether an instance is on the node in the role.
+// matches reports whether an instance has the given role on node n.
 func (r *rsc) matches(n *node, role status.Role, current bool, attr string) bool {
 	if role != status.RoleUnknown && role != r.State(current) {
 		return false
@@ -308,7 +309,7 @@ func (r *rsc) matches(n *node, role status.Role, current bool, attr string) bool
 	return sameAttr(a, okA, b, okB)
 }
 
-// compatible finds the instance of collective that goes with r.
+// compatible returns the instance of collective that is paired with r for interleaving, or nil.
 func compatible(r, collective *rsc, role status.Role, current bool, attr string) *rsc {
 	on := func(n *node) *rsc {
 		for _, k := range collective.instances() {
@@ -337,7 +338,7 @@ func compatible(r, collective *rsc, role status.Role, current bool, attr string)
 	return nil
 }
 
-// instanceTask is the task of an instance that a collective's action stands for.
+// instanceTask maps an action of a clone or bundle to the corresponding task of its instances.
 func instanceTask(a *action) string {
 	task := a.task
 	if isNotify(task) {
@@ -352,7 +353,7 @@ func instanceTask(a *action) string {
 	return primitiveTask(list[0], task)
 }
 
-// instanceAction finds the action of an instance.
+// instanceAction returns the action of instance k that corresponds to the clone or bundle action a.
 func instanceAction(a *action, k *rsc, task string, n *node, first bool) *action {
 	inside := first && a.task != taskStop && a.task != taskStopped
 	if !first {
@@ -409,7 +410,7 @@ func canInterleave(first, then *action) bool {
 	return value.True(r.Meta["interleave"])
 }
 
-// updateInstances applies a relation to a collective and its instances.
+// updateInstances applies an ordering to a clone or bundle and to its instances.
 func (s *scheduler) updateInstances(first, then *action, n *node, flags, filter actionFlags, rel relation) changed {
 	if then.rsc == nil {
 		return 0
@@ -434,7 +435,7 @@ func (s *scheduler) updateInstances(first, then *action, n *node, flags, filter 
 	return ch
 }
 
-// collectiveFlags are a collective's action's flags, from its instances'.
+// collectiveFlags derives the flags of a clone or bundle action from the actions of its instances.
 func collectiveFlags(a *action, list []*rsc, n *node) actionFlags {
 	f := optional | runnable | pseudo
 	any := false

@@ -15,7 +15,7 @@ const intentsCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes><nod
 <primitive id="f" class="stonith" type="x"/><primitive id="r" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration><status>
 <node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-func TestADemandThatDemandsMoreIsTakenOnce(t *testing.T) {
+func TestIntentThatAddsIntentsIsProcessedOnce(t *testing.T) {
 	root, err := document.Parse([]byte(intentsCIB))
 	if err != nil {
 		t.Fatal(err)
@@ -26,11 +26,11 @@ func TestADemandThatDemandsMoreIsTakenOnce(t *testing.T) {
 	}
 	s := newScheduler(c, Input{CIB: root})
 	n, r := c.FindNode("a"), c.FindResource("r", status.MatchExact)
-	n.Online = false // so that the stop cannot run, and the node has to be fenced
+	n.Online = false // the stop is unrunnable, so the node has to be fenced
 	c.Intents = []status.Intent{{Kind: status.IntentStop, Rsc: r, Node: n, Managed: true}}
 	s.takeIntents()
 	if len(c.Intents) > 0 || !n.Unclean {
-		t.Errorf("%d demands left, unclean %t", len(c.Intents), n.Unclean)
+		t.Errorf("got %d remaining intents and unclean=%t, want 0 and true", len(c.Intents), n.Unclean)
 	}
 	if stops := s.of[r].findTask(taskStop, n, true); len(stops) != 1 || stops[0].is(runnable) {
 		t.Errorf("stops: %v", stops)
@@ -40,7 +40,7 @@ func TestADemandThatDemandsMoreIsTakenOnce(t *testing.T) {
 	}
 }
 
-func TestADemandCountsTheManagementOfItsTime(t *testing.T) {
+func TestIntentUsesManagedFlagFromWhenItWasRecorded(t *testing.T) {
 	root, err := document.Parse([]byte(intentsCIB))
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestADemandCountsTheManagementOfItsTime(t *testing.T) {
 	r.Clear(status.Managed)
 	s.takeIntents()
 	if stops := s.of[r].findTask(taskStop, n, true); len(stops) != 1 || stops[0].is(optional) {
-		t.Errorf("the stop that was demanded is not required: %v", stops)
+		t.Errorf("the requested stop is missing or optional: %v", stops)
 	}
 	if r.Is(status.Managed) {
 		t.Error("the resource has become managed")

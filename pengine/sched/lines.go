@@ -11,28 +11,28 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Line is one line of what crm_simulate -s and -U show.
+// A Line is one line of the output of crm_simulate -s or -U.
 type Line struct {
-	// Where names the step that made the score, in Pacemaker's words.
+	// Where names the scheduler step that produced the line, using Pacemaker's function names.
 	Where    string
-	Text     string // of a note
+	Text     string // set for LineNote
 	Resource string
-	Node     string // or "none"
+	Node     string // node name, or "none"
 	Score    score
 	Kind     LineKind
-	Values   map[string]string // of a capacity or utilization
+	Values   map[string]string // set for LineCapacity and LineUtilization
 }
 
-// LineKind tells what a Line is about.
+// LineKind is the type of a Line.
 type LineKind int
 
-// The kinds of line.
+// The types of Line.
 const (
 	LineScore LineKind = iota
 	LinePromotion
 	LineCapacity
 	LineUtilization
-	LineNote // of what is not shown otherwise
+	LineNote // free-form text
 )
 
 func (s *scheduler) showNotes(notes ...string) {
@@ -44,14 +44,13 @@ func (s *scheduler) showNotes(notes ...string) {
 	}
 }
 
-// privateNote tells of a resource whose private parameters are missing or
-// changed.
+// privateNote returns the note that only the private parameters of a resource have changed.
 func (r *rsc) privateNote(task string, intervalMS uint, n *node, magic string) string {
 	return fmt.Sprintf("Only 'private' parameters to %s-interval %s for %s on %s changed: %s",
 		readable(intervalMS), task, r.ID, n.Name, magic)
 }
 
-// readable writes an interval as Pacemaker does.
+// readable formats an interval in the same way as Pacemaker.
 func readable(ms uint) string {
 	if ms == 0 {
 		return "0s"

@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// metaAttrs are an action's meta-attributes: what is configured for operations
-// of its kind, which it shares with others, and what was set for it alone.
+// metaAttrs holds the meta-attributes of an action. The configured attributes are shared with other
+// actions of the same operation, and the attributes set by the scheduler are private.
 type metaAttrs struct {
-	base *opMeta      // nil for none
-	own  []graph.Attr // goes before base
+	base *opMeta      // may be nil
+	own  []graph.Attr // overrides base
 }
 
-// opMeta are the meta-attributes configured for operations of a kind.
+// opMeta holds the configured meta-attributes of an operation.
 type opMeta struct {
 	values map[string]string
-	attrs  []graph.Attr // the same as the graph has them, in order
+	attrs  []graph.Attr // the same values as sorted graph attributes
 }
 
 func (m *metaAttrs) lookup(name string) (string, bool) {
@@ -54,7 +54,7 @@ func (m *metaAttrs) set(name, value string) {
 	m.own = append(m.own, graph.Attr{Name: name, Value: value})
 }
 
-// addFrom adds those of another action that are not there.
+// addFrom copies the attributes of o that are not yet set in m.
 func (m *metaAttrs) addFrom(o *metaAttrs) {
 	add := func(name, value string) {
 		if _, has := m.lookup(name); !has {
@@ -71,8 +71,8 @@ func (m *metaAttrs) addFrom(o *metaAttrs) {
 	}
 }
 
-// A metaKey is all that the configured meta-attributes of an operation depend
-// on. The node only matters to fence devices.
+// A metaKey contains everything that the configured meta-attributes of an operation depend on. The
+// node is set only for fence devices.
 type metaKey struct {
 	xml, op    *etree.Element
 	task       string
@@ -80,7 +80,7 @@ type metaKey struct {
 	node       *node
 }
 
-// opMeta gives the meta-attributes configured for an operation.
+// opMeta returns the configured meta-attributes of an operation.
 func (s *scheduler) opMeta(r *rsc, on *node, task string, intervalMS uint, op *etree.Element) *opMeta {
 	key := metaKey{xml: r.XML, op: op, task: task, intervalMS: intervalMS}
 	if r.Is(status.FenceDevice) {
@@ -89,7 +89,7 @@ func (s *scheduler) opMeta(r *rsc, on *node, task string, intervalMS uint, op *e
 	if m := s.metas[key]; m != nil {
 		return m
 	}
-	complaints := len(s.c.Errors)
+	errorCount := len(s.c.Errors)
 	m := &opMeta{values: s.c.OpMeta(r.Resource, on, task, intervalMS, op)}
 	var t attrSet
 	for _, k := range keysOf(m.values) {
@@ -98,28 +98,29 @@ func (s *scheduler) opMeta(r *rsc, on *node, task string, intervalMS uint, op *e
 		}
 	}
 	m.attrs = t.list
-	// A complaint names the resource, so each instance of a clone has its own.
-	if complaints == len(s.c.Errors) {
+	// Do not cache a result that caused errors. An error message names the resource, so each clone
+	// instance has to report its own.
+	if errorCount == len(s.c.Errors) {
 		s.metas[key] = m
 	}
 	return m
 }
 
-// attrSet gathers the attributes of an action of the graph, by name in order.
+// attrSet collects the attributes of a graph action, sorted by name.
 type attrSet struct{ list []graph.Attr }
 
 func (t *attrSet) at(name string) (int, bool) {
 	return slices.BinarySearchFunc(t.list, name, func(a graph.Attr, n string) int { return strings.Compare(a.Name, n) })
 }
 
-// add adds an attribute that is not there.
+// add adds an attribute unless it is already present.
 func (t *attrSet) add(name, value string) {
 	if i, has := t.at(name); !has {
 		t.list = slices.Insert(t.list, i, graph.Attr{Name: name, Value: value})
 	}
 }
 
-// set gives an attribute a value.
+// set adds an attribute or replaces its value.
 func (t *attrSet) set(name, value string) {
 	i, has := t.at(name)
 	if !has {
@@ -128,7 +129,7 @@ func (t *attrSet) set(name, value string) {
 	t.list[i] = graph.Attr{Name: name, Value: value}
 }
 
-// addMeta adds meta-attributes under the names that agents know them by.
+// addMeta adds meta-attributes with the CRM_meta_ prefix that agents expect.
 func (t *attrSet) addMeta(m *metaAttrs) {
 	for _, a := range m.own {
 		if !strings.ContainsAny(a.Name, "#:") {
@@ -143,9 +144,9 @@ func (t *attrSet) addMeta(m *metaAttrs) {
 	}
 }
 
-// metaName is the name of a meta-attribute in the graph.
+// metaName returns the name that a meta-attribute has in the graph.
 func metaName(k string) string {
-	switch k { // those of many actions
+	switch k { // avoid an allocation for the most common names
 	case "op_target_rc":
 		return "CRM_meta_op_target_rc"
 	case "on_node":

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// canMigrate tells whether the resource can move without being stopped.
+// canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.guestRestarts(r.node())
@@ -25,7 +25,7 @@ func (s *scheduler) guestRestarts(n *node) bool {
 	return host != nil && host != l.node() && !l.Is(status.Migratable)
 }
 
-// migrate makes the actions of a live migration.
+// migrate creates the actions for a live migration.
 func (r *rsc) migrate(current *node) {
 	start, stop := r.act(taskStart, r.node(), true), r.act(taskStop, current, true)
 	var to *action
@@ -61,9 +61,10 @@ func (r *rsc) migrate(current *node) {
 	}
 }
 
-// finishHandover completes the migration of a connection that is no longer wanted at its
-// target. The source has let go of the remote node and the target has not attached yet, so
-// without the migrate_from no node could stop what runs there.
+// finishHandover completes the migration of a remote connection that is no longer assigned to the
+// migration target. The source has disconnected from the remote node and the target has not
+// connected yet. Without the migrate_from action, no node could stop the resources on the remote
+// node.
 func (r *rsc) finishHandover() {
 	remote := r.s.findNode(r.ID)
 	if remote == nil || !remote.RemoteTracked || len(remote.Running) == 0 || r.Is(status.Failed) || r.HandedTo.Unclean {
@@ -83,7 +84,7 @@ func taskOf(a *action, key string) string {
 	return task
 }
 
-// orderMigrations adds to an ordering what it means for migrations.
+// orderMigrations adds the orderings of migration actions that an ordering constraint implies.
 func (s *scheduler) orderMigrations(o *ordering) {
 	if o.first == nil || o.then == nil || o.first == o.then || o.first.isParent(o.then) || o.then.isParent(o.first) {
 		return

@@ -12,44 +12,44 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// notification is what goes with one task of a clone that notifies.
+// notification holds the notification data for one task of a clone that has notify=true.
 type notification struct {
 	task                         string
 	pre, preDone, post, postDone *action
-	active, inactive             []told
-	start, stop, promote, demote []told
-	promoted, unpromoted         []told
+	active, inactive             []notifyEntry
+	start, stop, promote, demote []notifyEntry
+	promoted, unpromoted         []notifyEntry
 	allowed                      table
 	keys                         [][2]string
 }
 
-// notifications are those of one clone.
+// notifications holds the notification data for all tasks of a clone.
 type notifications struct{ start, stop, promote, demote *notification }
 
-// told is one resource on one node in a notification.
-type told struct {
+// notifyEntry is a resource and its node, as listed in a notification.
+type notifyEntry struct {
 	rsc  *rsc
 	node *node
 }
 
-// tell makes the points in the order around a task. action or complete may be
-// nil.
-func (r *rsc) tell(task string, act, complete *action) *notification {
+// newNotification creates the pseudo actions for the notifications before and after a task. Either
+// act or complete may be nil.
+func (r *rsc) newNotification(task string, act, complete *action) *notification {
 	if !r.Is(status.Notify) {
 		return nil
 	}
 	n := &notification{task: task}
 	if act != nil {
-		n.pre = r.tellPoint(act, taskNotify, "pre", "pre", task)
+		n.pre = r.notifyPseudoAction(act, taskNotify, "pre", "pre", task)
 		n.pre.set(runnable)
-		n.preDone = r.tellPoint(act, taskNotified, "confirmed-pre", "pre", task)
+		n.preDone = r.notifyPseudoAction(act, taskNotified, "confirmed-pre", "pre", task)
 		n.preDone.set(runnable)
 		order(n.pre, n.preDone, relOrdered)
 		order(n.preDone, act, relOrdered)
 	}
 	if complete != nil {
-		n.post = r.tellPoint(complete, taskNotify, "post", "post", task)
-		n.postDone = r.tellPoint(complete, taskNotified, "confirmed-post", "post", task)
+		n.post = r.notifyPseudoAction(complete, taskNotify, "post", "post", task)
+		n.postDone = r.notifyPseudoAction(complete, taskNotified, "confirmed-post", "post", task)
 		for _, a := range []*action{n.post, n.postDone} {
 			a.priority = infinity
 			if complete.is(runnable) {
@@ -67,7 +67,7 @@ func (r *rsc) tell(task string, act, complete *action) *notification {
 	return n
 }
 
-func (r *rsc) tellPoint(about *action, task, keyType, typ, op string) *action {
+func (r *rsc) notifyPseudoAction(about *action, task, keyType, typ, op string) *action {
 	a := r.s.opAction(r, graph.NotifyKey(r.ID, keyType, about.task), task, nil, about.is(optional))
 	a.set(pseudo)
 	a.meta.set("notify_key_type", keyType)
@@ -83,10 +83,10 @@ func (r *rsc) startStopNotifications(start, started, stop, stopped *action) {
 	}
 	n := r.notify
 	if n.start == nil {
-		n.start = r.tell(taskStart, start, started)
+		n.start = r.newNotification(taskStart, start, started)
 	}
 	if n.stop == nil {
-		n.stop = r.tell(taskStop, stop, stopped)
+		n.stop = r.newNotification(taskStop, stop, stopped)
 		if n.start != nil && n.stop != nil {
 			order(n.stop.postDone, n.start.pre, relOrdered)
 		}
@@ -95,7 +95,7 @@ func (r *rsc) startStopNotifications(start, started, stop, stopped *action) {
 
 func (r *rsc) promoteNotifications(promote, promoted *action) {
 	if r.notify.promote == nil {
-		r.notify.promote = r.tell(taskPromote, promote, promoted)
+		r.notify.promote = r.newNotification(taskPromote, promote, promoted)
 	}
 }
 
@@ -104,7 +104,7 @@ func (r *rsc) demoteNotifications(demote, demoted *action) {
 	if n.demote != nil {
 		return
 	}
-	n.demote = r.tell(taskDemote, demote, demoted)
+	n.demote = r.newNotification(taskDemote, demote, demoted)
 	if n.promote == nil {
 		return
 	}
@@ -115,7 +115,7 @@ func (r *rsc) demoteNotifications(demote, demoted *action) {
 	order(n.demote.postDone, n.stop.pre, relOrdered)
 }
 
-// createNotifications makes the notifications of a clone.
+// createNotifications creates the notify actions of a clone.
 func (r *rsc) createNotifications() {
 	if r.notify == nil {
 		return
@@ -129,7 +129,7 @@ func (r *rsc) createNotifications() {
 	}
 }
 
-// collect finds out who is told about whom.
+// collect fills the lists of instances that the notification reports.
 func (n *notification) collect(r *rsc, activity bool) {
 	if n.allowed == nil {
 		n.allowed = r.allowed
@@ -140,7 +140,7 @@ func (n *notification) collect(r *rsc, activity bool) {
 		}
 		return
 	}
-	t := told{rsc: r}
+	t := notifyEntry{rsc: r}
 	if len(r.ActiveOn) > 0 {
 		t.node = r.ActiveOn[0]
 	}
@@ -161,7 +161,7 @@ func (n *notification) collect(r *rsc, activity bool) {
 		if a.is(optional) || a.node == nil || !a.is(runnable) && !(a.task == taskStop && a.node.Unclean) {
 			continue
 		}
-		t := told{r, a.node}
+		t := notifyEntry{r, a.node}
 		switch a.task {
 		case taskStart:
 			n.start = append(n.start, t)
@@ -175,8 +175,9 @@ func (n *notification) collect(r *rsc, activity bool) {
 	}
 }
 
-// words lists resources and nodes, each resource once.
-func words(list []told, withNode bool) (rscs, nodes string) {
+// notifyLists formats entries as space-separated lists of resources and nodes, with each resource
+// listed once.
+func notifyLists(list []notifyEntry, withNode bool) (rscs, nodes string) {
 	sort.SliceStable(list, func(i, j int) bool {
 		a, b := list[i], list[j]
 		if a.rsc.ID != b.rsc.ID {
@@ -211,14 +212,14 @@ func orBlank(list []string) string {
 
 func (n *notification) add(key, value string) { n.keys = append(n.keys, [2]string{key, value}) }
 
-func (n *notification) addList(name string, list []told) string {
-	r, u := words(list, true)
+func (n *notification) addList(name string, list []notifyEntry) string {
+	r, u := notifyLists(list, true)
 	n.add("notify_"+name+"_resource", r)
 	n.add("notify_"+name+"_uname", u)
 	return r
 }
 
-// environment is what agents are told.
+// environment builds the notify_* variables that are passed to agents.
 func (n *notification) environment(r *rsc) {
 	required := n.addList("stop", n.stop) != " " && n.task == taskStop
 	required = required || len(n.start) > 0 && n.task == taskStart || len(n.demote) > 0 && n.task == taskDemote || len(n.promote) > 0 && n.task == taskPromote
@@ -230,7 +231,7 @@ func (n *notification) environment(r *rsc) {
 	n.addList("slave", n.unpromoted)
 	n.addList("promoted", n.promoted)
 	n.addList("master", n.promoted)
-	inactive, _ := words(n.inactive, false)
+	inactive, _ := notifyLists(n.inactive, false)
 	n.add("notify_inactive_resource", inactive)
 	var names []string
 	for _, a := range n.allowed.list() {
@@ -267,7 +268,7 @@ func (n *notification) putKeys(a *action) {
 	}
 }
 
-// create makes the notify operations.
+// create creates the notify actions for r and its descendants.
 func (n *notification) create(r *rsc) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {
@@ -352,9 +353,9 @@ func (n *notification) postOn(r *rsc, on *node) {
 	}
 }
 
-// notifyAfterFencing tells the others that fencing stopped the resource.
+// notifyAfterFencing notifies the other clone instances that fencing has stopped this one.
 func (r *rsc) notifyAfterFencing(stop, fencing *action) {
-	n := r.tell(taskStop, nil, fencing)
+	n := r.newNotification(taskStop, nil, fencing)
 	if n == nil {
 		return
 	}

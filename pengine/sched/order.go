@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// orderKind is how strict an ordering constraint is.
+// orderKind is the kind attribute of an ordering constraint.
 type orderKind int
 
 const (
@@ -97,7 +97,7 @@ func orderRelation(kind orderKind, first string, sym symmetry) relation {
 	return rel
 }
 
-// unpackOrder reads one rsc_order.
+// unpackOrder parses an rsc_order element.
 func (s *scheduler) unpackOrder(e *etree.Element) {
 	inherited, has := document.Lookup(e, "symmetrical")
 	kind := s.orderKind(e)
@@ -129,7 +129,7 @@ func (s *scheduler) unpackOrder(e *etree.Element) {
 func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 	first, then := s.resource(document.Get(e, "first")), s.resource(document.Get(e, "then"))
 	if first == nil || then == nil {
-		s.errorf("ignoring constraint '" + document.ID(e) + "' because a resource of it does not exist")
+		s.errorf("ignoring constraint '" + document.ID(e) + "' because it refers to a resource that does not exist")
 		return
 	}
 	firstTask := document.Get(e, "first-action")
@@ -151,7 +151,8 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 	}
 }
 
-// leastBefore is how many instances of a clone suffice; 0 is all.
+// leastBefore returns how many clone instances must be runnable to satisfy an ordering (clone-min).
+// Zero means that the ordering applies to the clone as a whole.
 func (r *rsc) leastBefore(e *etree.Element) int {
 	if r.Variant != status.Clone {
 		return 0
@@ -175,7 +176,7 @@ func (s *scheduler) orderLeast(id string, first *rsc, firstTask string, then *rs
 	s.addOrdering(ordering{firstAction: met, then: then, thenKey: then.key(thenTask), rel: rel | relUnrunnableFirstBlocks})
 }
 
-// orderSet orders the members of a set.
+// orderSet orders the members of a resource set.
 func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt) bool {
 	kind := parent
 	if _, has := document.Lookup(set, "kind"); has {
@@ -218,7 +219,7 @@ func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt
 	return true
 }
 
-// orderSets orders one set before another.
+// orderSets orders one resource set before another.
 func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKind, sym symmetry) bool {
 	task1, task2 := document.Get(set1, "action"), document.Get(set2, "action")
 	if task1 == "" {

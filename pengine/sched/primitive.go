@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// primitive is the variant of a single resource; the others build on it.
+// primitive implements variant for primitive resources. The other variants embed it.
 type primitive struct{ *rsc }
 
 func (p primitive) assign(prefer *node, stopIfFail bool) *alloc {
@@ -80,8 +80,8 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	}
 }
 
-// applyThisWith applies one of the resource's own wishes. An optional one that
-// leaves no place is taken back.
+// applyThisWith applies a colocation in which r is the dependent. An optional colocation that
+// leaves no usable node is rolled back.
 func (r *rsc) applyThisWith(c *colocation) {
 	var backup table
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {
@@ -115,7 +115,7 @@ func (p primitive) createActions() {
 	multiple := false
 	switch {
 	case r.MigrationSource != nil && r.MigrationTarget != nil && migrate && all == 2 && current == r.MigrationSource && r.node() == r.MigrationTarget:
-		// The migration goes on.
+		// Continue the partial migration.
 	case r.MigrationSource != nil || r.MigrationTarget != nil:
 		needStop, migrate = true, false
 		r.MigrationSource, r.MigrationTarget = nil, nil
@@ -134,13 +134,14 @@ func (p primitive) createActions() {
 			r.mark(stopUnexpected)
 		}
 	}
-	// What is active here needs no start because one is pending on a node that is lost.
+	// Ignore a start that is pending on a lost node if the resource is already active on its
+	// assigned node.
 	elsewhere := r.PendingAction == taskStart && r.PendingNode != r.node() && r.PendingNode.Unclean && r.activeOn(r.node())
 	if r.Is(status.StartPending) && !elsewhere {
 		r.act(taskStart, r.node(), true).set(alwaysInGraph)
 	}
 	if r.Is(status.PromotePending) && !moving && r.NextRole == status.RolePromoted {
-		r.Role = status.RoleUnpromoted // what comes after the promotion has to wait for it
+		r.Role = status.RoleUnpromoted // actions that depend on the promotion must wait for it
 	}
 	needPromote := false
 	switch {
@@ -159,7 +160,7 @@ func (p primitive) createActions() {
 		}
 	}
 	if r.Is(status.DemotePending) && r.Role == status.RolePromoted && r.NextRole == status.RolePromoted {
-		r.demote(false) // it has to be promoted again, and what depends on that has to wait
+		r.demote(false) // the resource must be promoted again, and its dependents must wait for that
 		needPromote = true
 	}
 	r.restart(current, needStop, needPromote)
@@ -215,7 +216,8 @@ func (r *rsc) avoidRemoteNodes() {
 	}
 }
 
-// launcherConstraints keeps what runs inside a resource with it.
+// launcherConstraints creates the constraints between a resource and the launcher, such as a VM or
+// container, that it runs in.
 func (r *rsc) launcherConstraints() {
 	l := r.launcher
 	var remote *rsc
@@ -247,7 +249,7 @@ func (r *rsc) launcherConstraints() {
 	r.s.newColocation(colocation{id: "#resource-with-container", score: v, dependent: r, primary: l, influence: true})
 }
 
-// guestConnection is the connection that runs inside the resource, if any.
+// guestConnection returns the guest node connection that the resource launches, or nil.
 func (r *rsc) guestConnection() *rsc {
 	if !r.s.c.HaveRemoteNodes {
 		return nil
@@ -337,7 +339,7 @@ func (p primitive) graphMeta(attrs *attrSet) {
 
 func (p primitive) shutdownLock() { p.lockToShutdown() }
 
-// cleanUp deletes the resource's history on a node.
+// cleanUp schedules the deletion of the resource's history on a node.
 func (r *rsc) cleanUp(n *node, isOptional bool) {
 	rel := relOrdered
 	if isOptional {

@@ -11,8 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// scheduleActions makes the actions that bring each resource where it was
-// assigned.
+// scheduleActions creates the actions that bring each resource to its assigned node and role.
 func (s *scheduler) scheduleActions() {
 	s.checkParams()
 	if s.c.Options.StartupProbes {
@@ -93,8 +92,8 @@ func (p primitive) createProbe(n *node) bool {
 	return true
 }
 
-// guestProbe tells whether a guest node can be asked; else it orders the start
-// after what has to happen to the guest.
+// guestProbe reports whether the resource can be probed on a guest node. If it cannot, the
+// resource's start is ordered after the probe or stop of the guest.
 func (r *rsc) guestProbe(n *node, top *rsc) bool {
 	guest := r.s.of[n.Connection.Launcher]
 	if guest.Role == status.RoleStopped {
@@ -111,7 +110,7 @@ func (r *rsc) guestProbe(n *node, top *rsc) bool {
 	return true
 }
 
-// probe makes a probe and orders starts after it.
+// probe creates a probe and orders the resource's start after it.
 func (r *rsc) probe(n *node, top *rsc) {
 	a := r.act(taskMonitor, n, false)
 	a.clear(optional)
@@ -132,7 +131,7 @@ func (r *rsc) probe(n *node, top *rsc) {
 	r.s.addOrdering(ordering{first: r, firstAction: a, then: top, thenKey: r.key(taskReload), rel: relOrdered})
 }
 
-// orderProbes orders probes before what must not happen while they are open.
+// orderProbes orders probes before the actions that depend on their results.
 func (s *scheduler) orderProbes() {
 	for _, r := range s.rscs {
 		s.orderProbesOf(r)
@@ -171,8 +170,8 @@ func probeBeforeStarts(probe *action, after *related) {
 	}
 }
 
-// probeBeforeRestarts orders a probe before the stop of what would be restarted
-// because of what the probe may find.
+// probeBeforeRestarts orders a probe before the stops of the resources that might not need a
+// restart, depending on the probe's result.
 func probeBeforeRestarts(probe, after *action, walk int) {
 	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
 		return
@@ -220,7 +219,8 @@ func probeBeforeRestarts(probe, after *action, walk int) {
 	}
 }
 
-// probesBeforeStops lets what is ordered after a stop wait for probes too.
+// probesBeforeStops makes actions that are ordered after the stop of a resource also wait for the
+// probes of that resource.
 func (s *scheduler) probesBeforeStops() {
 	for _, o := range s.orderings {
 		if o.rel == 0 || o.first == nil || o.first == o.then || o.thenAction == nil && o.thenKey == "" {

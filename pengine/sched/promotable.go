@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// addPromotionScores adds promotion scores to node scores, once.
+// addPromotionScores adds the promotion scores to the node scores. Later calls do nothing.
 func (r *rsc) addPromotionScores() {
 	if r.has(promotionAdded) {
 		return
@@ -29,8 +29,7 @@ func (r *rsc) addPromotionScores() {
 	}
 }
 
-// promotionScore is how much an agent wants to be promoted on a node; set is
-// false where it did not say.
+// promotionScore returns the resource's promotion score on a node, and whether a score is set.
 func (r *rsc) promotionScore(n *node) (v score, set bool) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {
@@ -160,7 +159,7 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	}
 }
 
-// sortPromotable orders instances by who is promoted first.
+// sortPromotable sorts the instances so that the best candidates for promotion come first.
 func (r *rsc) sortPromotable() {
 	if r.has(promotionConstrained) {
 		return
@@ -207,7 +206,7 @@ func (r *rsc) sortPromotable() {
 	r.unmark(updatingScores)
 }
 
-// promotionPlace is where an instance can be promoted, nil for nowhere.
+// promotionPlace returns the node on which an instance can be promoted, or nil.
 func (r *rsc) promotionPlace() *alloc {
 	for _, k := range r.children {
 		if k.promotionPlace() == nil {
@@ -270,7 +269,7 @@ func (r *rsc) nextPromoted() {
 	}
 }
 
-// roleChanges tells whether anything below is promoted or demoted.
+// roleChanges reports whether the resource or any descendant will be promoted or demoted.
 func (r *rsc) roleChanges() (promoting, demoting bool) {
 	for _, k := range r.children {
 		p, d := k.roleChanges()
@@ -309,8 +308,7 @@ func (c clone) promotableActions() {
 	}
 }
 
-// orderPromotable orders the role changes of a clone's instances.
-// orderRoleChanges orders what a whole promotable collective does.
+// orderRoleChanges orders the pseudo actions of a promotable clone or bundle.
 func (r *rsc) orderRoleChanges() {
 	for _, p := range [][2]string{
 		{taskStopped, taskStart},
@@ -344,7 +342,7 @@ func (r *rsc) orderPromotable() {
 	}
 }
 
-// withPromotable applies a colocation with a role of a promotable clone.
+// withPromotable applies a colocation whose primary is a specific role of a promotable clone.
 func (c *colocation) withPromotable(dependent, primary *rsc) {
 	var affected []*alloc
 	for _, k := range primary.children {
@@ -367,7 +365,7 @@ func (c *colocation) withPromotable(dependent, primary *rsc) {
 	}
 }
 
-// promotablePriority applies a colocation of roles to a promotion priority.
+// promotablePriority applies a colocation between two roles to the dependent's promotion priority.
 func (c *colocation) promotablePriority(dependent, primary *rsc) score {
 	if compatible(dependent, primary, c.primaryRole, false, c.attr) != nil {
 		dependent.Priority = dependent.Priority.Add(c.score)

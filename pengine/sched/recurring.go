@@ -21,8 +21,8 @@ type recurringOp struct {
 	interval uint
 }
 
-// recurringOpOf reads a configured operation; ok is false where it does not
-// recur or must not.
+// recurringOpOf parses a configured operation. If the operation is not recurring or is invalid, ok
+// is false.
 func (r *rsc) recurringOpOf(e *etree.Element) (op recurringOp, ok bool) {
 	op.interval = status.IntervalMS(e)
 	if op.interval == 0 {
@@ -56,7 +56,7 @@ func (r *rsc) recurringOpOf(e *etree.Element) (op recurringOp, ok bool) {
 	return op, id != "" && r.Operation(op.name, op.interval, false) != nil
 }
 
-// recurring makes the recurring operations of the resource.
+// recurring creates the recurring actions of the resource.
 func (r *rsc) recurring() {
 	if r.Any(status.Blocked | status.InMaintenance) {
 		return
@@ -77,7 +77,8 @@ func (r *rsc) recurring() {
 	}
 }
 
-// recursAlready tells whether the operation runs there and may go on.
+// recursAlready reports whether the recurring operation is already active on the node and does not
+// need to be rescheduled.
 func (r *rsc) recursAlready(n *node, key string, start *action) bool {
 	if n == nil || !r.v.actionFlags(start, nil).is(optional) {
 		return false
@@ -127,7 +128,7 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	}
 }
 
-// cancelForRole ends an operation that is for another role.
+// cancelForRole cancels a recurring operation that is configured for a different role.
 func (r *rsc) cancelForRole(n *node, op recurringOp) {
 	c := r.cancelAction(op.name, op.interval, n)
 	after := ""

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// relation is what an ordering of two actions means.
+// relation is a set of flags that define the effect of an ordering between two actions.
 type relation uint32
 
 const (
@@ -40,8 +40,8 @@ const (
 
 func (r relation) is(o relation) bool { return r&o == o }
 
-// ordering is a wish for an order; it becomes relations of actions once these
-// are known. An action is named itself or by resource and key.
+// ordering is an ordering constraint that is applied after all actions have been created. Each side
+// is either a specific action, or a resource and an action key.
 type ordering struct {
 	first, then             *rsc
 	firstKey, thenKey       string
@@ -72,13 +72,13 @@ func (s *scheduler) addOrdering(o ordering) {
 	s.orderMigrations(p)
 }
 
-// orderTasks orders a task of one resource before one of another.
+// orderTasks orders a task of one resource before a task of another resource.
 func orderTasks(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
 	first.s.addOrdering(ordering{first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), rel: rel})
 }
 
-// applyOrderings makes relations of the wishes and lets each action feel those
-// before it until nothing changes.
+// applyOrderings links the actions that the ordering constraints refer to. It then propagates
+// action flags along those links until nothing changes.
 func (s *scheduler) applyOrderings() {
 	for _, o := range s.orderings {
 		switch {
@@ -101,7 +101,8 @@ func (s *scheduler) applyOrderings() {
 	s.releaseStops()
 }
 
-// findByTask finds actions by a key that may name another resource.
+// findByTask returns the actions of r that have the task and interval of key. The key may contain
+// the ID of another resource.
 func (r *rsc) findByTask(key string) []*action {
 	if list := r.find(key, nil); len(list) > 0 {
 		return list
@@ -112,7 +113,7 @@ func (r *rsc) findByTask(key string) []*action {
 	}
 	own := r.opKey(task, interval)
 	if own == key {
-		return nil // it names this one
+		return nil // the key already refers to this resource
 	}
 	return r.find(own, nil)
 }
@@ -170,7 +171,8 @@ func (s *scheduler) orderAfter(first *action, then *rsc, o *ordering) {
 	}
 }
 
-// dropInvalid drops orderings that would make no sense in the graph.
+// dropInvalid removes orderings that would create a loop or make a guest's launcher wait for an
+// action inside the guest.
 func (s *scheduler) dropInvalid() {
 	for _, a := range slices.Backward(s.actions) {
 		for _, in := range slices.Backward(a.before) {
@@ -184,12 +186,12 @@ func (s *scheduler) dropInvalid() {
 	}
 }
 
-// runsGuest tells whether the node runs inside the resource.
+// runsGuest reports whether n is a guest node that the resource launches.
 func (r *rsc) runsGuest(n *node) bool {
 	return r != nil && len(r.launched) > 0 && n != nil && n.Connection != nil && n.Connection.Launcher == r.Resource
 }
 
-// changed tells which end of a relation was changed.
+// changed records which actions of an ordering had their flags changed.
 type changed uint
 
 const (
@@ -197,7 +199,7 @@ const (
 	changedThen
 )
 
-// flagsFor are an action's flags as they matter for an ordering.
+// flagsFor returns the flags of an action for evaluating an ordering on node n.
 func (a *action) flagsFor(n *node) actionFlags {
 	if a.rsc == nil {
 		return a.flags
@@ -213,8 +215,8 @@ func (a *action) flagsFor(n *node) actionFlags {
 	return g
 }
 
-// completed gives, for a start or the like of a collective, the action that
-// marks its end.
+// completed returns the pseudo action that marks the completion of a collective resource's action,
+// for example "running" for "start". Other actions are returned unchanged.
 func (a *action) completed() *action {
 	r := a.rsc
 	if r == nil || r.Variant == status.Primitive || strings.Contains(a.key, taskNotify) {
@@ -241,11 +243,11 @@ func (a *action) completed() *action {
 	return a
 }
 
-// maxUpdates bounds the work of one fixpoint.
+// maxUpdates limits the number of flag updates in one scheduler run.
 const maxUpdates = 50_000_000
 
-// update lets an action feel those before it, and those after it feel the
-// change.
+// update recomputes an action's flags from the actions that are ordered before it, and propagates
+// any change to the actions after it.
 func (s *scheduler) update(then *action) {
 	if s.updates++; s.updates > maxUpdates {
 		return
@@ -277,7 +279,8 @@ func (s *scheduler) update(then *action) {
 	}
 }
 
-// groupNode is the node that matters for the start of a group.
+// groupNode returns the action's node or, for the start of a group, the node that the group is
+// assigned to.
 func (a *action) groupNode() *node {
 	if a.rsc.isVariant(status.Group) && a.task == taskStart {
 		return a.rsc.assignedTo().on()
@@ -316,7 +319,7 @@ func (s *scheduler) updateFrom(then *action, in *related, ch *changed) {
 	}
 }
 
-// updatePair applies each meaning of one relation.
+// updatePair applies each flag of the relation between two actions.
 func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *related) changed {
 	var ch changed
 	n := then.node
@@ -403,8 +406,8 @@ func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *r
 	return ch
 }
 
-// updateOrdered is what one relation does to two actions, whatever resources
-// they are of.
+// updateOrdered updates the flags of two ordered actions. It contains the logic that all resource
+// variants share.
 func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags, rel relation) changed {
 	ff, tf := first.flags, then.flags
 	if rel.is(relAsymmetric) {
@@ -477,7 +480,7 @@ func asymmetric(first, then *action) {
 	then.lose(runnable, first)
 }
 
-// restart makes a stop (first) needed where the start (then) is.
+// restart makes the stop (first) of a restart required if its start (then) is required.
 func restart(first, then *action, filter actionFlags) {
 	needed := filter.is(optional) && !then.is(optional)
 	stop := filter.is(runnable) && !then.is(runnable) && then.rsc.Is(status.Managed) && first.rsc == then.rsc

@@ -5,29 +5,29 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// Relations are the locations and colocations that a configuration states, as the
-// scheduler reads them: sets, tags, templates, patterns and rules are resolved.
+// Relations provides the location and colocation constraints of a configuration, with sets, tags,
+// templates, patterns and rules resolved.
 type Relations struct{ s *scheduler }
 
-// ReadRelations reads the constraints of a cluster. Flags of its resources change
-// with that, as in a decision.
+// ReadRelations parses the constraints of a cluster. Like a scheduler run, it modifies the flags of
+// the cluster's resources.
 func ReadRelations(c *status.Cluster) Relations {
 	s := newScheduler(c, Input{CIB: c.Root, Now: c.Now})
 	s.unpackConstraints()
 	return Relations{s}
 }
 
-// A Location is the score of a constraint for a resource on a node.
+// A Location is the score that a constraint gives to a resource on a node.
 type Location struct {
 	ID       string
 	Resource *status.Resource
-	Role     status.Role // RoleUnknown where it does not matter
+	Role     status.Role // RoleUnknown if the constraint applies to any role
 	Node     *status.Node
 	Score    status.Score
 }
 
-// Locations returns the constraints that name the resource itself, in their order; nil
-// returns those of all resources.
+// Locations returns the location constraints that refer directly to a resource, in configuration
+// order. If the resource is nil, it returns the constraints of all resources.
 func (r Relations) Locations(of *status.Resource) []Location {
 	list := r.s.locations
 	if of != nil {
@@ -42,19 +42,19 @@ func (r Relations) Locations(of *status.Resource) []Location {
 	return out
 }
 
-// A Colocation is a constraint that places one resource by another.
+// A Colocation is a constraint that places one resource relative to another.
 type Colocation struct {
 	ID                         string
 	Dependent, Primary         *status.Resource
-	DependentRole, PrimaryRole status.Role // RoleUnknown where it does not matter
+	DependentRole, PrimaryRole status.Role // RoleUnknown means any role
 	Score                      status.Score
 	NodeAttribute              string
 }
 
-// With returns the colocations whose dependent resource this is.
+// With returns the colocations in which the resource is the dependent.
 func (r Relations) With(of *status.Resource) []Colocation { return colocationsOf(r.s.of[of].thisWith) }
 
-// Dependents returns the colocations that place other resources by this one.
+// Dependents returns the colocations in which the resource is the primary.
 func (r Relations) Dependents(of *status.Resource) []Colocation {
 	return colocationsOf(r.s.of[of].withThis)
 }

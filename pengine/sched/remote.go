@@ -7,7 +7,7 @@ import "slices"
 
 import "github.com/quorate/quorate/pengine/status"
 
-// remoteState is what becomes of the connection to a remote node.
+// remoteState is the expected state of the connection to a remote node during the transition.
 type remoteState int
 
 const (
@@ -59,8 +59,8 @@ func beforeStop(a *action, then *rsc, extra relation) {
 	}
 }
 
-// orderRemoteConnections orders what happens on remote nodes against their
-// connections.
+// orderRemoteConnections orders the actions on remote nodes relative to the actions of their
+// connection resources.
 func (s *scheduler) orderRemoteConnections() {
 	if !s.c.HaveRemoteNodes {
 		return
@@ -140,7 +140,7 @@ func (s *scheduler) waitsFor(a, other *action, seen map[*action]bool) bool {
 	return false
 }
 
-// migrationAsStop treats migrations like stops.
+// migrationAsStop returns taskStop for a migration task, and any other task unchanged.
 func migrationAsStop(task string) string {
 	if task == taskMigrateTo || task == taskMigrateFrom {
 		return taskStop
@@ -213,7 +213,7 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 	}
 }
 
-// router is the cluster node that reaches the action's remote node.
+// router returns the cluster node that forwards the action to its remote node, or nil.
 func (s *scheduler) router(a *action) *node {
 	if a.task == taskFence || a.node == nil || !a.node.Remote || a.node.Connection == nil {
 		return nil

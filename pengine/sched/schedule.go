@@ -12,40 +12,41 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An Input is all that a decision depends on.
+// An Input contains everything that the scheduler's result depends on.
 type Input struct {
-	CIB       *etree.Element // with the status section
+	CIB       *etree.Element // includes the status section
 	Now       time.Time
-	Sanitized bool // private parameters are missing; compare secure digests
-	// TransitionID numbers the graph.
+	Sanitized bool // private parameters were removed, so compare secure digests
+	// TransitionID is the ID of the resulting graph.
 	TransitionID int
-	// FeatureSet stands in the graph as that of who decided, where it is given.
+	// FeatureSet, if not empty, is written to each graph action as crm_feature_set.
 	FeatureSet string
-	// Scores and Utilization ask for what crm_simulate -s and -U show.
+	// Scores and Utilization request the output of crm_simulate -s and -U in Result.Scores.
 	Scores, Utilization bool
-	// Trace asks that all causes be remembered, for Result.Trace.
+	// Trace makes the scheduler record the causes of its decisions for Result.Trace.
 	Trace bool
-	// Canceled is asked before each stage, where it is given. An error of it ends
-	// the decision and is returned: nobody waits for the result.
+	// Canceled, if not nil, is called before each stage. If it returns an error, Schedule stops and
+	// returns that error.
 	Canceled func() error
 }
 
-// A Result is a decision.
+// A Result is the outcome of a scheduler run.
 type Result struct {
-	Cluster *status.Cluster // as unpacked, changed by scheduling
+	Cluster *status.Cluster // the unpacked cluster, as modified by scheduling
 	Graph   *graph.Graph
-	Changes []Change // what is done to nodes and resources, in words
-	Scores  []Line   // where asked for
-	Notes   []string // of changed fence devices, from reading the state
+	Changes []Change // the transition summary
+	Scores  []Line   // set if Input.Scores or Input.Utilization is set
+	Notes   []string // notes about changed fence devices, found while unpacking
 	Dot     []DotNode
-	Fence   []string // names of the nodes that are fenced
-	// RecheckBy is when the outcome would change by itself, zero for never.
+	Fence   []string // names of the nodes that the graph fences
+	// RecheckBy is the earliest time at which the result could change without a change to the CIB.
+	// It is zero if there is no such time.
 	RecheckBy        time.Time
 	Errors, Warnings []string
 	s                *scheduler
 }
 
-// Schedule decides what is to be done.
+// Schedule computes the transition that brings the cluster to its configured state.
 func Schedule(in Input) (*Result, error) {
 	c, err := status.Unpack(in.CIB, status.Settings{Now: in.Now, Sanitized: in.Sanitized})
 	if err != nil {
@@ -55,7 +56,7 @@ func Schedule(in Input) (*Result, error) {
 	s.notes = c.UnfencingNotes()
 	for _, stage := range []func(){
 		s.takeIntents,
-		func() { s.scores = nil }, // s.notes has them
+		func() { s.scores = nil }, // these lines are already in s.notes
 		s.applyHealth,
 		s.unpackConstraints,
 		s.applyNodeCriteria,

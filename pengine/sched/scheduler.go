@@ -19,39 +19,39 @@ type (
 
 const infinity = status.Infinity
 
-// scheduler is one decision while it is made.
+// scheduler holds the state of one scheduler run.
 type scheduler struct {
 	in         Input
 	c          *status.Cluster
 	nodes      []*node // sorted by name
-	rscs       []*rsc  // top ones, in the order of assignment
+	rscs       []*rsc  // top-level resources, in assignment order
 	of         map[*status.Resource]*rsc
-	placed     []int               // resources placed on each node
-	capacity   []map[string]string // what is left of each node's utilization
+	placed     []int               // number of resources assigned to each node
+	capacity   []map[string]string // remaining capacity of each node
 	actions    []*action           // in the order of creation
-	singletons map[string]*action  // those of no resource, by key
-	metas      map[metaKey]*opMeta // as configured, of actions so far
-	plainNames bool                // no two nodes go by one name, and there are no guests
-	orderings  []*ordering         // to be applied to actions
-	locations  []*location         // in the order of unpacking
+	singletons map[string]*action  // actions without a resource, by key
+	metas      map[metaKey]*opMeta // cache of configured operation meta-attributes
+	plainNames bool                // node names are unique and there are no guest nodes
+	orderings  []*ordering         // constraints for applyOrderings
+	locations  []*location         // in the order in which they were unpacked
 	scores     []Line
 	notes      []string
 	graph      *graph.Graph
-	attrs      attrSet // of the action that is being written
+	attrs      attrSet // scratch space for the action being added to the graph
 
-	// What is allocated many at a time.
+	// Slabs from which small objects are allocated.
 	relatedSlab  []related
 	orderingSlab []ordering
 	actionSlab   []action
 	graphedSlab  []graphed
 	updates      int
-	bundleDepth  int                // how many assignments of bundles are under way
-	walk         int                // number of the walk through relations that is under way
-	losses       map[*action][]loss // where Input.Trace is set
-	unplaced     map[*rsc]Cause     // likewise
+	bundleDepth  int                // recursion depth of bundle assignment
+	walk         int                // number of the current graph traversal
+	losses       map[*action][]loss // recorded only if Input.Trace is set
+	unplaced     map[*rsc]Cause     // recorded only if Input.Trace is set
 }
 
-// schedFlags are properties of a resource that only matter while scheduling.
+// schedFlags is a set of resource properties that are used only during scheduling.
 type schedFlags uint
 
 const (
@@ -63,10 +63,10 @@ const (
 	reloading
 	promotionAdded
 	promotionConstrained
-	nestingAllowed // a connection whose container may run on a remote node
+	nestingAllowed // the resource is a connection whose container may run on a remote node
 )
 
-// rsc is a resource while it is scheduled.
+// rsc holds the scheduler's state for a resource.
 type rsc struct {
 	*status.Resource
 	s        *scheduler
@@ -80,16 +80,16 @@ type rsc struct {
 	assigned *alloc
 	actions  []*action // in the order of creation
 	graphed  *graph.Primitive
-	number   int       // of an instance
-	keys     []taskKey // of actions without interval, as far as asked for
+	number   int       // instance number, for a clone instance
+	keys     []taskKey // cached keys of non-recurring actions
 
 	thisWith, withThis []*colocation
-	locations          []*location // in the order of unpacking
+	locations          []*location // in the order in which they were unpacked
 	tickets            []*ticketRef
 	promotionPriority  score
 	notify             *notifications
 	bundle             *bundle
-	attach             *action // of a connection: see finishHandover
+	attach             *action // a connection's migrate_from action; see finishHandover
 }
 
 func (r *rsc) has(f schedFlags) bool { return r.sf&f == f }
@@ -109,7 +109,7 @@ func newScheduler(c *status.Cluster, in Input) *scheduler {
 	for _, r := range c.Resources {
 		s.rscs = append(s.rscs, s.wrap(r, nil))
 	}
-	for _, r := range s.of { // any order: each resource on its own
+	for _, r := range s.of { // any order: the resources are independent of each other
 		if r.Launcher != nil {
 			r.launcher = s.of[r.Launcher]
 		}
@@ -120,8 +120,8 @@ func newScheduler(c *status.Cluster, in Input) *scheduler {
 	return s
 }
 
-// plainNames tells whether each node is the only one with its name as an
-// attribute.
+// plainNames reports whether there are no guest nodes and each node has a unique name that equals
+// its #uname attribute.
 func plainNames(nodes []*node) bool {
 	seen := make(map[string]bool, len(nodes))
 	for _, n := range nodes {
@@ -134,7 +134,7 @@ func plainNames(nodes []*node) bool {
 	return true
 }
 
-// wrap makes the scheduler's view of a resource and all below it.
+// wrap creates the scheduler's state for a resource and its descendants.
 func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 	w := &rsc{Resource: r, s: s, parent: parent, sf: unassigned, number: instanceNumber(r.ID), allowed: newTable(s.nodes, &r.Allowed, s.in.Trace)}
 	s.of[r] = w
@@ -157,18 +157,18 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 	return w
 }
 
-// variant is what differs between kinds of resource.
+// variant is the behavior that differs between primitives, groups, clones and bundles.
 type variant interface {
-	// assign chooses a node (or nodes, for the parts).
+	// assign assigns the resource, or each of its children, to a node.
 	assign(prefer *node, stopIfFail bool) *alloc
 	createActions()
-	// createProbe asks what the resource's state on a node is.
+	// createProbe schedules a probe on node n if one is needed, and reports whether it did.
 	createProbe(n *node) bool
 	internalConstraints()
-	// applyColocation applies a colocation of dependent with primary. The method
-	// is the dependent's where forDependent is set, else the primary's.
+	// applyColocation applies the colocation of dependent with primary. The receiver is the
+	// dependent if forDependent is set, and the primary otherwise.
 	applyColocation(dependent, primary *rsc, c *colocation, forDependent bool) score
-	// colocated adds what has to be on the same node.
+	// colocated adds to list the resources that must run on the same node as this one.
 	colocated(orig *rsc, list []*rsc) []*rsc
 	collectWithThis(orig *rsc, list *[]*colocation)
 	collectThisWith(orig *rsc, list *[]*colocation)
@@ -183,7 +183,7 @@ type variant interface {
 	changes() []Change
 }
 
-// top is the outermost resource below a bundle.
+// top returns the outermost ancestor of the resource that is not a bundle, or the resource itself.
 func (r *rsc) top() *rsc {
 	for r.parent != nil && r.parent.Variant != status.BundleVariant {
 		r = r.parent
@@ -191,7 +191,7 @@ func (r *rsc) top() *rsc {
 	return r
 }
 
-// isParent tells whether p holds r.
+// isParent reports whether p is an ancestor of r.
 func (r *rsc) isParent(p *rsc) bool {
 	if r == nil || p == nil {
 		return false
@@ -208,7 +208,7 @@ func (r *rsc) isVariant(v status.Variant) bool { return r != nil && r.Variant ==
 
 func (r *rsc) isAnonymousClone() bool { return r != nil && r.IsAnonymousClone() }
 
-// assignedNodes lists where the parts of the resource are to run.
+// assignedNodes returns the nodes that the resource or its descendants are assigned to.
 func (r *rsc) assignedNodes() []*alloc {
 	if len(r.children) == 0 {
 		if r.assigned == nil {
@@ -231,8 +231,7 @@ func (r *rsc) assignedNodes() []*alloc {
 	return out
 }
 
-// assignedTo is the one node to which the resource is assigned, nil where there
-// is none or there are several.
+// assignedTo returns the node that the resource is assigned to, or nil unless there is exactly one.
 func (r *rsc) assignedTo() *alloc {
 	if list := r.assignedNodes(); len(list) == 1 {
 		return list[0]
@@ -240,8 +239,7 @@ func (r *rsc) assignedTo() *alloc {
 	return nil
 }
 
-// currentOne is the one node on which the resource is active, nil where there is
-// none or there are several.
+// currentOne returns the node on which the resource is active, or nil unless there is exactly one.
 func (r *rsc) currentOne() *node {
 	if list := r.Nodes(false); len(list) == 1 {
 		return list[0]
@@ -249,14 +247,14 @@ func (r *rsc) currentOne() *node {
 	return nil
 }
 
-// node is the node assigned.
+// node returns the node that the resource is assigned to, or nil.
 func (r *rsc) node() *node { return r.assigned.on() }
 
 func (r *rsc) activeOn(n *node) bool {
 	return slices.Contains(r.ActiveOn, n)
 }
 
-// anyFlag tells whether the resource or anything below has the flag.
+// anyFlag reports whether the resource or any descendant has the flag.
 func (r *rsc) anyFlag(f status.Flags) bool {
 	if r.Is(f) {
 		return true
@@ -269,7 +267,8 @@ func (r *rsc) anyFlag(f status.Flags) bool {
 	return false
 }
 
-// ban adds a score on a node (nil: on all), to the resource and all below.
+// ban adds the score v, which may be positive, to node n for the resource and its descendants. If n
+// is nil, the score is added to all nodes.
 func (r *rsc) ban(n *node, v score, why *Cause) {
 	if n != nil {
 		r.addScore(n, v, why)

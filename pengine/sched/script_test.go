@@ -23,18 +23,20 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// moment is the time of all decisions: 2027-01-15 08:00:00 UTC.
-var moment = time.Unix(1_800_000_000, 0).UTC()
+// testTime is the time of all scheduler runs: 2027-01-15 08:00:00 UTC.
+var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// real names the scheduler that the scripts are compared with, where given: a
-// crm_simulate of the version whose feature set the graphs have.
+// real is the environment variable that names a Pacemaker crm_simulate to compare the results with.
+// Its feature set must match that of the graphs.
 const real = "QUORATE_REAL_SIMULATE"
 
-// TestScripts runs the decisions in testdata: a terse CIB in, and out what is
-// asked for: changes, scores (of the resources named), utilization, graph (the
-// actions with what they wait for, and attrs), errors, recheck; invalid tells of a CIB that
-// no schema allows, own that Pacemaker decides otherwise. Where QUORATE_REAL_SIMULATE
-// names a crm_simulate, its graph is compared as well.
+// TestScripts runs the scheduler on the scripts in testdata. The input of each case is a CIB in
+// terse notation. The arguments select the output: changes, scores (of the named resources),
+// utilization, graph (actions with their inputs, and the attributes listed in attrs), errors and
+// recheck.
+//
+// If QUORATE_REAL_SIMULATE names a crm_simulate, its graph is compared too, except in cases marked
+// "invalid" (the CIB violates the schema) or "own" (Pacemaker decides differently).
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -45,7 +47,7 @@ func TestScripts(t *testing.T) {
 			if !d.HasArg("invalid") && !d.HasArg("own") {
 				compare(t, d, document.Clone(root))
 			}
-			res, err := sched.Schedule(sched.Input{CIB: root, Now: moment, Scores: true, Utilization: true, TransitionID: 1})
+			res, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true, TransitionID: 1})
 			if err != nil {
 				d.Fatalf(t, "%v", err)
 			}
@@ -74,13 +76,13 @@ func TestScripts(t *testing.T) {
 					writeGraph(&b, res.Graph, arg.Vals, attrs)
 				case "errors":
 					fmt.Fprintln(&b, strings.Join(res.Errors, "\n"))
-				case "attrs": // goes with graph
-				case "own": // the real one decides otherwise
-				case "invalid": // no schema allows it: the real one would refuse
+				case "attrs": // handled together with "graph"
+				case "own": // Pacemaker decides differently
+				case "invalid": // Pacemaker would reject the CIB because it violates the schema
 				case "recheck":
 					fmt.Fprintln(&b, "recheck by", res.RecheckBy.UTC().Format(time.DateTime))
 				default:
-					d.Fatalf(t, "nothing is known of %s", arg.Key)
+					d.Fatalf(t, "unknown argument %s", arg.Key)
 				}
 			}
 			return b.String()
@@ -88,7 +90,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// writeScores writes the last scores of resources, and how promotion stands.
+// writeScores writes the node scores and promotion scores of the named resources.
 func writeScores(b *strings.Builder, res *sched.Result, names []string) {
 	for _, l := range res.Scores {
 		if !slices.Contains(names, l.Resource) {
@@ -103,8 +105,8 @@ func writeScores(b *strings.Builder, res *sched.Result, names []string) {
 	}
 }
 
-// writeGraph writes actions with what they wait for; words limit it to the
-// actions whose key has one of them. attrs are attributes to show.
+// writeGraph writes each action with its inputs and the attributes listed in attrs. If words is not
+// empty, only actions whose key contains one of the words are written.
 func writeGraph(b *strings.Builder, g *graph.Graph, words, attrs []string) {
 	name := map[int]string{}
 	for _, s := range g.Synapses {
@@ -142,7 +144,7 @@ func writeGraph(b *strings.Builder, g *graph.Graph, words, attrs []string) {
 	}
 }
 
-// compare asks the real scheduler for its graph.
+// compare checks that Pacemaker's scheduler produces the same graph.
 func compare(t *testing.T, d *datadriven.TestData, root *etree.Element) {
 	bin := os.Getenv(real)
 	if bin == "" {
@@ -153,7 +155,7 @@ func compare(t *testing.T, d *datadriven.TestData, root *etree.Element) {
 	if err := os.WriteFile(file, document.Format(root), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(bin, "-x", file, "-S", "-t", moment.Format(time.RFC3339), "-G", out)
+	cmd := exec.Command(bin, "-x", file, "-S", "-t", testTime.Format(time.RFC3339), "-G", out)
 	if text, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s\n%s", d.Pos, err, text, document.Format(root))
 	}
@@ -161,7 +163,7 @@ func compare(t *testing.T, d *datadriven.TestData, root *etree.Element) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	res, err := sched.Schedule(sched.Input{CIB: root, Now: moment, TransitionID: 1, FeatureSet: document.Get(root, "crm_feature_set")})
+	res, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, TransitionID: 1, FeatureSet: document.Get(root, "crm_feature_set")})
 	if err != nil {
 		t.Fatal(err)
 	}

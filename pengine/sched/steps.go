@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// nextStep is the role on the way from one to another.
+// nextStep returns the next role that a resource passes through when it changes between two roles.
 func nextStep(from, to status.Role) status.Role {
 	table := [5][5]status.Role{
 		{status.RoleUnknown, status.RoleStopped, status.RoleStopped, status.RoleStopped, status.RoleStopped},
@@ -19,7 +19,7 @@ func nextStep(from, to status.Role) status.Role {
 	return table[from][to]
 }
 
-// step makes the actions of one step. It is false where there is no such step.
+// step creates the actions for one role change. It returns false if the change needs no action.
 func (r *rsc) step(from, to status.Role, n *node, isOptional bool) bool {
 	switch {
 	case from == status.RolePromoted && to != status.RolePromoted && to != status.RoleUnknown:
@@ -38,7 +38,8 @@ func (r *rsc) step(from, to status.Role, n *node, isOptional bool) bool {
 	return true
 }
 
-// expectedOn tells whether a multiply active resource stays on the node.
+// expectedOn reports whether a resource that is active on several nodes keeps running on node n
+// (multiple-active=stop_unexpected).
 func (r *rsc) expectedOn(n *node) bool {
 	return r.has(stopUnexpected|restarting) && r.NextRole > status.RoleStopped && r.node() == n && n != nil
 }
@@ -105,7 +106,7 @@ func (r *rsc) demote(isOptional bool) {
 	}
 }
 
-// restart makes the actions that bring the resource down and up again.
+// restart creates the actions that stop the resource and bring it back to its current role.
 func (r *rsc) restart(current *node, needStop, needPromote bool) {
 	r.mark(restarting)
 	role := r.Role

@@ -9,13 +9,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// alloc is a node as a place for one resource.
+// alloc holds a resource's score and probe mode for one node.
 type alloc struct {
 	node  *node
 	score score
 	count int
 	probe status.ProbeMode
-	why   *trail // what made the score, where asked
+	why   *trail // contributions to the score, if Input.Trace is set
 }
 
 func (a *alloc) on() *node {
@@ -44,7 +44,8 @@ func (a *alloc) copy() *alloc {
 	return &cp
 }
 
-// table is the places of one resource by node index; nil where a node is none.
+// table holds the allowed nodes of a resource, indexed by node. The entry of a node that is not
+// allowed is nil.
 type table []*alloc
 
 func newTable(nodes []*node, from *status.Places, traced bool) table {
@@ -85,7 +86,7 @@ func (t table) clone() table {
 	return cp
 }
 
-// list gives the places in the order of nodes.
+// list returns the non-nil entries of the table in node order.
 func (t table) list() []*alloc {
 	out := make([]*alloc, 0, len(t))
 	for _, a := range t {
@@ -96,12 +97,12 @@ func (t table) list() []*alloc {
 	return out
 }
 
-// available tells whether a node can run anything now.
+// available reports whether a node can currently run resources.
 func available(n *node) bool {
 	return n != nil && n.Online && !n.Shutdown && !n.Unclean && !n.Standby && !n.Maintenance
 }
 
-// usable tells whether a place is available and not banned.
+// usable reports whether the node is available and its score is not negative.
 func (a *alloc) usable() bool { return a != nil && available(a.node) && a.score >= 0 }
 
 func (t table) anyUsable() bool {
@@ -113,7 +114,8 @@ func (t table) anyUsable() bool {
 	return false
 }
 
-// topAllowed is the place as the resource's parent sees it.
+// topAllowed returns the entry for node n in the parent's table, or in the resource's own table if
+// it has no parent.
 func (r *rsc) topAllowed(n *node) *alloc {
 	if r.parent == nil {
 		return r.allowed.get(n)
@@ -121,8 +123,8 @@ func (r *rsc) topAllowed(n *node) *alloc {
 	return r.parent.allowed.get(n)
 }
 
-// compare orders places for a resource: below 0 where a is better. preferred
-// wins where all else is equal.
+// compare ranks two nodes for a resource. The result is negative if a is better. If the nodes are
+// otherwise equal, the preferred node wins.
 func (s *scheduler) compare(a, b *alloc, preferred *node) int {
 	x, y := -infinity, -infinity
 	if available(a.node) {

@@ -3,22 +3,21 @@
 
 package sched
 
-// Pacemaker keeps the places of a resource in a hash table of GLib's, and where
-// several nodes have as much room, the one that the table comes to first is
-// taken. It has a hash of its own to keep that order from release to release;
-// hashed gives the same order, so that ties fall the same way.
+// Pacemaker keeps the allowed nodes of a resource in a GLib hash table. If several nodes have the
+// same free capacity, it picks the first one in iteration order, and it uses its own hash function
+// to keep that order stable between releases. This file reproduces that order so that ties are
+// broken in the same way.
 
-// minShift is the logarithm of a new table's size.
+// minShift is the base-2 logarithm of the initial table size.
 const minShift = 3
 
-// maxShift bounds a table; what does not fit keeps the order it came in.
+// maxShift is the base-2 logarithm of the largest table size. Longer lists are not reordered.
 const maxShift = 16
 
-// primes are the largest primes below the powers of two, by the logarithm, as
-// far as tables grow here.
+// primes[n] is the largest prime below 2^n.
 var primes = [maxShift + 1]uint32{1, 2, 3, 7, 13, 31, 61, 127, 251, 509, 1021, 2039, 4093, 8191, 16381, 32749, 65521}
 
-// hashTable is a table with open addressing.
+// hashTable is a hash table with open addressing.
 type hashTable struct {
 	shift int
 	slots []hashSlot
@@ -26,23 +25,23 @@ type hashTable struct {
 }
 
 type hashSlot struct {
-	hash uint32 // 0 where the slot is empty
-	at   int    // index of what was put in
+	hash uint32 // 0 if the slot is empty
+	at   int    // index of the entry in the input list
 }
 
-// stringHash is Pacemaker's hash of a string: 31 times what was so far, plus the
-// next byte with its sign.
+// stringHash is Pacemaker's string hash: for each byte, it multiplies the hash by 31 and adds the
+// byte as a signed value.
 func stringHash(s string) uint32 {
 	h := uint32(0)
 	for i := range len(s) {
-		h = h*31 + uint32(int32(int8(s[i]))) //nolint:gosec // the sign is meant
+		h = h*31 + uint32(int32(int8(s[i]))) //nolint:gosec // the sign extension is intended
 	}
-	return max(h, 2) // 0 and 1 mark slots
+	return max(h, 2) // 0 and 1 are reserved for empty and deleted slots
 }
 
 func (t *hashTable) slot(hash uint32) uint32 { return hash * 11 % primes[t.shift] }
 
-// put adds the i-th key.
+// put adds a key that has index i in the input list.
 func (t *hashTable) put(key string, i int) {
 	hash := stringHash(key)
 	n := t.slot(hash)
@@ -56,8 +55,8 @@ func (t *hashTable) put(key string, i int) {
 	}
 }
 
-// grow makes room for a third more than there is. Slots are emptied from the
-// first on; what is found in the new place of one goes on to its own.
+// grow resizes the table to hold a third more entries and rehashes it in place, starting with the
+// first slot. An entry that is displaced by another is moved to its own new slot next.
 func (t *hashTable) grow() {
 	shift := minShift
 	for n := int(float64(t.used) * 1.333); n >= 1<<shift; {
@@ -84,8 +83,7 @@ func (t *hashTable) grow() {
 	}
 }
 
-// hashed gives places in the order of a table that they were put into one after
-// the other.
+// hashed returns the nodes in the order in which Pacemaker's hash table would iterate over them.
 func hashed(list []*alloc) []*alloc {
 	if len(list) >= 1<<maxShift {
 		return list

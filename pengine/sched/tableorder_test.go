@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// TestHashedIsTheOrderOfATable has orders that a GHashTable with Pacemaker's hash
-// was walked in; the last three have grown.
-func TestHashedIsTheOrderOfATable(t *testing.T) {
+// The expected orders were recorded from a GHashTable with Pacemaker's hash function. In the last
+// three cases, the table was resized.
+func TestHashedMatchesGLibIterationOrder(t *testing.T) {
 	for _, want := range []string{
 		"2 1",
 		"2 4 1 3 5",

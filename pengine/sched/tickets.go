@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// lossPolicy is what happens when a ticket is lost.
+// lossPolicy defines what happens to a resource when its ticket is lost.
 type lossPolicy int
 
 const (
@@ -22,7 +22,7 @@ const (
 	lossFreeze
 )
 
-// ticketRef ties a resource to a ticket.
+// ticketRef is a resource's dependency on a ticket.
 type ticketRef struct {
 	ticket *status.Ticket
 	loss   lossPolicy
@@ -31,7 +31,7 @@ type ticketRef struct {
 
 func (t *ticketRef) held() bool { return t.ticket.Granted && !t.ticket.Standby }
 
-// unpackTicket reads one rsc_ticket.
+// unpackTicket parses an rsc_ticket element.
 func (s *scheduler) unpackTicket(e *etree.Element) {
 	name := document.Get(e, "ticket")
 	if name == "" {
@@ -96,7 +96,7 @@ func (s *scheduler) tieTicket(e *etree.Element, r *rsc, t *status.Ticket, spec o
 	}
 }
 
-// applyTicket applies a ticket that is not held.
+// applyTicket applies the loss policy of a ticket that is not granted or is in standby.
 func (r *rsc) applyTicket(t *ticketRef) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {
@@ -116,7 +116,7 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	case t.loss == lossFence && roleMatches:
 		r.ban(nil, -infinity, why)
 		if len(t.ticket.State) == 0 && r.s.ownHistory() {
-			return // nobody revoked the ticket: its state was lost, which is no reason to fence
+			return // the ticket was not revoked; losing its state is not a reason to fence
 		}
 		for _, n := range r.ActiveOn {
 			r.s.fenceNode(n, "deadman ticket was lost", false)
@@ -127,7 +127,7 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	}
 }
 
-// requirePromotionTickets bans promotion without ticket.
+// requirePromotionTickets prevents promotion if the promoted role needs a ticket that is not held.
 func (r *rsc) requirePromotionTickets() {
 	for _, t := range r.tickets {
 		if t.role == status.RolePromoted && !t.held() {

@@ -9,55 +9,55 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A CauseKind is the kind of thing that a score comes from.
+// A CauseKind identifies the source of a score.
 type CauseKind string
 
-// The kinds of cause.
+// The sources of scores. ID and With refer to the fields of [Cause].
 const (
-	CauseLocation   CauseKind = "location"       // ID is the constraint's or its rule's
+	CauseLocation   CauseKind = "location"       // ID is the ID of the constraint or its rule
 	CauseHealth     CauseKind = "health"         // node health; ID is the strategy
-	CauseStickiness CauseKind = "stickiness"     // the resource runs there
-	CauseFailCount  CauseKind = "fail-count"     // it reached migration-threshold; With names the resource
-	CauseDiscovery  CauseKind = "discovery"      // resource-discovery is exclusive to other nodes
-	CauseLock       CauseKind = "shutdown-lock"  // With names the node
-	CauseColocation CauseKind = "colocation"     // the resource's own one, with With
-	CauseElsewhere  CauseKind = "colocated"      // its partner With is to run elsewhere, or nowhere
-	CauseDependent  CauseKind = "dependent"      // the wishes of With, which is colocated with the resource
-	CauseTargetRole CauseKind = "target-role"    // the resource is to be stopped; ID says why
-	CauseTicket     CauseKind = "ticket"         // ID is the ticket's
+	CauseStickiness CauseKind = "stickiness"     // the resource already runs on the node
+	CauseFailCount  CauseKind = "fail-count"     // resource With reached its migration-threshold
+	CauseDiscovery  CauseKind = "discovery"      // resource-discovery=exclusive names only other nodes
+	CauseLock       CauseKind = "shutdown-lock"  // the resource is locked to another node
+	CauseColocation CauseKind = "colocation"     // the resource is colocated with resource With
+	CauseElsewhere  CauseKind = "colocated"      // primary With is assigned to another node or to none
+	CauseDependent  CauseKind = "dependent"      // node preferences of the dependent resource With
+	CauseTargetRole CauseKind = "target-role"    // the resource must be stopped; ID is the reason
+	CauseTicket     CauseKind = "ticket"         // ID is the name of the ticket
 	CausePromotion  CauseKind = "promotion"      // a promotion score
-	CauseCapacity   CauseKind = "utilization"    // not enough is left
-	CauseInstances  CauseKind = "instance-limit" // no more instances of With are allowed, there or at all
-	CauseRemote     CauseKind = "remote"         // what runs on cluster nodes only
-	CauseContainer  CauseKind = "container"      // the container that it runs in; With names it
-	CauseHistory    CauseKind = "history"        // what the history of operations demands; ID says what
-	CauseNode       CauseKind = "node"           // the node itself may run nothing
-	CauseOrder      CauseKind = "order"          // With, which has to be first, has no instance there
+	CauseCapacity   CauseKind = "utilization"    // the node has too little free capacity
+	CauseInstances  CauseKind = "instance-limit" // With reached its total or per-node instance limit
+	CauseRemote     CauseKind = "remote"         // the resource can run only on cluster nodes
+	CauseContainer  CauseKind = "container"      // the resource must run in container With
+	CauseHistory    CauseKind = "history"        // required by the operation history; ID is the reason
+	CauseNode       CauseKind = "node"           // the node cannot run any resources
+	CauseOrder      CauseKind = "order"          // With must start first but has no instance on the node
 )
 
-// A Cause is what a score comes from.
+// A Cause describes the source of a score.
 type Cause struct {
 	Kind CauseKind
-	ID   string // of the constraint, rule, ticket…
-	With string // the other resource (or the node of a shutdown lock)
+	ID   string // ID of the constraint, rule or ticket; see CauseKind
+	With string // ID of the other resource involved, if any
 }
 
-// A Contribution is one step on the way to a score: Score is added to it, or
-// where Set is true takes its place.
+// A Contribution is one change to a node score. Score is added to the previous score, or replaces
+// it if Set is true.
 type Contribution struct {
 	Cause
 	Score score
 	Set   bool
 }
 
-// trail remembers what made one score, the newest first. Copies of a score share
-// what they have in common. It is empty where nobody asked.
+// trail is a linked list of the contributions to a score, newest first. Copies of a score share
+// their common tail. The list is empty unless Input.Trace is set.
 type trail struct {
 	previous *trail
 	step     Contribution
 }
 
-// cause makes a cause where one is to be remembered, else nil.
+// cause returns a new Cause if Input.Trace is set, and nil otherwise.
 func (s *scheduler) cause(kind CauseKind, id string, with *rsc) *Cause {
 	if !s.in.Trace {
 		return nil
@@ -73,17 +73,17 @@ func newCause(kind CauseKind, id string, with *rsc) *Cause {
 	return c
 }
 
-// cause is a cause of a score that a colocation makes.
+// cause returns the Cause for a score that the colocation contributes.
 func (c *colocation) cause(kind CauseKind, with *rsc) *Cause {
 	return c.dependent.s.cause(kind, c.id, with)
 }
 
-// note adds a step to the trail.
+// note records a contribution to the score.
 func (a *alloc) note(v score, c *Cause, set bool) {
 	a.why = &trail{previous: a.why, step: Contribution{Cause: *c, Score: v, Set: set}}
 }
 
-// traceAllowed remembers what the status knew already of a place.
+// traceAllowed records the contributions that were made to a score while the status was unpacked.
 func traceAllowed(a *alloc, from *status.Allowed) {
 	if a.node.Base != 0 {
 		a.note(a.node.Base, &Cause{Kind: CauseNode}, false)
@@ -93,15 +93,14 @@ func traceAllowed(a *alloc, from *status.Allowed) {
 	}
 }
 
-// loss is a flag that an action lost because of another one, or of a colocation
-// with another resource.
+// loss records that an action lost a flag because of another action or a colocation.
 type loss struct {
 	flag  actionFlags
 	cause *action
 	with  string
 }
 
-// noteUnplaced remembers why a resource, and all below, lost its place again.
+// noteUnplaced records why a resource and its descendants lost their assigned node.
 func (r *rsc) noteUnplaced(kind CauseKind, id string, with *rsc) {
 	if !r.s.in.Trace {
 		return
@@ -117,7 +116,7 @@ func (r *rsc) noteUnplaced(kind CauseKind, id string, with *rsc) {
 	}
 }
 
-// maxLosses bounds what is remembered of one action.
+// maxLosses limits the number of lost flags that are recorded for one action.
 const maxLosses = 16
 
 func (s *scheduler) noteLoss(a *action, l loss) {
@@ -129,24 +128,24 @@ func (s *scheduler) noteLoss(a *action, l loss) {
 	}
 }
 
-// A PlaceTrace is a node as a place for a resource, as it was when the resource
-// was assigned.
+// A PlaceTrace describes a resource's score on one node at the time the resource was assigned.
 type PlaceTrace struct {
 	Node      string
 	Score     score
-	Available bool // the node can run something now
+	Available bool // the node can currently run resources
 	Steps     []Contribution
 }
 
-// A LossTrace is why an action is required (Flag "optional" was lost), cannot run
-// ("runnable") or cannot be part of a live migration ("migratable").
+// A LossTrace records why an action lost a flag. An action that lost "optional" is required, one
+// that lost "runnable" cannot run, and one that lost "migratable" cannot be part of a live
+// migration.
 type LossTrace struct {
 	Flag           string
-	Resource, Task string // the action that caused it
+	Resource, Task string // the action that caused the loss
 	Node           string
 }
 
-// An ActionTrace is an action of a resource.
+// An ActionTrace describes one action of a resource.
 type ActionTrace struct {
 	Task, Node                 string
 	Required, Runnable, Pseudo bool
@@ -154,22 +153,22 @@ type ActionTrace struct {
 	Losses                     []LossTrace
 }
 
-// A ResourceTrace is all that is known of the decision on one resource.
+// A ResourceTrace describes how the scheduler placed one resource and which actions it created.
 type ResourceTrace struct {
 	Resource    *status.Resource
-	Parent      string // "" for none
-	Assigned    string // node, "" for none
+	Parent      string // ID of the parent resource, if any
+	Assigned    string // name of the assigned node, if any
 	NextRoleWhy string
-	Promotion   score // of an instance of a promotable clone
+	Promotion   score // promotion priority of a promotable clone instance
 	Places      []PlaceTrace
 	Actions     []ActionTrace
 	Reloading   bool
-	// Unplaced is why it had to give its place up again, nil where it had not.
+	// Unplaced is the reason why the resource lost its assigned node, or nil if it did not.
 	Unplaced *Cause
 }
 
-// Trace tells of each resource and what is below it, in the order of the
-// configuration, where Input.Trace was set.
+// Trace returns the traces of all resources and their descendants in configuration order. It
+// returns nil unless Input.Trace was set.
 func (r *Result) Trace() []ResourceTrace {
 	if r.s == nil || !r.s.in.Trace {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// TestTraceCostsNothing checks that causes are not even made where nobody asked.
-func TestTraceCostsNothing(t *testing.T) {
+// Without Input.Trace, the scheduler must not allocate any causes.
+func TestDisabledTraceDoesNotAllocate(t *testing.T) {
 	r := &rsc{Resource: &status.Resource{}, s: &scheduler{}}
 	c := &colocation{id: "c", dependent: r}
 	a := &alloc{node: &node{}}
@@ -19,14 +19,14 @@ func TestTraceCostsNothing(t *testing.T) {
 		a.set(1, c.cause(CauseElsewhere, r))
 	}
 	if n := testing.AllocsPerRun(100, step); n > 0 {
-		t.Errorf("%v allocations for causes that nobody asked for", n)
+		t.Errorf("got %v allocations with tracing disabled, want 0", n)
 	}
 	if r.s.in.Trace = true; testing.AllocsPerRun(1, step) == 0 || a.why == nil {
-		t.Error("nothing was remembered although somebody asked")
+		t.Error("no cause was recorded with tracing enabled")
 	}
 }
 
-func BenchmarkCauseNotAsked(b *testing.B) {
+func BenchmarkDisabledTrace(b *testing.B) {
 	r := &rsc{Resource: &status.Resource{}, s: &scheduler{}}
 	a := &alloc{node: &node{}}
 	b.ReportAllocs()

@@ -8,12 +8,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// awaitRelatedProbes makes stops, demotions, promotions and migrations wait for the probes of
-// all resources that constraints tie to theirs. The plan assumes that a resource which has not
-// been probed is stopped. If it runs, the plan may stop what it depends on, or needlessly stop
-// what depends on it. The probe's result then aborts the transition before any harm is done.
+// awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource wait for
+// the probes of all resources that are connected to it by constraints. The scheduler assumes that
+// an unprobed resource is stopped. If that resource is in fact running, the transition might stop a
+// resource that it depends on, or needlessly stop one that depends on it. With this ordering, the
+// probe's result aborts the transition before any harm is done.
 //
-// Pacemaker has no such rule, and its own histories get its own graphs.
+// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
 func (s *scheduler) awaitRelatedProbes() {
 	var probes, waiting []*action
 	for _, a := range s.actions {
@@ -59,9 +60,10 @@ func (s *scheduler) awaitRelatedProbes() {
 
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
-// leadingProbes appends the probes that wait for nothing and are a or come before it. Waiting
-// only for those cannot make a cycle, nor hold up a stop for a remote node that is unreachable.
-// A probe on a remote node is represented by the probes of the node's connection.
+// leadingProbes appends to list the probes among a and its predecessors that have no inputs
+// themselves. Waiting only for those probes cannot create a cycle or delay a stop because of an
+// unreachable remote node. A probe on a remote node is represented by the probes of the node's
+// connection.
 func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list
@@ -113,7 +115,7 @@ func (f resourceSets) join(a, b *rsc) {
 	}
 }
 
-// relatedSets joins the resources that orderings and colocations tie together.
+// relatedSets groups the resources that are connected by orderings or colocations.
 func (s *scheduler) relatedSets() resourceSets {
 	sets := resourceSets{}
 	for _, o := range s.orderings {

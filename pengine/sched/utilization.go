@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// amount reads one value of a utilization.
+// amount parses a utilization value. An invalid value is treated as 0.
 func amount(s string) int64 {
 	n, ok := status.ParseAmount(s)
 	if !ok {
@@ -25,14 +25,15 @@ func keysOf(m map[string]string) []string {
 		return nil
 	}
 	keys := make([]string, 0, len(m))
-	for k := range m { // any order: they are sorted below
+	for k := range m { // any order: the keys are sorted below
 		keys = append(keys, k)
 	}
 	sort.Strings(keys)
 	return keys
 }
 
-// compareCapacity is below 0 where a has more left than b in most respects.
+// compareCapacity returns a negative number if node a has more free capacity than node b for most
+// utilization attributes.
 func (s *scheduler) compareCapacity(a, b *node) int {
 	x, y := s.capacity[a.Index], s.capacity[b.Index]
 	result := 0
@@ -77,9 +78,9 @@ func contains(list []*rsc, r *rsc) bool {
 	return slices.Contains(list, r)
 }
 
-// banInsufficient bans nodes that are too small for the resource and all that
-// has to be with it; where all are, it bans those too small for it alone and
-// gives the one with the most left.
+// banInsufficient bans the nodes that lack the capacity for the resource and everything that must
+// run with it, and returns nil. If no node has that much capacity, it bans only the nodes that are
+// too small for the resource alone, and returns the node with the most free capacity.
 func (r *rsc) banInsufficient() *node {
 	s := r.s
 	if s.c.Options.Placement == "default" {
@@ -188,7 +189,8 @@ func (c clone) addUtilization(orig *rsc, all []*rsc, sum map[string]string) {
 	}
 }
 
-// sortResources orders resources for the placements that count capacity.
+// sortResources sorts the resources into assignment order for the placement strategies that
+// consider utilization.
 func (s *scheduler) sortResources() {
 	places := make([]*alloc, 0, len(s.nodes))
 	for _, n := range s.nodes {
@@ -225,7 +227,8 @@ func (s *scheduler) sortPlaces(list []*alloc, preferred *node) {
 	status.MergeSort(list, func(a, b *alloc) int { return s.compare(a, b, preferred) })
 }
 
-// loadStopped is the point at which all that leaves a node has left it.
+// loadStopped returns the pseudo action that completes when all resources leaving node n have
+// stopped.
 func (s *scheduler) loadStopped(n *node) *action {
 	a := s.pseudoAction("load_stopped_" + n.Name)
 	if a.node == nil {
@@ -235,7 +238,7 @@ func (s *scheduler) loadStopped(n *node) *action {
 	return a
 }
 
-// utilizationConstraints orders stops before starts that need the room.
+// utilizationConstraints orders stops on a node before the starts that need the freed capacity.
 func (r *rsc) utilizationConstraints() {
 	s := r.s
 	for _, n := range r.ActiveOn {
