@@ -13,29 +13,29 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A Bundle is the content of a bundle resource.
+// A Bundle holds the parts of a bundle resource.
 type Bundle struct {
 	Agent    string // docker or podman
 	Image    string
-	Child    *Resource // the clone that runs inside, or nil
+	Child    *Resource // the clone that runs inside the containers, or nil
 	PerHost  int
 	Replicas []*BundleReplica
 }
 
-// A BundleReplica is one copy of a bundle's container with what belongs to it.
+// A BundleReplica is one container of a bundle, together with its associated resources.
 type BundleReplica struct {
 	Offset    int
-	Address   string // of the IP resource, or empty
+	Address   string // address of the IP resource, or empty
 	Container *Resource
-	IP        *Resource // or nil
-	Remote    *Resource // the connection into the container, or nil
-	Child     *Resource // the instance inside, or nil
-	Node      *Node     // the guest node that the container is, or nil
-	// Host is where the container is to run, as soon as the scheduler knows.
+	IP        *Resource // nil if the replica has no IP address
+	Remote    *Resource // the remote connection to the container, or nil
+	Child     *Resource // the clone instance inside the container, or nil
+	Node      *Node     // the container's guest node, or nil
+	// Host is the node that the container is assigned to. The scheduler sets it.
 	Host *Node
 }
 
-// Where bundles find what the host shares with them.
+// The default port and the paths that Pacemaker Remote uses in a bundle.
 const (
 	remotePort    = "3121"
 	remoteKey     = "/etc/pacemaker/authkey"
@@ -43,7 +43,7 @@ const (
 	remoteCommand = "/usr/sbin/pacemaker-remoted"
 )
 
-// Parts are the resources of a replica that exist.
+// Parts returns the replica's resources that are not nil.
 func (rep *BundleReplica) Parts() []*Resource {
 	var out []*Resource
 	for _, r := range []*Resource{rep.IP, rep.Child, rep.Container, rep.Remote} {
@@ -54,7 +54,7 @@ func (rep *BundleReplica) Parts() []*Resource {
 	return out
 }
 
-// active judges a bundle by its first part, as the classic tools do.
+// active reports whether any resource of the bundle is active or, if all is set, whether all are.
 func (b *Bundle) active(all bool) bool {
 	for _, rep := range b.Replicas {
 		for _, r := range rep.Parts() {
@@ -66,7 +66,7 @@ func (b *Bundle) active(all bool) bool {
 	return all
 }
 
-// activeNode is the node that counts as the current one of a bundle.
+// activeNode implements [Resource.ActiveNode] for a bundle.
 func (b *Bundle) activeNode(r *Resource) (node *Node, all, clean int) {
 	var used []*Resource
 	for _, rep := range b.Replicas {
@@ -89,7 +89,7 @@ func (b *Bundle) activeNode(r *Resource) (node *Node, all, clean int) {
 	return node, all, clean
 }
 
-// instanceOn gives the instance that runs inside the guest node.
+// instanceOn returns the clone instance that runs on the guest node n, or nil.
 func (b *Bundle) instanceOn(n *Node) *Resource {
 	for _, rep := range b.Replicas {
 		if rep.Node == n {
@@ -99,7 +99,7 @@ func (b *Bundle) instanceOn(n *Node) *Resource {
 	return nil
 }
 
-// HasNode tells whether a replica of the bundle is the node.
+// HasNode reports whether n is the guest node of one of the bundle's replicas.
 func (b *Bundle) HasNode(n *Node) bool {
 	for _, rep := range b.Replicas {
 		if rep.Node == n && n != nil {
@@ -109,7 +109,7 @@ func (b *Bundle) HasNode(n *Node) bool {
 	return false
 }
 
-// replicaOf finds the replica whose connection the resource is.
+// replicaOf returns the replica that has r as its remote connection, or nil.
 func (r *Resource) replicaOf() *BundleReplica {
 	if r.Parent == nil || r.Parent.Bundle == nil {
 		return nil
@@ -122,20 +122,20 @@ func (r *Resource) replicaOf() *BundleReplica {
 	return nil
 }
 
-// NeedsRemoteName tells whether the resource's address is known only after its
-// container is assigned.
+// NeedsRemoteName reports whether r is a remote connection whose address is known only after its
+// container has been assigned to a host.
 func (c *Cluster) NeedsRemoteName(r *Resource) bool {
 	is := isConnection(r.XML)
 	if !is && !r.paramsVary() {
 		return false
 	}
-	// Rules are looked at even where the answer is known: when they change is
-	// when the cluster has to be looked at again, as with Pacemaker.
+	// Like Pacemaker, evaluate the rules even if r is not a connection. Evaluating them updates the
+	// time at which the cluster has to be rechecked.
 	return strings.EqualFold(c.Params(r, nil)["addr"], "#uname") && is
 }
 
-// BundleAddress is the address of a connection into a container: the host's
-// name. It is empty where that is not known, or the address is a fixed one.
+// BundleAddress returns the name of the host through which the connection r reaches its container.
+// It returns "" if the host is unknown or the connection has a fixed address.
 func (c *Cluster) BundleAddress(r *Resource) string {
 	if !c.NeedsRemoteName(r) {
 		return ""
@@ -154,7 +154,7 @@ func (c *Cluster) BundleAddress(r *Resource) string {
 	return n.Name
 }
 
-// bundleSpec is the configuration of a bundle while it is unpacked.
+// bundleSpec holds the configuration of a bundle during unpacking.
 type bundleSpec struct {
 	c                 *Cluster
 	r                 *Resource
@@ -163,10 +163,10 @@ type bundleSpec struct {
 	promoted          int
 	lastIP, hosts     string
 	mounts, ports     [][3]string
-	subdirs           map[int]bool // mounts with a directory for each replica
+	subdirs           map[int]bool // indexes of the mounts that have a subdirectory for each replica
 }
 
-// unpackBundle makes the resources that a bundle stands for.
+// unpackBundle creates the implicit resources of a bundle.
 func (c *Cluster) unpackBundle(r *Resource) error {
 	s := &bundleSpec{c: c, r: r, subdirs: map[int]bool{}}
 	r.Bundle = &Bundle{}
@@ -249,7 +249,7 @@ func (s *bundleSpec) rangeStart() (string, bool) { return document.Lookup(s.netw
 
 func (s *bundleSpec) controlPort() (string, bool) { return document.Lookup(s.network, "control-port") }
 
-// validNetwork tells whether the cluster can reach what is inside.
+// validNetwork reports whether the network settings let the cluster connect to the containers.
 func (s *bundleSpec) validNetwork() bool {
 	if _, has := s.rangeStart(); has {
 		return true
@@ -264,7 +264,7 @@ func (s *bundleSpec) validNetwork() bool {
 	return false
 }
 
-// inside makes the clone that runs within the containers, and the replicas.
+// inside creates the replicas and the clone that runs inside the containers.
 func (s *bundleSpec) inside() error {
 	b, prim := s.r.Bundle, document.Child(s.r.XML, "primitive")
 	if prim == nil {
@@ -313,7 +313,7 @@ func (s *bundleSpec) remotePort() string {
 	return remotePort
 }
 
-// cloneXML is the configuration of the implied clone.
+// cloneXML returns the configuration of the bundle's implicit clone.
 func (s *bundleSpec) cloneXML(prim *etree.Element) *etree.Element {
 	suffix := "clone"
 	if s.promoted > 0 {
@@ -333,7 +333,7 @@ func (s *bundleSpec) cloneXML(prim *etree.Element) *etree.Element {
 	return e
 }
 
-// nextAddress gives the replicas addresses one after the other.
+// nextAddress returns the IP address of the next replica. Addresses are assigned sequentially.
 func (s *bundleSpec) nextAddress(offset int) string {
 	start, has := s.rangeStart()
 	if !has {
@@ -345,7 +345,7 @@ func (s *bundleSpec) nextAddress(offset int) string {
 		s.lastIP = nextIP(s.lastIP)
 	}
 	if s.lastIP == "" {
-		s.c.errorf("ip-range-start=%s of %s has no address for replica %d: several replicas need a range of IPv4", start, s.r.ID, offset)
+		s.c.errorf("ip-range-start=%s of %s has no address for replica %d: multiple replicas require an IPv4 address range", start, s.r.ID, offset)
 		return ""
 	}
 	name := s.r.ID + "-" + strconv.Itoa(offset)
@@ -358,7 +358,7 @@ func (s *bundleSpec) nextAddress(offset int) string {
 	return s.lastIP
 }
 
-// nextIP counts an IPv4 address up.
+// nextIP returns the IPv4 host address that follows ip, or "" if there is none.
 func nextIP(ip string) string {
 	parts := strings.Split(ip, ".")
 	if len(parts) != 4 {

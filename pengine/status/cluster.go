@@ -18,35 +18,36 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// ErrNotCIB is the answer to a document whose root is no cib element.
+// ErrNotCIB is returned for a document whose root element is not <cib>.
 var ErrNotCIB = errors.New("status: the document is not a CIB")
 
-// A Cluster is what a CIB says about the cluster.
+// A Cluster is the configuration and state of a cluster, unpacked from a CIB.
 type Cluster struct {
-	// Root is a private, normalized copy of the CIB, but for the status section,
-	// which is the document's.
+	// Root is a private, normalized copy of the CIB. Its status section is not copied but shared
+	// with the original document.
 	Root            *etree.Element
 	Now             time.Time
 	Quorate         bool
-	HaveFencing     bool // a fence device or a watchdog
+	HaveFencing     bool // a fence device or a watchdog is configured
 	HaveRemoteNodes bool
 	EnableUnfencing bool
-	Sanitized       bool // private parameters are missing; compare secure digests
+	Sanitized       bool // private parameters were removed, so compare secure digests
 	Options         Options
 	DC              *Node
 	Nodes           []*Node     // sorted by name
-	Resources       []*Resource // top ones, by falling priority
+	Resources       []*Resource // top-level resources, highest priority first
 	Tags            map[string][]string
-	Templates       map[string][]string // template → resources
+	Templates       map[string][]string // IDs of the resources that use each template
 	Tickets         map[string]*Ticket
 	Failed          []*FailedOp
 	Intents         []Intent
 	ParamChecks     []ParamCheck
 	RecheckBy       time.Time
-	Errors          []string // of the configuration
+	Errors          []string // configuration errors
 	Warnings        []string
 
-	// Instances, Disabled and Blocked count resource instances.
+	// Instances is the number of resource instances. Disabled and Blocked are the numbers of
+	// disabled and blocked instances.
 	Instances, Disabled, Blocked int
 
 	rscDefaults, opDefaults *etree.Element
@@ -54,13 +55,13 @@ type Cluster struct {
 	statusXML               *etree.Element
 	arrivals                []arrival
 	stopNeeded              []*Resource
-	histories               map[string]map[string]*etree.Element // lrm_resource by node name and id
+	histories               map[string]map[string]*etree.Element // lrm_resource by node name and resource ID
 	digests                 map[digestKey]*Digest
-	restarts                map[*etree.Element]bool // entries that count as made with other parameters
-	named                   map[string][]*Resource  // by id and by name in the history, in order
+	restarts                map[*etree.Element]bool // expired entries, treated as having changed parameters
+	named                   map[string][]*Resource  // resources by ID and by history ID, in search order
 }
 
-// A Ticket is the state of a geo cluster's ticket.
+// A Ticket is the state of a ticket in a multi-site cluster.
 type Ticket struct {
 	ID               string
 	Granted, Standby bool
@@ -68,22 +69,21 @@ type Ticket struct {
 	State            map[string]string
 }
 
-// IntentKind is what the history demands.
+// IntentKind is the type of an Intent.
 type IntentKind int
 
-// The demands.
+// The types of Intent. Node, Rsc, Task and IntervalMS refer to the fields of [Intent].
 const (
 	IntentFence          IntentKind = iota // fence Node
-	IntentAction                           // an optional operation (Task, IntervalMS) is known
+	IntentAction                           // a recurring operation (Task, IntervalMS) is already active
 	IntentStop                             // stop Rsc on Node
 	IntentDemote                           // demote Rsc on Node
-	IntentStopOptional                     // stops of Rsc on Node are not needed
+	IntentStopOptional                     // make the stops of Rsc on Node optional
 	IntentClearFailCount                   // clear the fail count of Rsc on Node
 	IntentDeleteHistory                    // delete the history of Rsc on Node
 )
 
-// An Intent is something that the history of operations demands of the
-// scheduler.
+// An Intent is an action that the scheduler has to create because of the operation history.
 type Intent struct {
 	Kind       IntentKind
 	Node       *Node
@@ -91,34 +91,32 @@ type Intent struct {
 	Task       string
 	IntervalMS uint
 	Reason     string
-	// PriorityDelay asks for priority-fencing-delay; AfterRemoteFencing orders a
-	// clearing after the fencing of the remote node that Rsc connects.
+	// PriorityDelay requests priority-fencing-delay. AfterRemoteFencing makes the clearing of a
+	// fail count wait until the remote node that Rsc connects to has been fenced.
 	PriorityDelay, AfterRemoteFencing bool
-	// Managed tells whether Rsc was managed when the demand was made; a node in
-	// maintenance takes that away only once the resource is known to run there.
+	// Managed is true if Rsc was managed when the intent was recorded. A resource becomes unmanaged
+	// later if it turns out to run on a node in maintenance mode.
 	Managed bool
-	// Offline tells whether Node could not run anything at that time; a remote
-	// node may come online later, but what was demanded then does not run.
+	// Offline is true if Node could not run actions when the intent was recorded. The action stays
+	// unrunnable even if Node is a remote node that turns out to be online.
 	Offline bool
 }
 
-// A ParamCheck is a comparison of parameters that has to wait until resources
-// are assigned.
+// A ParamCheck is a check for changed parameters that is deferred until resources are assigned.
 type ParamCheck struct {
 	Op   *etree.Element
 	Rsc  *Resource
 	Node *Node
-	// LastFailure is set for the check of a failure, else it is one of an active
-	// operation.
+	// LastFailure is true if Op is a failure, and false if it is an active operation.
 	LastFailure bool
 }
 
-// A FailedOp is an operation that failed or whose failure is ignored.
+// A FailedOp is a failed operation. Failures that are ignored are included.
 type FailedOp struct {
 	XML        *etree.Element
 	Node       *Node
 	Rsc        *Resource
-	Key        string // operation_key, or the id of the entry
+	Key        string // operation_key, or the entry's ID if that is missing
 	Task       string
 	IntervalMS uint
 	CallID     int
@@ -127,16 +125,16 @@ type FailedOp struct {
 	Reason     string // exit-reason
 }
 
-// Options of Unpack that are not in the CIB.
+// Settings are the inputs of Unpack that do not come from the CIB.
 type Settings struct {
 	Now time.Time
-	// LocationOnly skips status, for tools that need the configuration alone.
+	// LocationOnly skips the status section, for callers that need only the configuration.
 	LocationOnly bool
 	Sanitized    bool
 }
 
-// Unpack reads a CIB. The document is not changed; its status section must not
-// change while the cluster is scheduled.
+// Unpack parses a CIB without modifying it. The caller must not modify the status section while the
+// returned Cluster is in use.
 func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	if root == nil || root.Tag != "cib" {
 		return nil, ErrNotCIB
@@ -162,15 +160,15 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	return c, nil
 }
 
-// privateCopy copies all that may be changed: everything but the status
-// section, which can be much larger than the rest.
+// privateCopy copies the parts of a CIB that unpacking may modify. The status section, which can be
+// much larger than the rest, is shared instead.
 func privateCopy(root *etree.Element) *etree.Element {
 	cp := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	for _, t := range root.Child {
 		switch e, ok := t.(*etree.Element); {
 		case !ok:
 		case e.Tag == "status":
-			cp.Child = append(cp.Child, e) // its parent stays the document
+			cp.Child = append(cp.Child, e) // the element's parent is still the original document
 		default:
 			cp.AddChild(document.Clone(e))
 		}
@@ -186,7 +184,7 @@ func (c *Cluster) warnf(format string, args ...any) {
 	c.Warnings = appendOnce(c.Warnings, fmt.Sprintf(format, args...))
 }
 
-// maxMessages bounds what is remembered of problems.
+// maxMessages limits the number of errors and of warnings that are recorded.
 const maxMessages = 1000
 
 func appendOnce(list []string, s string) []string {
@@ -211,16 +209,16 @@ func (c *Cluster) intend(i Intent) {
 		}
 	case IntentStopOptional:
 		if !i.Rsc.stopIntended {
-			return // there is no stop yet that could be optional
+			return // no stop has been requested, so there is nothing to make optional
 		}
 	}
 	c.Intents = append(c.Intents, i)
 }
 
-// ruleInput is the input of a rule that depends on time alone.
+// ruleInput returns the input for evaluating rules that depend only on the time.
 func (c *Cluster) ruleInput() *rule.Input { return &rule.Input{Now: c.Now, Change: c.recheck} }
 
-// count counts instances for status tools.
+// count adds a resource to the instance counts that status tools show.
 func (c *Cluster) count(r *Resource) {
 	if r.Bundle != nil {
 		for _, rep := range r.Bundle.Replicas {
@@ -262,7 +260,7 @@ func (c *Cluster) unpackTags(tags *etree.Element) {
 
 func sortedKeys[V any](m map[string]V) []string {
 	keys := make([]string, 0, len(m))
-	for k := range m { // any order: they are sorted below
+	for k := range m { // any order: the keys are sorted below
 		keys = append(keys, k)
 	}
 	sort.Strings(keys)

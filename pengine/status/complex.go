@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// capability is what an agent class can do.
+// capability is a set of features that an agent class supports.
 type capability int
 
 const (
@@ -37,7 +37,7 @@ func hasCap(class string, c capability) bool {
 	return have&c != 0
 }
 
-// isConnection tells whether an element is a remote connection.
+// isConnection reports whether an element configures an ocf:pacemaker:remote resource.
 func isConnection(e *etree.Element) bool {
 	return strings.EqualFold(document.Get(e, "type"), "remote") &&
 		strings.EqualFold(document.Get(e, "class"), "ocf") && strings.EqualFold(document.Get(e, "provider"), "pacemaker")
@@ -45,7 +45,7 @@ func isConnection(e *etree.Element) bool {
 
 var errInvalid = errors.New("status: the resource's configuration is invalid")
 
-// unpackResources reads the resources section.
+// unpackResources parses the resources section of the CIB.
 func (c *Cluster) unpackResources(locationOnly bool) {
 	c.Templates = map[string][]string{}
 	for e := range document.Children(c.resourcesXML, "") {
@@ -79,7 +79,7 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	}
 }
 
-// linkLauncher ties what runs inside a resource to that resource.
+// linkLauncher links a resource to the launcher that its container meta-attribute names.
 func (c *Cluster) linkLauncher(r *Resource) {
 	if len(r.Children) > 0 {
 		for _, k := range r.Children {
@@ -100,7 +100,7 @@ func (c *Cluster) linkLauncher(r *Resource) {
 	l.Launched = append(l.Launched, r)
 }
 
-// linkConnection ties a connection resource to its node.
+// linkConnection links a connection resource to its remote node.
 func (c *Cluster) linkConnection(r *Resource) {
 	if !r.Is(IsConnection) {
 		return
@@ -117,8 +117,8 @@ func (c *Cluster) linkConnection(r *Resource) {
 	}
 }
 
-// unpackResource makes a resource of an element. instance numbers it within a
-// clone.
+// unpackResource creates a resource from its XML element. For a clone instance, instance is the
+// instance number.
 func (c *Cluster) unpackResource(e *etree.Element, parent *Resource, instance string) (*Resource, error) {
 	id, ok := document.Lookup(e, "id")
 	if !ok {
@@ -184,8 +184,9 @@ func (c *Cluster) unpackVariant(r *Resource, instance string) error {
 	return c.unpackPrimitive(r)
 }
 
-// metaAttributes gathers a resource's meta-attributes: its element's attributes,
-// its own blocks, those of what holds it, the defaults, then all of its holder's.
+// metaAttributes collects a resource's meta-attributes. In order of precedence, they come from its
+// XML attributes, its own meta_attributes blocks, the blocks of its ancestors, the resource
+// defaults and the other meta-attributes of its parent.
 func (c *Cluster) metaAttributes(r *Resource) {
 	add := func(k, v string) {
 		if _, has := r.Meta[k]; !has && !strings.EqualFold(v, "#default") {
@@ -202,18 +203,18 @@ func (c *Cluster) metaAttributes(r *Resource) {
 	for p := r.Parent; p != nil; p = p.Parent {
 		rule.Blocks(p.XML, "meta_attributes", "", in, held)
 	}
-	for k, v := range held { // any order: each name on its own
+	for k, v := range held { // any order: the names are independent of each other
 		add(k, v)
 	}
 	rule.Blocks(c.rscDefaults, "meta_attributes", "", in, r.Meta)
 	if r.Parent != nil {
-		for k, v := range r.Parent.Meta { // any order: each name on its own
+		for k, v := range r.Parent.Meta { // any order: the names are independent of each other
 			add(k, v)
 		}
 	}
 }
 
-// unpackMeta sets what the meta-attributes say.
+// unpackMeta sets the resource's flags and fields from its meta-attributes.
 func (c *Cluster) unpackMeta(r *Resource) {
 	isTrue := func(name string) bool { return value.True(r.Meta[name]) }
 	set := func(on bool, f Flags) {
@@ -307,7 +308,7 @@ func (c *Cluster) unpackRequires(r *Resource, v string, has bool) {
 		return
 	}
 	if has {
-		c.errorf("using the default of 'requires' for %s because '%s' is not valid", r.ID, v)
+		c.errorf("using the default value of 'requires' for %s because '%s' is not valid", r.ID, v)
 	}
 	switch {
 	case r.Is(FenceDevice) || r.Variant == Primitive && isConnection(r.XML):
@@ -368,7 +369,7 @@ func (c *Cluster) unpackGroup(r *Resource, instance string) error {
 	return nil
 }
 
-// maxInstances bounds the instances of one clone.
+// maxInstances limits the number of instances of one clone.
 const maxInstances = 10000
 
 func (c *Cluster) unpackClone(r *Resource) error {
@@ -413,8 +414,7 @@ func (c *Cluster) unpackClone(r *Resource) error {
 	return nil
 }
 
-// addInstance makes one more instance of a clone; those beyond clone-max count
-// as removed.
+// addInstance adds an instance to a clone. Instances beyond clone-max are marked as removed.
 func (c *Cluster) addInstance(r *Resource) *Resource {
 	removed := r.instances >= r.CloneMax
 	k, err := c.unpackResource(r.ChildXML, r, strconv.Itoa(r.instances))
@@ -424,8 +424,8 @@ func (c *Cluster) addInstance(r *Resource) *Resource {
 	r.instances++
 	k.place = len(r.Children)
 	r.Children = append(r.Children, k)
-	if r.filed {
-		c.file(k)
+	if r.indexed {
+		c.index(k)
 	}
 	if removed {
 		k.SetAll(Removed)
@@ -434,8 +434,8 @@ func (c *Cluster) addInstance(r *Resource) *Resource {
 	return k
 }
 
-// mergeTemplate replaces a primitive's element by one with its template's
-// content; the primitive's operations win by name and role.
+// mergeTemplate merges a primitive's template into its XML element. An operation of the primitive
+// overrides a template operation with the same name and role.
 func (c *Cluster) mergeTemplate(r *Resource) error {
 	ref, ok := document.Lookup(r.XML, "template")
 	if !ok {

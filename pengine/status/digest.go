@@ -15,27 +15,27 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// DigestMatch is how recorded parameters compare with the present ones.
+// DigestMatch is the result of comparing recorded parameters with the configured ones.
 type DigestMatch int
 
-// The results of a comparison.
+// The results of a digest comparison.
 const (
 	DigestSame    DigestMatch = iota
-	DigestUnknown             // nothing was recorded
-	DigestChanged             // a parameter changed that can be reloaded
-	DigestRestart             // a parameter changed that needs a restart
+	DigestUnknown             // no digest was recorded
+	DigestChanged             // a reloadable parameter has changed
+	DigestRestart             // a parameter that requires a restart has changed
 )
 
-// A Digest is what an operation's parameters come to.
+// A Digest holds the hashes of an operation's parameters.
 type Digest struct {
 	Result               DigestMatch
 	All, Restart, Secure string
 	restart              bool // Restart was computed
-	// foreign has the digests that Pacemaker gives the same parameters, with ours.
+	// foreign maps the digests that Pacemaker computes for the same parameters to our own digests.
 	foreign map[string]string
 }
 
-// sum returns the digest of parameters and remembers Pacemaker's.
+// sum returns the digest of the parameters and records the equivalent Pacemaker digests.
 func (d *Digest) sum(params map[string]string) string {
 	own := opdigest.Sum(params)
 	for _, other := range opdigest.Foreign(params) {
@@ -47,24 +47,25 @@ func (d *Digest) sum(params map[string]string) string {
 	return own
 }
 
-// Same reports whether a digest of a history is for the same parameters as one of d.
+// Same reports whether a recorded digest represents the same parameters as now, which is one of the
+// digests in d.
 func (d *Digest) Same(recorded, now string) bool {
 	return recorded == now || d.foreign[recorded] == now && now != ""
 }
 
-// digestKey is what digests are kept by.
+// digestKey is the key of the digest cache.
 type digestKey struct {
 	node *Node
 	op   string
 }
 
-// parameters collects what counts for the digest of an operation, and what of it the
-// resource itself has. Overrides go before all else. operation reports whether the
-// operation has parameters of its own.
+// parameters returns all parameters that go into an operation's digest, and separately the
+// resource's own parameters. The overrides take precedence over configured values. The result
+// operation is true if the operation has instance attributes of its own.
 func (c *Cluster) parameters(r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string) (all, own map[string]string, operation bool) {
 	all = copyMap(overrides)
 	add := func(m map[string]string, meta bool) {
-		for k, v := range m { // any order: names that become one are no parameters
+		for k, v := range m { // any order: names that could collide are filtered out below
 			if meta {
 				if strings.ContainsAny(k, "#:") {
 					continue
@@ -88,14 +89,13 @@ func (c *Cluster) parameters(r *Resource, n *Node, task string, intervalMS uint,
 	return opdigest.Filter(all), own, len(ofOp) > 0
 }
 
-// digest computes the digests of an operation; op is its history entry, nil where
-// there is none.
+// digest computes the digests of an operation. Its history entry op may be nil.
 func (c *Cluster) digest(r *Resource, n *Node, task string, intervalMS uint, op *etree.Element, secure bool) *Digest {
 	all, own, operation := c.parameters(r, n, task, intervalMS, nil)
 	d := &Digest{}
 	d.All = d.sum(all)
 	if intervalMS == 0 && operation {
-		d.Result = DigestRestart // of these, the operation has to know
+		d.Result = DigestRestart // a change to an operation's own parameters requires a restart
 	}
 	if secure {
 		d.Secure = d.sum(c.publicParams(r, op, all, own))
@@ -106,7 +106,7 @@ func (c *Cluster) digest(r *Resource, n *Node, task string, intervalMS uint, op 
 	return d
 }
 
-// restartParams are those parameters whose change needs a restart.
+// restartParams returns the parameters that cannot be changed without a restart.
 func restartParams(op *etree.Element, all map[string]string) map[string]string {
 	names, has := document.Lookup(op, "op-force-restart")
 	if !has {
@@ -121,8 +121,8 @@ func restartParams(op *etree.Element, all map[string]string) map[string]string {
 	return out
 }
 
-// publicParams leaves private parameters out. Entries of feature set before
-// 3.16.0 also left out those of the fencer.
+// publicParams returns the parameters that are not private. For entries with a feature set older
+// than 3.16.0, it also omits the parameters that the fencer interprets.
 func (c *Cluster) publicParams(r *Resource, op *etree.Element, all, own map[string]string) map[string]string {
 	private := "passwd password user"
 	if op != nil {
@@ -136,7 +136,7 @@ func (c *Cluster) publicParams(r *Resource, op *etree.Element, all, own map[stri
 	if version != "" && rule.CompareVersions(version, "3.16.0") < 0 {
 		public = copyMap(own)
 		if hasCap(document.Get(r.XML, "class"), capFenceParams) {
-			for k := range public { // any order: each name on its own
+			for k := range public { // any order: the names are independent of each other
 				if strings.HasPrefix(k, "pcmk_") || k == "provides" || k == "stonith-timeout" {
 					delete(public, k)
 				}
@@ -144,7 +144,7 @@ func (c *Cluster) publicParams(r *Resource, op *etree.Element, all, own map[stri
 		}
 		public = opdigest.Filter(public)
 	}
-	delete(public, opdigest.MetaName("timeout")) // of a recurring operation
+	delete(public, opdigest.MetaName("timeout")) // present only for recurring operations
 	for name := range strings.FieldsSeq(private) {
 		delete(public, name)
 	}
@@ -157,11 +157,11 @@ func copyMap(m map[string]string) map[string]string {
 	return out
 }
 
-// expiredRestart is the digest of an entry that has expired: like no other.
+// expiredRestart is the restart digest of an expired entry. It never matches a real digest.
 const expiredRestart = "calculated-failure-timeout"
 
-// RestartDigest is what a history entry says of the parameters whose change needs
-// a restart, and whether it says anything.
+// RestartDigest returns a history entry's digest of the non-reloadable parameters, and whether the
+// entry has one.
 func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 	if op != nil && c.restarts[op] {
 		return expiredRestart, true
@@ -169,11 +169,10 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 	return document.Lookup(op, "op-restart-digest")
 }
 
-// CompareDigest compares the parameters of a history entry with the present
-// ones. Like Pacemaker it computes the digests of an operation once, by the first
-// entry that it meets: what a later one of the same operation says of parameters
-// to leave out does not count, nor does its digest for restarts where the first
-// had none.
+// CompareDigest compares the parameters of a history entry with the configured ones. Like
+// Pacemaker, it computes the digests of an operation only once, using the first entry that it sees.
+// For later entries of the same operation, the lists of excluded parameters are ignored, and so is
+// the restart digest if the first entry had none.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Pacemaker writes an apostrophe otherwise in what it digests. A history that it wrote
-// must not make resources restart.
-func TestHistoryOfPacemakerFits(t *testing.T) {
+// Pacemaker escapes apostrophes differently when it computes digests. A history that Pacemaker
+// wrote must not cause resources to restart.
+func TestDigestsWrittenByPacemakerMatch(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy">
 <instance_attributes id="i"><nvpair id="n" name="motto" value="it's"/></instance_attributes></primitive></resources><constraints/></configuration>
@@ -26,7 +26,7 @@ func TestHistoryOfPacemakerFits(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]DigestMatch{
-		` <parameters motto="it&apos;s"/>`: DigestSame, // up to 2.1.7
+		` <parameters motto="it&apos;s"/>`: DigestSame, // Pacemaker 2.1.7 and older
 		` <parameters motto="it's"/>`:      DigestSame,
 		` <parameters motto="its"/>`:       DigestChanged,
 	} {

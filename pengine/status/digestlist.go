@@ -14,25 +14,26 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-// A DigestList has the digests by which changed parameters of a resource are noticed.
+// A DigestList holds the digests that are used to detect changes to a resource's parameters.
 type DigestList struct {
 	Task       string
 	IntervalMS uint
 	Digests    []ParamsDigest
 }
 
-// A ParamsDigest is the digest of some parameters: all, nonprivate or nonreloadable.
+// A ParamsDigest is the digest of a set of parameters. Kind is "all", "nonprivate" or
+// "nonreloadable".
 type ParamsDigest struct {
 	Kind, Sum string
 	Params    map[string]string
 }
 
-// Digests computes the digests of a primitive on a node, for the operation in its
-// history that tells most of its parameters, or a start where it has none. Overrides
-// replace parameters.
+// Digests computes the digests of a primitive on a node. It uses the history entry that best
+// represents the resource's parameters, or assumes a start if there is no history. The overrides
+// replace configured parameters.
 func (c *Cluster) Digests(r *Resource, n *Node, overrides map[string]string) DigestList {
 	list := DigestList{Task: "start"}
-	op := c.tellingOperation(r, n)
+	op := c.bestDigestEntry(r, n)
 	if op != nil {
 		list.Task, list.IntervalMS = document.Get(op, "operation"), uintAttr(op, "interval")
 	}
@@ -55,9 +56,9 @@ func (c *Cluster) Digests(r *Resource, n *Node, overrides map[string]string) Dig
 	return list
 }
 
-// tellingOperation is the entry of a resource's history on a node that says most of
-// its present parameters; nil where there is none.
-func (c *Cluster) tellingOperation(r *Resource, n *Node) *etree.Element {
+// bestDigestEntry returns the history entry that best represents the current parameters of a
+// resource on a node, or nil if there is no history.
+func (c *Cluster) bestDigestEntry(r *Resource, n *Node) *etree.Element {
 	var best *etree.Element
 	for state := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		if document.Get(state, "uname") != n.Name {
@@ -65,7 +66,7 @@ func (c *Cluster) tellingOperation(r *Resource, n *Node) *etree.Element {
 		}
 		history := document.ChildWith(document.At(state, "lrm", "lrm_resources"), "lrm_resource", "id", r.ID)
 		for op := range document.Children(history, "lrm_rsc_op") {
-			if best == nil || tellsMore(op, best) {
+			if best == nil || betterForDigest(op, best) {
 				best = op
 			}
 		}
@@ -73,10 +74,10 @@ func (c *Cluster) tellingOperation(r *Resource, n *Node) *etree.Element {
 	return best
 }
 
-// tellsMore reports whether an entry is to be used instead of another: what brought the
-// resource to life before what is repeated, this before the rest; a success before a
-// failure; one that knows what needs a restart; then the newer one.
-func tellsMore(op, than *etree.Element) bool {
+// betterForDigest reports whether one history entry represents a resource's parameters better than
+// another. It prefers, in this order: operations that activated the resource, recurring operations,
+// successful operations, entries with a restart digest, and newer entries.
+func betterForDigest(op, than *etree.Element) bool {
 	rank := func(e *etree.Element) int {
 		recurring := uintAttr(e, "interval") > 0
 		switch document.Get(e, "operation") {

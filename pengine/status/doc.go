@@ -1,13 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package status turns a CIB into what the cluster knows: nodes with their
-// state, resources with their roles and places, failures, fail counts, pending
-// operations and options. The policy engine schedules on it; status tools print
-// it.
+// Package status unpacks a CIB into the state of the cluster: options, nodes and their states,
+// resources and their roles and locations, failures, fail counts and pending operations. The
+// scheduler and the status tools both build on it.
 //
-// [Unpack] is pure: it reads a copy of the document, and the time is an input.
-// What the history of operations demands of the scheduler (fencing, stops,
-// clearing of failures) is kept as [Intent] values in the order of their
-// discovery. The package knows no scheduling and no output format.
+// [Unpack] is pure: it does not modify the document, and the current time is an input. Actions that
+// the operation history requires, such as fencing, stops and clearing failures, are recorded as
+// [Intent] values in the order in which they are found. The package does no scheduling and no
+// formatting.
 package status

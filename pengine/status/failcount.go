@@ -15,17 +15,17 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// FailFlags choose what counts for a fail count.
+// FailFlags select which failures a fail count includes.
 type FailFlags int
 
-// The choices.
+// Flags for [Cluster.FailCount].
 const (
 	FailAll       FailFlags = 0
-	FailEffective FailFlags = 1 << iota // nothing that expired
-	FailLaunched                        // also what runs inside the resource
+	FailEffective FailFlags = 1 << iota // exclude expired failures
+	FailLaunched                        // include the resources that this resource launches
 )
 
-// failName is the name of a resource in its fail count attributes.
+// failName returns the name by which fail count attributes refer to the resource.
 func (r *Resource) failName() string {
 	name := r.HistoryID
 	if name == "" {
@@ -37,8 +37,8 @@ func (r *Resource) failName() string {
 	return StripInstance(name)
 }
 
-// failAttr tells whether an attribute is the resource's with the prefix
-// (fail-count, last-failure): PREFIX-NAME[:N]#OP_INTERVAL.
+// failAttr reports whether attr has the form PREFIX-NAME[:N]#OP_INTERVAL, where prefix is
+// "fail-count" or "last-failure" and name is the resource's name.
 func failAttr(attr, prefix, name string, unique bool) bool {
 	rest, ok := strings.CutPrefix(attr, prefix+"-"+name)
 	if !ok {
@@ -56,11 +56,11 @@ func failAttr(attr, prefix, name string, unique bool) bool {
 	return ok && i > 0 && i+1 < len(op) && digits(op[i+1:]) == len(op)-i-1
 }
 
-// failAttrs lists, in order, the node's attributes about failures of what the
-// name begins: mostly none.
+// failAttrs returns the sorted names of the node's fail-count and last-failure attributes for
+// resources whose ID starts with name. The result is usually empty.
 func (n *Node) failAttrs(name string) []string {
 	var out []string
-	for k := range n.Attrs { // any order: they are sorted below
+	for k := range n.Attrs { // any order: the names are sorted below
 		rest, count := strings.CutPrefix(k, "fail-count-")
 		if !count {
 			last := false
@@ -76,9 +76,9 @@ func (n *Node) failAttrs(name string) []string {
 	return out
 }
 
-// HasFailCounts tells whether anything failed on the node.
+// HasFailCounts reports whether the node has any fail count attribute.
 func (n *Node) HasFailCounts() bool {
-	for k := range n.Attrs { // any order: one is enough
+	for k := range n.Attrs { // any order: any match gives the same result
 		if strings.HasPrefix(k, "fail-count-") {
 			return true
 		}
@@ -86,8 +86,9 @@ func (n *Node) HasFailCounts() bool {
 	return false
 }
 
-// FailCount is how often the resource failed on the node, and when it did last.
-// op is the history entry for which it is asked, nil for all.
+// FailCount returns how often the resource has failed on the node and the time of the last failure.
+// If op is not nil, only that history entry is checked for an on-fail=block failure, which prevents
+// expiration.
 func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element) (count Score, last time.Time) {
 	name, unique := r.failName(), r.Is(Unique)
 	var lastUnix int64
@@ -124,7 +125,7 @@ func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element
 	return count, last
 }
 
-// seconds rounds milliseconds to the nearest second, but never to none.
+// seconds rounds milliseconds to the nearest second. A nonzero value is rounded to at least 1.
 func seconds(ms uint) uint {
 	if ms == 0 {
 		return 0
@@ -132,8 +133,8 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// blocksFailure tells whether an operation whose on-fail is block failed, which
-// makes failures last.
+// blocksFailure reports whether an operation with on-fail=block has failed. Such a failure prevents
+// the resource's failures from expiring.
 func (c *Cluster) blocksFailure(n *Node, r *Resource, op *etree.Element) bool {
 	id := StripInstance(r.ID)
 	for _, p := range c.primitivesByID(id) {
@@ -167,7 +168,7 @@ func (c *Cluster) primitivesByID(id string) []*etree.Element {
 	return out
 }
 
-// failedAs tells whether a history entry is a failure of a configured operation.
+// failedAs reports whether the history entry op is a failure of the configured operation conf.
 func failedAs(id string, conf, op *etree.Element) bool {
 	if IntervalMS(conf) != uintAttr(op, "interval") || document.Get(conf, "name") != document.Get(op, "operation") {
 		return false

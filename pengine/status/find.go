@@ -5,19 +5,19 @@ package status
 
 import "slices"
 
-// Match tells Find what counts as the name of a resource.
+// Match selects which names of a resource Find compares.
 type Match int
 
-// The ways to match.
+// Flags for [Resource.Find] and [Cluster.FindResource].
 const (
 	MatchExact    Match = 0
-	MatchHistory  Match = 1 << iota // also the name in the history
-	MatchClone                      // instances of clones by their name in the configuration
-	MatchBasename                   // the id without instance number
+	MatchHistory  Match = 1 << iota // also match the ID used in the operation history
+	MatchClone                      // match clone instances by their configured ID
+	MatchBasename                   // also match the ID without its instance number
 	MatchAnonBasename
 )
 
-// Find finds a resource at or below r.
+// Find returns r or its first descendant that matches id, or nil.
 func (r *Resource) Find(id string, m Match) *Resource {
 	if r.matches(id, m) {
 		return r
@@ -44,9 +44,8 @@ func (r *Resource) matches(id string, m Match) bool {
 	return false
 }
 
-// FindResource finds a resource by id, or by its name in the history. Of several
-// that match, the first one in the order of Resources, parents before children,
-// is given.
+// FindResource returns the resource that matches id, or nil. If several match, it returns the first
+// in the order of Resources, with parents before their children.
 func (c *Cluster) FindResource(id string, m Match) *Resource {
 	if m&^MatchHistory == 0 {
 		for _, r := range c.named[id] {
@@ -64,42 +63,42 @@ func (c *Cluster) FindResource(id string, m Match) *Resource {
 	return nil
 }
 
-// Named lists the resources with the id, now or in the history, in the order of
-// Resources, parents before children. The list is shared.
+// Named returns the resources whose ID or history ID is id, in the order of Resources, with parents
+// before their children. The caller must not modify the result.
 func (c *Cluster) Named(id string) []*Resource { return c.named[id] }
 
-// addTop makes a resource, with all below, one of the cluster's.
+// addTop adds a top-level resource to the cluster.
 func (c *Cluster) addTop(r *Resource) {
 	r.place = len(c.Resources)
 	c.Resources = append(c.Resources, r)
-	c.file(r)
+	c.index(r)
 }
 
-// sortTops puts the resources in the order of priority.
+// sortTops sorts the top-level resources by priority and rebuilds the name index.
 func (c *Cluster) sortTops() {
 	slices.SortStableFunc(c.Resources, func(a, b *Resource) int { return int(b.Priority) - int(a.Priority) })
 	clear(c.named)
 	for i, r := range c.Resources {
 		r.place = i
-		c.file(r)
+		c.index(r)
 	}
 }
 
-// file makes a resource and all below known by name.
-func (c *Cluster) file(r *Resource) {
-	r.filed = true
-	c.fileAs(r.ID, r)
+// index adds a resource and its descendants to the name index.
+func (c *Cluster) index(r *Resource) {
+	r.indexed = true
+	c.indexAs(r.ID, r)
 	if r.HistoryID != "" && r.HistoryID != r.ID {
-		c.fileAs(r.HistoryID, r)
+		c.indexAs(r.HistoryID, r)
 	}
 	for i, k := range r.Children {
 		k.place = i
-		c.file(k)
+		c.index(k)
 	}
 }
 
-// fileAs keeps the resources of one name in order.
-func (c *Cluster) fileAs(name string, r *Resource) {
+// indexAs adds a resource to the index under one name, keeping the entries in search order.
+func (c *Cluster) indexAs(name string, r *Resource) {
 	list := c.named[name]
 	at := len(list)
 	for at > 0 && comesBefore(r, list[at-1]) {
@@ -111,25 +110,25 @@ func (c *Cluster) fileAs(name string, r *Resource) {
 	c.named[name] = slices.Insert(list, at, r)
 }
 
-// setHistoryID gives a resource another name in the history, "" for none.
+// setHistoryID sets the ID that the resource has in the operation history. An empty name clears it.
 func (r *Resource) setHistoryID(name string) {
 	c, old := r.Cluster, r.HistoryID
 	if old == name {
 		return
 	}
 	r.HistoryID = name
-	if !r.filed {
+	if !r.indexed {
 		return
 	}
 	if old != "" && old != r.ID {
 		c.named[old] = slices.DeleteFunc(c.named[old], func(o *Resource) bool { return o == r })
 	}
 	if name != "" && name != r.ID {
-		c.fileAs(name, r)
+		c.indexAs(name, r)
 	}
 }
 
-// comesBefore tells whether a search through all resources meets a before b.
+// comesBefore reports whether a depth-first search of all resources visits a before b.
 func comesBefore(a, b *Resource) bool {
 	for a.depth() > b.depth() {
 		if a.Parent == b {
@@ -156,7 +155,7 @@ func (r *Resource) depth() (n int) {
 	return n
 }
 
-// StripInstance cuts the instance number off an id.
+// StripInstance removes the instance number from an ID, so that "db:1" becomes "db".
 func StripInstance(id string) string {
 	i := len(id)
 	for i > 0 && isDigit(id[i-1]) {

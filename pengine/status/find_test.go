@@ -10,9 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// findCIB has clones whose instances go by one name in the history, priorities
-// that change the order, and resources that only the history knows, one of them
-// by the name of a clone's primitive.
+// findCIB has clone instances that share a history ID, priorities that change the order of
+// resources, and orphans, one of which is named like a clone instance.
 const findCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes>
 <node id="1" uname="a"/><node id="2" uname="b"/><node id="3" uname="c"/></nodes><resources>
 <primitive id="low" class="ocf" provider="pacemaker" type="Dummy"/>
@@ -32,7 +31,7 @@ const findHistory = `
 <lrm_resource id="u:7" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="u2" operation="monitor" operation_key="u:7_monitor_0" call-id="4" rc-code="7" op-status="0" interval="0" transition-key="1:1:7:x" transition-magic="0:7;1:1:7:x"/></lrm_resource>
 <lrm_resource id="gone" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="g1" operation="start" operation_key="gone_start_0" call-id="5" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x"/></lrm_resource>`
 
-// search is what FindResource promises, by looking everywhere.
+// search is a reference implementation of FindResource that does not use the index.
 func search(c *Cluster, id string, m Match) *Resource {
 	for _, r := range c.Resources {
 		if f := r.Find(id, m); f != nil {
@@ -42,7 +41,7 @@ func search(c *Cluster, id string, m Match) *Resource {
 	return nil
 }
 
-func TestFindResourceGivesTheFirstThatASearchMeets(t *testing.T) {
+func TestFindResourceMatchesLinearSearch(t *testing.T) {
 	root, err := document.Parse([]byte(findCIB))
 	if err != nil {
 		t.Fatal(err)
@@ -63,21 +62,21 @@ func TestFindResourceGivesTheFirstThatASearchMeets(t *testing.T) {
 		}
 	}
 	if c.Resources[0].ID != "high" || c.FindResource("gone", MatchExact) == nil || c.FindResource("in1", MatchHistory) == nil {
-		t.Fatalf("the cluster is not what the test is about: first %s", c.Resources[0].ID)
+		t.Fatalf("unexpected test fixture: the first resource is %s", c.Resources[0].ID)
 	}
 	compare("as unpacked")
 	if len(c.named["in1"]) < 2 {
-		t.Fatalf("only %d instances go by the name of in1", len(c.named["in1"]))
+		t.Fatalf("only %d instances have the history ID in1", len(c.named["in1"]))
 	}
 	c.FindResource("in1", MatchHistory).setHistoryID("")
-	compare("with one instance less")
+	compare("after clearing a history ID")
 	c.FindResource("low", MatchExact).setHistoryID("in1")
 	c.FindResource("high", MatchExact).setHistoryID("in1")
-	compare("with primitives of the name")
+	compare("after giving primitives the same history ID")
 	if c.addInstance(c.FindResource("anon", MatchExact)) == nil {
 		t.Fatal("no instance added")
 	}
-	compare("with one instance more")
+	compare("after adding an instance")
 	if f := c.FindResource("in2:3", MatchExact); f == nil || f != search(c, "in2:3", MatchExact) {
 		t.Errorf("the member of the new instance is found as %s", name(f))
 	}

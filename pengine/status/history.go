@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// entry is one operation of a resource's history while it is judged.
+// entry is one entry of a resource's operation history during unpacking.
 type entry struct {
 	c          *Cluster
 	r          *Resource
@@ -30,8 +30,7 @@ type entry struct {
 	status     ExecStatus
 }
 
-// TargetRC is the exit code that was expected of a history entry, −1 where that
-// is not known.
+// TargetRC returns the expected exit code of a history entry, or -1 if it is unknown.
 func TargetRC(op *etree.Element) int {
 	k, err := graph.ParseKey(document.Get(op, "transition-key"))
 	if err != nil {
@@ -40,7 +39,7 @@ func TargetRC(op *etree.Element) int {
 	return k.TargetRC
 }
 
-// unpackHistory reads all of a node's resource histories.
+// unpackHistory unpacks the operation histories of all resources on a node.
 func (c *Cluster) unpackHistory(n *Node, state *etree.Element) {
 	list := document.At(state, "lrm", "lrm_resources")
 	removedLaunched := false
@@ -63,7 +62,7 @@ func (c *Cluster) unpackHistory(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackResourceHistory reads one resource's history on one node.
+// unpackResourceHistory unpacks the operation history of one resource on one node.
 func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	id, ok := document.Lookup(e, "id")
 	if !ok {
@@ -104,12 +103,12 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	return r
 }
 
-// SortOps sorts history entries by age, the oldest first.
+// SortOps sorts history entries from oldest to newest.
 func SortOps(ops []*etree.Element) {
 	MergeSort(ops, NewerOp)
 }
 
-// NewerOp orders two history entries by age: above 0 where a is newer.
+// NewerOp compares two history entries by age. The result is positive if a is newer.
 func NewerOp(a, b *etree.Element) int {
 	sameNode := strings.EqualFold(document.Get(a, "on_node"), document.Get(b, "on_node"))
 	if sameNode && document.ID(a) == document.ID(b) {
@@ -124,7 +123,7 @@ func NewerOp(a, b *etree.Element) int {
 	case sameNode && cb >= 0 && ca > cb:
 		return 1
 	case ca >= 0 && cb >= 0 && (!sameNode || ca == cb):
-		// All results of a recurring operation have one call ID.
+		// All results of a recurring operation have the same call ID.
 		if order, known := compareSequence(a, b); known && sameNode {
 			return order
 		}
@@ -157,8 +156,8 @@ func NewerOp(a, b *etree.Element) int {
 	return 1
 }
 
-// activeOps finds, in sorted entries, where the present activity began and the
-// last stop.
+// activeOps returns the indexes of the entry that last activated the resource and of the last
+// successful stop, or -1 if there is none. The entries must be sorted.
 func activeOps(ops []*etree.Element) (start, stop int) {
 	start, stop = -1, -1
 	monitor, role := -1, -1
@@ -185,7 +184,7 @@ func activeOps(ops []*etree.Element) (start, stop int) {
 	return start, stop
 }
 
-// recurringOps tells the scheduler which recurring operations run.
+// recurringOps records an intent for each active recurring operation.
 func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etree.Element) {
 	if !n.Online {
 		return
@@ -202,13 +201,13 @@ func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etr
 	}
 }
 
-// overdue is how long a first result may be late before the operation counts as
+// overdue is how late the first result of an operation may be before the operation is considered
 // lost.
 const overdue = time.Minute
 
-// startsLater reports whether a pending recurring operation has a start delay and is
-// not overdue. The node repeats it, so it is not scheduled again: that would begin its
-// delay again, each time, and it would never run.
+// startsLater reports whether a pending recurring operation has a start delay and is not overdue.
+// Such an operation must not be scheduled again, because each transition would restart its delay
+// and it would never run.
 func (c *Cluster) startsLater(r *Resource, n *Node, op *etree.Element, intervalMS uint) bool {
 	began, known := unixAttr(op, "last-rc-change")
 	task := document.Get(op, "operation")
@@ -236,8 +235,8 @@ func (c *Cluster) shutdownLock(e *etree.Element, r *Resource, n *Node) {
 	r.LockNode, r.LockTime = n, at
 }
 
-// resourceOfHistory finds the resource that a history is of; for an anonymous
-// clone, the instance that takes it.
+// resourceOfHistory returns the resource that a history ID refers to on a node. For an anonymous
+// clone, it selects an instance.
 func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	var parent *Resource
 	r := c.FindResource(id, MatchHistory)
@@ -264,9 +263,9 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	return r
 }
 
-// anonymousInstance gives the instance of an anonymous clone that a history on
-// the node belongs to: one that is there already, else one that is nowhere, else
-// a new one that counts as removed.
+// anonymousInstance returns the instance of an anonymous clone to use for a history on node n. It
+// prefers an instance that is already on that node, and then an inactive instance. If there is
+// neither, it creates an instance that is marked as removed.
 func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resource {
 	var found, idle *Resource
 	skipIdle := false
@@ -305,7 +304,7 @@ func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resour
 	return found
 }
 
-// removedResource makes a stand-in for a resource that only the history knows.
+// removedResource creates a resource that has a history but is no longer configured.
 func (c *Cluster) removedResource(e *etree.Element, n *Node) *Resource {
 	x := etree.NewElement("primitive")
 	for _, a := range e.Attr {
@@ -337,7 +336,7 @@ func (c *Cluster) removedResource(e *etree.Element, n *Node) *Resource {
 	return r
 }
 
-// applyState draws the conclusions of a history that was read.
+// applyState updates a resource and its node after the resource's history has been unpacked.
 func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 	active := r.Role > RoleStopped
 	if r.Role != RoleUnknown {
@@ -384,7 +383,7 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 // fenceForActive fences a lost node on which the resource was active.
 func (c *Cluster) fenceForActive(r *Resource, n *Node) {
 	reason := r.ID + " is thought to be active there"
-	n.RemoteAbsent = false // the history outranks the mark
+	n.RemoteAbsent = false // the history shows activity, which overrides the absent flag
 	switch {
 	case n.IsGuest():
 		r.Set(Failed | StopIfFailed)
@@ -397,7 +396,7 @@ func (c *Cluster) fenceForActive(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// react does what on-fail says.
+// react applies the on-fail policy for a failure of the resource on node n.
 func (c *Cluster) react(r *Resource, n *Node, onFail OnFail, active bool) {
 	switch onFail {
 	case OnFailDemote:
@@ -411,7 +410,7 @@ func (c *Cluster) react(r *Resource, n *Node, onFail OnFail, active bool) {
 		r.Clear(Managed)
 		r.Set(Blocked)
 	case OnFailBan:
-		r.Ban(n, -Infinity, "failure with on-fail=migrate")
+		r.Ban(n, -Infinity, "an operation failed with on-fail=migrate")
 	case OnFailStop:
 		r.SetNextRole(RoleStopped, "on-fail=stop")
 	case OnFailRestart:
@@ -449,7 +448,8 @@ func (c *Cluster) resetRemote(r *Resource, n *Node, active bool) {
 	}
 }
 
-// intendStop demands a stop. A node where it cannot run is as good as lost.
+// intendStop requests a stop. If the stop cannot run because the node is offline, the node is
+// fenced.
 func (c *Cluster) intendStop(r *Resource, n *Node) {
 	c.intend(Intent{Kind: IntentStop, Rsc: r, Node: n})
 	if !n.Online && (!n.IsGuest() || n.RemoteReset) && r.Is(Managed) && !n.Unclean {
@@ -472,7 +472,7 @@ func (c *Cluster) addRunning(r *Resource, n *Node, failed bool) {
 		}
 	}
 	if !r.Is(Managed) {
-		r.Ban(n, Infinity, "unmanaged resources stay where they are")
+		r.Ban(n, Infinity, "an unmanaged resource stays on its current node")
 		for p := r.Parent; p != nil; p = p.Parent {
 			p.ActiveOn = append(p.ActiveOn, n)
 		}
@@ -521,13 +521,14 @@ func addPriority(r *Resource, n *Node, failed bool) {
 	}
 }
 
-// expiry is a failure's lifetime; 0 is for ever.
+// expiry returns the resource's failure timeout. Zero means that failures never expire.
 func (h *entry) expiry() time.Duration {
 	return time.Duration(seconds(h.r.FailureTimeoutMS)) * time.Second
 }
 
-// SortedHistory gives the operations of an lrm_resource, the oldest first, and
-// where among them the present activity began and the last stop is.
+// SortedHistory returns the entries of an lrm_resource element from oldest to newest. It also
+// returns the indexes of the entry that last activated the resource and of the last successful
+// stop, or -1 if there is none.
 func SortedHistory(e *etree.Element) (ops []*etree.Element, start, stop int) {
 	ops = entries(e)
 	SortOps(ops)
@@ -535,7 +536,7 @@ func SortedHistory(e *etree.Element) (ops []*etree.Element, start, stop int) {
 	return ops, start, stop
 }
 
-// entries lists the operations of an lrm_resource, the last first.
+// entries returns the entries of an lrm_resource element in reverse document order.
 func entries(e *etree.Element) []*etree.Element {
 	if e == nil || len(e.Child) == 0 {
 		return nil
@@ -548,5 +549,5 @@ func entries(e *etree.Element) []*etree.Element {
 	return ops
 }
 
-// HistoryInterval is the interval of a history entry in milliseconds.
+// HistoryInterval returns the interval of a history entry in milliseconds.
 func HistoryInterval(op *etree.Element) uint { return uintAttr(op, "interval") }

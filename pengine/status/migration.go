@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// onlyOp finds the one operation of a task in the history of a resource on a
-// node, for a migration with its other node; done asks for success. Where there
-// are several, as with recurring monitors, there is none that could be trusted.
+// onlyOp returns the history entry for a task of a resource on a node. It returns nil if there are
+// several, as with recurring monitors, because none of them is reliable then. If other is not
+// empty, a migration entry must involve that node. If done is not negative, the operation must have
+// completed with that exit code.
 func (c *Cluster) onlyOp(rsc, task, node, other string, done ExitCode) *etree.Element {
 	var only *etree.Element
 	for op := range document.Children(c.History(node, rsc), "lrm_rsc_op") {
@@ -36,7 +37,7 @@ func (c *Cluster) onlyOp(rsc, task, node, other string, done ExitCode) *etree.El
 	return only
 }
 
-// unknownOn tells whether the node's history of the resource says nothing.
+// unknownOn reports whether the resource has no completed operation in the node's history.
 func (h *entry) unknownOn(node string) bool {
 	for op := range document.Children(h.c.History(node, h.r.ID), "lrm_rsc_op") {
 		if rc, has := document.Lookup(op, "rc-code"); has && rc != "193" {
@@ -51,7 +52,7 @@ func (h *entry) stoppedAfter(node string, op *etree.Element) bool {
 	return m != nil && NewerOp(m, op) > 0
 }
 
-// changedAfter tells whether anything but a monitor ran on the node after op.
+// changedAfter reports whether a start, stop or migration of the resource ran on the node after op.
 func (h *entry) changedAfter(node string, op *etree.Element) bool {
 	for o := range document.Children(h.c.History(node, h.r.ID), "lrm_rsc_op") {
 		if o != op && changesState(o) && NewerOp(o, op) > 0 {
@@ -72,8 +73,8 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes gives both nodes of a migration; mine is the attribute that has
-// to name the entry's node.
+// migrationNodes returns the source and target of a migration entry. The attribute named by mine
+// must refer to the node that recorded the entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -88,9 +89,9 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	return source, target, true
 }
 
-// secondHalf returns the migrate_from that belongs to the entry, a migrate_to, or nil. The
-// target keeps the record of an earlier migration between the same nodes, which says nothing
-// about this one.
+// secondHalf returns the migrate_from entry that belongs to this migrate_to entry, or nil. The
+// target may still have the entry of an earlier migration between the same nodes, which must be
+// ignored.
 func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element {
 	from := h.c.onlyOp(h.r.ID, "migrate_from", target, source, done)
 	if from == nil || h.changedAfter(source, h.xml) {
@@ -108,17 +109,18 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The resource has left the target since it arrived, and the source has done nothing since
-	// its migrate_to. Taking the migration for unfinished costs one more stop at worst.
+	// The migrate_from is from an earlier migration: the resource has left the target since then,
+	// and the source has done nothing since its migrate_to. Treating the migration as unfinished
+	// causes one extra stop at worst.
 	return nil
 }
 
-// targetActed reports whether the target has acted on the resource since the entry, a
-// migrate_to, so that its own history shows whether the resource is active there.
+// targetActed reports whether the target has acted on the resource since this migrate_to entry. If
+// it has, the target's own history shows whether the resource is active there.
 func (h *entry) targetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.recordedByUs() {
-		// The source still needs a stop, so a stop on the target costs nothing, and it is not
-		// left out because of what the clocks of two nodes say.
+		// The source needs a stop anyway, so an extra stop on the target is harmless. Do not skip
+		// that stop based on timestamps, which come from two different clocks.
 		for op := range document.Children(h.c.History(target, h.r.ID), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true
@@ -150,7 +152,7 @@ func (h *entry) isUnreadRemote(target *Node) bool {
 	return target != nil && target.Remote && !target.unpacked && h.recordedByUs()
 }
 
-// stopArrivals stops resources on the remote nodes that they may have reached.
+// stopArrivals stops resources on the remote nodes that an unfinished migration may have reached.
 func (c *Cluster) stopArrivals() {
 	for _, a := range c.arrivals {
 		if a.target.Online || a.target.Unclean && !a.target.RemoteAbsent {
@@ -159,7 +161,8 @@ func (c *Cluster) stopArrivals() {
 	}
 }
 
-// migrateToPending notes that the resource may arrive at the target at any moment.
+// migrateToPending handles a pending migrate_to, during which the resource may become active on the
+// target at any time.
 func (h *entry) migrateToPending() {
 	target := h.c.FindNode(document.Get(h.xml, "migrate_target"))
 	switch {
@@ -173,7 +176,7 @@ func (h *entry) migrateToPending() {
 	}
 }
 
-// migrateToSuccess judges a migration whose first half went well.
+// migrateToSuccess determines the state of a migration whose migrate_to has succeeded.
 func (h *entry) migrateToSuccess() {
 	source, target, ok := h.migrationNodes("migrate_source")
 	if !ok {
@@ -262,8 +265,8 @@ func (h *entry) migrateFromFailure() {
 	}
 }
 
-// announced reports whether the history of the source has the resource be active at the
-// target, for a migrate_from.
+// announced reports, for a migrate_from entry, whether the source's history already implies that
+// the resource is active on the target.
 func (h *entry) announced() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
 	if source == nil || !source.Online || !h.n.Online {
@@ -273,9 +276,10 @@ func (h *entry) announced() bool {
 	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
 }
 
-// overtaken reports whether both nodes have gone on since a migrate_to that has no second
-// half. Times alone do not tell: they are whole seconds of two clocks. A migration that seems
-// unfinished has its resource restarted by each transition.
+// overtaken reports whether both nodes have run newer operations since a migrate_to that has no
+// migrate_from. Timestamps cannot decide this, because they are whole seconds from two different
+// clocks. If the migration were wrongly considered unfinished, every transition would restart the
+// resource.
 func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	last := func(node string) (*etree.Element, graph.Key) {
 		op := document.ChildWith(h.c.History(node, h.r.ID), "lrm_rsc_op", "id", h.r.ID+"_last_0")
@@ -288,10 +292,11 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	switch {
 	case err != nil || here == nil || there == nil || NewerOp(here, h.xml) <= 0:
 		return false
-	case targetNewer || document.Get(there, "operation") == "start": // that cannot be from before it ran here
+	case targetNewer || document.Get(there, "operation") == "start":
+		// a start on the target cannot be older than the resource's last run on the source
 		return true
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID
 	}
-	return thereBy.UUID == hereBy.UUID // of a later DC
+	return thereBy.UUID == hereBy.UUID // both operations were initiated by a later DC
 }

@@ -10,32 +10,32 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// AttrName is the node attribute that a node's name is.
+// AttrName is the built-in node attribute that holds the node's name.
 const AttrName = "#uname"
 
-// NodeID is a node's id in the CIB.
+// NodeID is a node's ID in the CIB.
 type NodeID string
 
-// A Node is a machine (or a guest or remote one) and what is known of it.
+// A Node is a cluster node, remote node or guest node, with its state.
 type Node struct {
 	ID        NodeID
 	Name      string
-	Remote    bool      // a remote or guest node
-	Base      Score     // of the node itself, -Infinity where it may run nothing
-	BaseProbe ProbeMode // where a resource says nothing
-	Index     int       // place in the sorted list
-	serial    int       // place in the order of creation
+	Remote    bool      // the node is a remote or guest node
+	Base      Score     // initial score for all resources; -Infinity if none may run
+	BaseProbe ProbeMode // default probe mode for all resources
+	Index     int       // index in Cluster.Nodes
+	serial    int       // position in the order of creation
 
 	Online, Unclean, Pending  bool
 	Standby, StandbyOnFail    bool
 	Maintenance, Shutdown     bool
-	Seen, ExpectedUp          bool // has a node_state; was expected to be a member
+	Seen, ExpectedUp          bool // the node has a node_state; the node is expected to be a member
 	IsDC                      bool
-	NoProbes                  bool // resource-discovery-enabled=false on a remote node
+	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
-	// RemoteAbsent: the machine was fenced or has shut down. Nothing is planned for it before
-	// it is connected again. Pacemaker has no such mark, and leaves a resource that prefers
-	// the node stopped until each cluster node has tried to connect.
+	// RemoteAbsent is set if the remote node was fenced or has shut down. No resources are assigned
+	// to it until it is connected again. Pacemaker has no such flag, and leaves a resource that
+	// prefers the node stopped until every cluster node has tried to connect.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
 	// RemoteTracked is set if the node's state has the absent attribute, which only Quorate writes.
@@ -43,27 +43,28 @@ type Node struct {
 	// MigrationPending is set while a migrate_to with this node as its target is running.
 	MigrationPending   bool
 	FeatureSet         string
-	Member, Controller int64 // since when in the membership, in the controller's group
+	Member, Controller int64 // when the node joined the membership and the controller group
 	Join, Expected     string
 	Attrs, Utilization map[string]string
-	Running            []*Resource // primitives active here
-	Connection         *Resource   // the resource that connects a remote or guest node
-	Priority           int         // sum of the priorities of what is active here
+	Running            []*Resource // primitives that are active on the node
+	Connection         *Resource   // connection resource of a remote or guest node
+	Priority           int         // sum of the priorities of the node's active resources
 	unpacked           bool
 }
 
-// IsGuest tells whether the node lives inside a resource of the cluster.
+// IsGuest reports whether the node runs inside a cluster resource, such as a VM or container.
 func (n *Node) IsGuest() bool {
 	return n != nil && n.Remote && n.Connection != nil && n.Connection.Launcher != nil
 }
 
-// IsRemote tells whether the node is a remote one that is no guest.
+// IsRemote reports whether the node is a remote node but not a guest node.
 func (n *Node) IsRemote() bool {
 	return n != nil && n.Remote && (n.Connection == nil || n.Connection.Launcher == nil)
 }
 
-// Attr gives a node attribute. target is container-attribute-target of the
-// resource that asks: "host" looks at the machine below a guest node.
+// Attr returns a node attribute. The target is the container-attribute-target of the resource that
+// needs the value. If it is "host" and n is a guest node, the attribute of the guest's host is
+// returned.
 func (n *Node) Attr(name, target string, host func(*Resource) *Node) (string, bool) {
 	if n == nil {
 		return "", false
@@ -80,7 +81,7 @@ func (n *Node) Attr(name, target string, host func(*Resource) *Node) (string, bo
 	return v, ok
 }
 
-// CurrentHost is where a resource is active first, nil where nowhere.
+// CurrentHost returns the first node on which the resource is active, or nil.
 func CurrentHost(r *Resource) *Node {
 	if len(r.ActiveOn) == 0 {
 		return nil
@@ -88,13 +89,13 @@ func CurrentHost(r *Resource) *Node {
 	return r.ActiveOn[0]
 }
 
-// ShutdownRequested tells whether the node asked to leave.
+// ShutdownRequested reports whether the node has requested a shutdown.
 func (n *Node) ShutdownRequested() bool {
 	v, ok := n.Attrs["shutdown"]
 	return ok && v != "0"
 }
 
-// FindNode finds a node by name, letters without case.
+// FindNode returns the node with the given name, ignoring case, or nil.
 func (c *Cluster) FindNode(name string) *Node {
 	for _, n := range c.Nodes {
 		if strings.EqualFold(n.Name, name) {
@@ -104,7 +105,7 @@ func (c *Cluster) FindNode(name string) *Node {
 	return nil
 }
 
-// FindNodeID finds a node by id.
+// FindNodeID returns the node with the given ID, or nil.
 func (c *Cluster) FindNodeID(id string) *Node {
 	for _, n := range c.Nodes {
 		if strings.EqualFold(string(n.ID), id) {
@@ -121,7 +122,7 @@ func (c *Cluster) findNodeAny(id, name string) *Node {
 	return c.FindNode(name)
 }
 
-// createNode adds a node at its place in the sorted list.
+// createNode creates a node and inserts it into the sorted node list.
 func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
 	n := &Node{ID: NodeID(id), Name: name, serial: len(c.Nodes), Base: score, Attrs: map[string]string{}, Utilization: map[string]string{}}
 	switch strings.ToLower(typ) {
@@ -151,7 +152,8 @@ func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
 	return n
 }
 
-// CanFence tells whether the cluster may fence the node (nil: any).
+// CanFence reports whether the cluster can fence the node. If n is nil, it reports whether fencing
+// is possible in general.
 func (c *Cluster) CanFence(n *Node) bool {
 	switch {
 	case n.IsGuest():
@@ -178,7 +180,7 @@ func (c *Cluster) CanFence(n *Node) bool {
 	return true
 }
 
-// FenceNode marks a node for fencing, or what it runs in for recovery.
+// FenceNode marks a node for fencing. For a guest node, it marks the launcher for recovery instead.
 func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	switch {
 	case n.IsGuest():
@@ -193,24 +195,24 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 		n.Unclean = false
 		c.warnf("not fencing %s: it was never connected, and nothing ever ran there", n.Name)
 	case n.IsRemote() && n.RemoteAbsent && len(n.Running) == 0:
-		n.Unclean = false // it has shut down or was fenced, and has not been connected since
+		n.Unclean = false // the node shut down or was fenced, and has not been connected since
 	case n.IsRemote():
 		if n.Connection == nil || n.Connection.Is(Managed) {
 			n.RemoteReset = true
 		}
 		n.Unclean = true
 		c.intend(Intent{Kind: IntentFence, Node: n, Reason: reason})
-	case n.Unclean: // already
+	case n.Unclean: // already marked
 	default:
 		n.Unclean = true
 		c.intend(Intent{Kind: IntentFence, Node: n, Reason: reason, PriorityDelay: priorityDelay})
 	}
 }
 
-// neverThere reports whether a remote node is merely configured: its connection
-// never succeeded anywhere, it has no history, and no entry among the nodes, which
-// outlives the status section. The controller has to write that entry before it runs
-// anything on a machine that it connects. Pacemaker fences such a node.
+// neverThere reports whether a remote node is configured but has never been used: its connection
+// has never succeeded, it has no history, and it has no entry in the nodes section. That entry
+// survives the loss of the status section, so the controller must write it before it runs anything
+// on a remote node. Pacemaker fences such a node.
 func (c *Cluster) neverThere(n *Node) bool {
 	if n.Connection == nil || document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {
 		return false
@@ -230,10 +232,10 @@ func (c *Cluster) neverThere(n *Node) bool {
 	return true
 }
 
-// recheck remembers when the outcome would change by itself.
+// recheck records a time at which the scheduler's result may change without a change to the CIB.
 func (c *Cluster) recheck(t time.Time) { c.Recheck(t) }
 
-// Recheck lowers RecheckBy to t where t is in the future and earlier.
+// Recheck sets RecheckBy to t if t is in the future and earlier than the current value.
 func (c *Cluster) Recheck(t time.Time) {
 	if t.After(c.Now) && (c.RecheckBy.IsZero() || t.Before(c.RecheckBy)) {
 		c.RecheckBy = t

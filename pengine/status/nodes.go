@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// unpackNodes reads the nodes section.
+// unpackNodes parses the nodes section of the CIB.
 func (c *Cluster) unpackNodes(nodes *etree.Element) {
 	for e := range document.Children(nodes, "node") {
 		id, ok := document.Lookup(e, "id")
@@ -31,7 +31,7 @@ func (c *Cluster) unpackNodes(nodes *etree.Element) {
 	}
 }
 
-// startupFencing marks a node that was not seen yet.
+// startupFencing marks a node as unclean until its state is seen, if startup-fencing is enabled.
 func (c *Cluster) startupFencing(n *Node) {
 	if n.Remote && n.Connection == nil {
 		return
@@ -39,7 +39,7 @@ func (c *Cluster) startupFencing(n *Node) {
 	n.Unclean = c.Options.StartupFencing
 }
 
-// nodeAttrs adds the attributes and the utilization of an element to a node.
+// nodeAttrs adds the attributes and utilization values in an element to a node.
 func (c *Cluster) nodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	n.Attrs["#uname"], n.Attrs["#id"] = n.Name, string(n.ID)
 	if c.DC == nil && strings.EqualFold(string(n.ID), document.Get(c.Root, "dc-uuid")) {
@@ -71,8 +71,8 @@ func (c *Cluster) nodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	}
 }
 
-// unpackRemoteNodes makes nodes of what resources define, and connections for
-// guest nodes unless only the nodes are wanted.
+// unpackRemoteNodes creates the remote and guest nodes that resources define. Unless nodesOnly is
+// set, it also adds the connection resources of the guest nodes.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	for _, e := range childList(c.resourcesXML) {
 		switch {
@@ -101,7 +101,8 @@ func (c *Cluster) remoteNode(name string) {
 	}
 }
 
-// guestNode makes the node and the connection that the meta-attribute remote-node asks for.
+// guestNode creates the guest node and the connection that a resource's remote-node meta-attribute
+// defines.
 func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 	meta := map[string]string{"remote-connect-timeout": "60s"}
 	for set := range document.Children(e, "meta_attributes") {
@@ -140,7 +141,7 @@ func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 	}
 }
 
-// connectionXML makes the element of an implied remote connection.
+// connectionXML creates the XML element of an implicit remote connection.
 func (c *Cluster) connectionXML(parent *etree.Element, name, timeout string) *etree.Element {
 	e := document.Add(parent, "primitive", "id", name, "class", "ocf", "provider", "pacemaker", "type", "remote")
 	m := document.Add(e, "meta_attributes", "id", name+"-meta_attributes")

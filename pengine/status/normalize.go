@@ -11,13 +11,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// maxRefs bounds how many references are resolved in one document.
+// maxRefs limits the number of id-ref references that are resolved in one document.
 const maxRefs = 10000
 
-// normalize brings an older or terse document into the one form that is
-// unpacked: references by id-ref become copies, master becomes clone, a
-// constraint with several rules becomes several constraints, lifetimes become
-// rules. The element is changed.
+// normalize rewrites a CIB in place so that unpacking has to handle only one syntax. It replaces
+// id-ref references with copies, converts master elements to clones, splits constraints that have
+// several rules, and converts lifetimes to rules.
 func normalize(root *etree.Element) *etree.Element {
 	config := document.Child(root, "configuration")
 	if config == nil {
@@ -53,7 +52,7 @@ func normalize(root *etree.Element) *etree.Element {
 	return root
 }
 
-// hasRefs tells whether anything refers to another element.
+// hasRefs reports whether any element in the tree has an id-ref attribute.
 func hasRefs(e *etree.Element) bool {
 	for k := range document.All(e, "") {
 		if _, has := document.Lookup(k, "id-ref"); has {
@@ -63,10 +62,10 @@ func hasRefs(e *etree.Element) bool {
 	return false
 }
 
-// maxRefDepth bounds references to what holds references.
+// maxRefDepth limits how deeply id-ref references may be nested.
 const maxRefDepth = 16
 
-// resolve replaces each element that has id-ref by a copy of what it refers to.
+// resolve replaces each element that has an id-ref attribute with a copy of the referenced element.
 func resolve(e *etree.Element, index document.Index, refs *int, depth int) {
 	if depth > maxRefDepth {
 		return
@@ -94,7 +93,7 @@ func resolve(e *etree.Element, index document.Index, refs *int, depth int) {
 	}
 }
 
-// promotableClone makes a clone of the legacy master element.
+// promotableClone converts a legacy master element to a promotable clone.
 func promotableClone(m *etree.Element) {
 	m.Tag = "clone"
 	meta := etree.NewElement("meta_attributes")
@@ -107,7 +106,7 @@ func promotableClone(m *etree.Element) {
 	m.InsertChildAt(0, meta)
 }
 
-// splitRules makes one constraint of each top rule of a location constraint.
+// splitRules splits a location constraint into one constraint for each top-level rule.
 func splitRules(e *etree.Element) []*etree.Element {
 	if e.Tag != "rsc_location" {
 		return []*etree.Element{e}
@@ -138,7 +137,8 @@ func splitRules(e *etree.Element) []*etree.Element {
 	return out
 }
 
-// foldLifetime makes the rule of a lifetime one of the constraint.
+// foldLifetime removes a constraint's lifetime element. For a location constraint, the lifetime
+// becomes part of the constraint's rule.
 func foldLifetime(e *etree.Element) *etree.Element {
 	life := document.Child(e, "lifetime")
 	if life == nil {

@@ -17,13 +17,13 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// DefaultTimeoutMS is an operation's time where none is configured.
+// DefaultTimeoutMS is the timeout of an operation that has none configured.
 const DefaultTimeoutMS = 20000
 
-// IsProbe tells whether an operation is a probe.
+// IsProbe reports whether an operation is a probe, that is, a non-recurring monitor.
 func IsProbe(task string, intervalMS uint) bool { return task == "monitor" && intervalMS == 0 }
 
-// Operations lists the configured operations of a resource.
+// Operations returns the configured operations of the resource.
 func (r *Resource) Operations() []*etree.Element {
 	var out []*etree.Element
 	for op := range document.Children(r.ops, "op") {
@@ -32,23 +32,23 @@ func (r *Resource) Operations() []*etree.Element {
 	return out
 }
 
-// Enabled tells whether an operation is not switched off.
+// Enabled reports whether a configured operation is enabled.
 func Enabled(op *etree.Element) bool {
 	v, has := document.Lookup(op, "enabled")
 	b, ok := value.Bool(v)
 	return !has || !ok || b
 }
 
-// IntervalMS is the interval of a configured operation.
+// IntervalMS returns the interval of a configured operation in milliseconds.
 func IntervalMS(op *etree.Element) uint { return millis(document.Get(op, "interval")) }
 
-// millis reads a length of time; a text that is none counts as 0.
+// millis parses a duration and returns it in milliseconds. An invalid duration is treated as 0.
 func millis(s string) uint {
 	d, _ := value.Duration(s)
 	return uint(d.Milliseconds())
 }
 
-// Operation finds the configuration of an operation.
+// Operation returns the op element for a task and an interval, or nil.
 func (r *Resource) Operation(task string, intervalMS uint, disabledToo bool) *etree.Element {
 	if op := r.exactOperation(task, intervalMS, disabledToo); op != nil {
 		return op
@@ -68,8 +68,8 @@ func (r *Resource) exactOperation(task string, intervalMS uint, disabledToo bool
 	return nil
 }
 
-// Params are a resource's instance attributes on a node (nil: on no node in
-// particular). The map is shared; it must not be changed.
+// Params returns a resource's instance attributes as evaluated for node n, which may be nil. The
+// caller must not modify the map.
 func (c *Cluster) Params(r *Resource, n *Node) map[string]string {
 	if !r.paramsVary() {
 		n = nil
@@ -92,8 +92,8 @@ func (c *Cluster) Params(r *Resource, n *Node) map[string]string {
 	return p
 }
 
-// paramsVary tells whether there are instance attributes that can depend on the
-// node.
+// paramsVary reports whether the resource's instance attributes have rules and can therefore differ
+// between nodes.
 func (r *Resource) paramsVary() bool {
 	for h := r; h != nil; h = h.Parent {
 		for set := range document.Children(h.XML, "instance_attributes") {
@@ -105,7 +105,7 @@ func (r *Resource) paramsVary() bool {
 	return false
 }
 
-// OpParams are the instance attributes of one operation, nil where there are none.
+// OpParams returns the instance attributes of an operation, or nil if it has none.
 func (c *Cluster) OpParams(op *etree.Element, n *Node) map[string]string {
 	if document.Child(op, "instance_attributes") == nil {
 		return nil
@@ -119,8 +119,8 @@ func (c *Cluster) OpParams(op *etree.Element, n *Node) map[string]string {
 	return p
 }
 
-// OpMeta are the meta-attributes of an operation with its timeout, interval and
-// start delay in milliseconds.
+// OpMeta returns the meta-attributes of an operation. The timeout, interval and start delay are
+// converted to milliseconds.
 func (c *Cluster) OpMeta(r *Resource, n *Node, task string, intervalMS uint, op *etree.Element) map[string]string {
 	meta := map[string]string{}
 	in := c.ruleInput()
@@ -168,8 +168,7 @@ func timeoutMS(s string) string {
 	return strconv.FormatUint(uint64(min(ms, math.MaxInt32)), 10)
 }
 
-// startDelay puts start-delay into milliseconds, or computes it from
-// interval-origin.
+// startDelay converts start-delay to milliseconds, or computes it from interval-origin.
 func (c *Cluster) startDelay(meta map[string]string, intervalMS uint) {
 	if v, has := meta["start-delay"]; has {
 		meta["start-delay"] = strconv.FormatUint(uint64(min(millis(v), math.MaxInt32)), 10)
@@ -206,7 +205,8 @@ func (r *Resource) mostFrequentMonitor() *etree.Element {
 	return best
 }
 
-// checkOnFail removes or derives on-fail where it may not be what it is.
+// checkOnFail removes an on-fail value that is not allowed for the operation, and sets the implied
+// value for demote and lrm_delete.
 func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta map[string]string) {
 	v, has := meta["on-fail"]
 	switch task {
@@ -241,7 +241,8 @@ func isPromotedMonitor(op *etree.Element) bool {
 	return document.Get(op, "name") == "monitor" && ParseRole(document.Get(op, "role")) == RolePromoted && IntervalMS(op) > 0
 }
 
-// ActionRequires is what a start or promote of the resource needs.
+// ActionRequires returns what the cluster needs before it may run the task. Only start and promote
+// have requirements.
 func (r *Resource) ActionRequires(task string) Requires {
 	switch {
 	case task != "start" && task != "promote":
@@ -254,8 +255,7 @@ func (r *Resource) ActionRequires(task string) Requires {
 	return RequiresNothing
 }
 
-// OnFailOf is the reaction to a failure of an operation with the meta-attributes
-// given.
+// OnFailOf returns the on-fail policy of an operation that has the given meta-attributes.
 func (c *Cluster) OnFailOf(r *Resource, task string, intervalMS uint, meta map[string]string) OnFail {
 	v, has := meta["on-fail"]
 	reset := r.Is(IsConnection) && c.FindNode(r.ID).IsRemote() && !IsProbe(task, intervalMS) && task != "start"
@@ -310,7 +310,7 @@ func (c *Cluster) parseOnFail(r *Resource, v string, has bool) (OnFail, bool) {
 	return 0, false
 }
 
-// RoleAfterFailure is the role that a failure leaves to reach.
+// RoleAfterFailure returns the role that the resource should have after the task has failed.
 func (r *Resource) RoleAfterFailure(task string, f OnFail) Role {
 	switch {
 	case f == OnFailStop, f == OnFailResetRemote && r.ReconnectMS != 0:
@@ -321,7 +321,7 @@ func (r *Resource) RoleAfterFailure(task string, f OnFail) Role {
 	return RoleStarted
 }
 
-// unixAttr reads a time attribute in seconds.
+// unixAttr parses an attribute that holds a Unix time in seconds.
 func unixAttr(e *etree.Element, name string) (time.Time, bool) {
 	n, ok := value.Int(document.Get(e, name))
 	return time.Unix(n, 0), ok

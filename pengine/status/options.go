@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-// NoQuorumPolicy is what a partition without quorum does.
+// NoQuorumPolicy defines what a partition does when it has no quorum.
 type NoQuorumPolicy int
 
-// The policies.
+// The values of no-quorum-policy.
 const (
 	NoQuorumFreeze NoQuorumPolicy = iota
 	NoQuorumStop
@@ -24,8 +24,7 @@ const (
 	NoQuorumDemote
 )
 
-// Options are the cluster's options, with those that decisions depend on ready to
-// use.
+// Options holds the cluster options. Those that the scheduler uses are parsed into fields.
 type Options struct {
 	options.Cluster
 
@@ -46,7 +45,7 @@ type Options struct {
 
 func (o *Options) millis(name string) uint { return uint(o.Duration(name).Milliseconds()) }
 
-// unpackConfig reads crm_config.
+// unpackConfig parses the crm_config section of the CIB.
 func (c *Cluster) unpackConfig(config *etree.Element) {
 	o := &c.Options
 	o.Cluster = options.Evaluate(config, c.ruleInput())
@@ -112,7 +111,7 @@ func (c *Cluster) unpackHealth() {
 	}
 }
 
-// ParseScore reads a score that may also be a colour of node health.
+// ParseScore parses a score, which may also be one of the node health colors red, yellow and green.
 func (c *Cluster) ParseScore(s string, def Score) (Score, bool) {
 	switch strings.ToLower(s) {
 	case "red":
@@ -125,7 +124,7 @@ func (c *Cluster) ParseScore(s string, def Score) (Score, bool) {
 	return ParseScore(s, def)
 }
 
-// wantsUnfencing tells whether any resource or default asks for unfencing.
+// wantsUnfencing reports whether any resource or resource default provides or requires unfencing.
 func (c *Cluster) wantsUnfencing() bool {
 	asks := func(meta *etree.Element) bool {
 		for p := range document.Children(meta, "nvpair") {
@@ -149,7 +148,7 @@ func (c *Cluster) wantsUnfencing() bool {
 	return false
 }
 
-// HealthScore sums a node's health attributes, starting from base.
+// HealthScore returns the sum of base and the node's health attributes.
 func (c *Cluster) HealthScore(n *Node, base Score) Score {
 	for _, k := range sortedKeys(n.Attrs) {
 		if strings.HasPrefix(k, "#health") {
@@ -161,13 +160,13 @@ func (c *Cluster) HealthScore(n *Node, base Score) Score {
 	return base
 }
 
-// Health is a node's colour: below 0 red, 0 yellow, above 0 green.
+// Health returns a node's overall health: negative for red, zero for yellow and positive for green.
 func (c *Cluster) Health(n *Node) int {
 	o := &c.Options
 	if o.HealthStrategy == "none" {
 		return 1
 	}
-	colour := 1
+	color := 1
 	for _, k := range sortedKeys(n.Attrs) {
 		if !strings.HasPrefix(k, "#health") {
 			continue
@@ -179,14 +178,14 @@ func (c *Cluster) Health(n *Node) int {
 		s, ok := ParseScore(v, 0)
 		switch {
 		case strings.EqualFold(v, "yellow"):
-			colour = 0
+			color = 0
 		case strings.EqualFold(v, "green"):
 		case !ok:
 		case s <= o.HealthRed:
 			return -1
 		case s <= o.HealthYellow && o.HealthYellow != o.HealthGreen:
-			colour = 0
+			color = 0
 		}
 	}
-	return colour
+	return color
 }

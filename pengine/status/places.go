@@ -3,39 +3,39 @@
 
 package status
 
-// ProbeMode tells whether a resource is probed on a node.
+// ProbeMode defines whether a resource is probed on a node.
 type ProbeMode uint8
 
-// The modes of resource-discovery.
+// The values of resource-discovery.
 const (
 	ProbeAlways ProbeMode = iota
 	ProbeNever
 	ProbeExclusive
 )
 
-// Allowed is what is known of a resource's place on a node.
+// Allowed holds a resource's score and probe mode on one node.
 type Allowed struct {
 	Score Score
-	// Why names what gave the score, in the order of events.
+	// Why lists the contributions to the score, oldest first.
 	Why   []Reason
 	Probe ProbeMode
 	known bool
 }
 
-// A Reason is one thing that changed a score.
+// A Reason is one contribution to a score.
 type Reason struct {
 	Score Score
 	Text  string
 }
 
-// Places are what is known of a resource's place on each node.
+// Places holds a resource's allowed nodes and their scores.
 type Places struct {
-	list  []Allowed // by the node's serial number
+	list  []Allowed // indexed by Node.serial
 	known int
 }
 
-// On gives what is known of a place, nil for nothing. It holds until the places
-// are changed.
+// On returns the entry for a node, or nil if there is none. The pointer is valid until p is
+// modified.
 func (p *Places) On(n *Node) *Allowed {
 	if n == nil || n.serial >= len(p.list) || !p.list[n.serial].known {
 		return nil
@@ -43,10 +43,10 @@ func (p *Places) On(n *Node) *Allowed {
 	return &p.list[n.serial]
 }
 
-// Len is the number of places of which something is known.
+// Len returns the number of nodes that have an entry.
 func (p *Places) Len() int { return p.known }
 
-// at gives a place; what was not known of it is what the node itself says.
+// at returns the entry for a node, creating it from the node's defaults if necessary.
 func (p *Places) at(n *Node, nodes int) *Allowed {
 	if n.serial >= len(p.list) {
 		list := make([]Allowed, max(nodes, n.serial+1))
@@ -61,7 +61,7 @@ func (p *Places) at(n *Node, nodes int) *Allowed {
 	return a
 }
 
-// put replaces what is known of a place.
+// put replaces the entry for a node.
 func (p *Places) put(n *Node, a Allowed) {
 	a.known = true
 	*p.at(n, 0) = a
@@ -70,12 +70,12 @@ func (p *Places) put(n *Node, a Allowed) {
 // A NodeSet is a set of nodes. The zero value is empty.
 type NodeSet struct{ bits []uint64 }
 
-// Has tells whether the node is in the set.
+// Has reports whether the node is in the set.
 func (s *NodeSet) Has(n *Node) bool {
 	return n != nil && n.serial/64 < len(s.bits) && s.bits[n.serial/64]&(1<<(n.serial%64)) != 0
 }
 
-// Empty tells whether no node is in the set.
+// Empty reports whether the set is empty.
 func (s *NodeSet) Empty() bool { return len(s.bits) == 0 }
 
 func (s *NodeSet) add(n *Node) {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// recheckCIB has parameters with a rule that every node satisfies, by its first
-// condition; what changes in time is the second.
+// recheckCIB has parameters with a rule whose first condition is true for every node. Only the
+// second condition depends on the time.
 const recheckCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="a"/></nodes><resources>
 <primitive id="r" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="p"><rule id="p-r" boolean-op="or">
 <expression id="p-e" attribute="#kind" operation="defined"/><date_expression id="p-d" operation="lt" end="2026-08-01"/></rule>
@@ -20,7 +20,7 @@ const recheckCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes><nod
 <lrm_resource id="r" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="r_last_failure_0" operation="start" operation_key="r_start_0" call-id="1" rc-code="1" op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:1;1:1:0:x"/></lrm_resource>
 </lrm_resources></lrm></node_state></status></cib>`
 
-func TestAFailureLooksAtParametersOfNoNode(t *testing.T) {
+func TestFailureSetsRecheckTimeFromParameterRules(t *testing.T) {
 	root, err := document.Parse([]byte(recheckCIB))
 	if err != nil {
 		t.Fatal(err)
@@ -30,6 +30,6 @@ func TestAFailureLooksAtParametersOfNoNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := time.Date(2026, 8, 1, 0, 0, 0, 0, time.UTC); !c.RecheckBy.Equal(want) {
-		t.Errorf("to be looked at again %v, want %v", c.RecheckBy, want)
+		t.Errorf("RecheckBy = %v, want %v", c.RecheckBy, want)
 	}
 }

@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// AwaitsConnection reports whether a remote node must be connected before resources are
-// assigned to it. Otherwise an attempt to connect is expected to succeed, and resources wait
-// for it. That is right only for the first attempt at a new node: a machine that is off would
-// keep the resources that prefer it stopped for as long as some node tries to reach it.
+// AwaitsConnection reports whether a remote node must be connected before resources are assigned to
+// it. If it returns false, the scheduler assumes that the connection will succeed and makes
+// resources wait for it. That assumption is safe only for the first attempt to reach a new node: a
+// node that is powered off would keep the resources that prefer it stopped for as long as any
+// cluster node tries to connect.
 func (n *Node) AwaitsConnection() bool {
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && len(n.Running) == 0
 }
@@ -21,10 +22,11 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
 }
 
-// HistoryLost reports whether a remote node may run resources although the status section says nothing
-// about them: the node was connected once, and neither its history nor its fencing or shutdown is recorded.
+// HistoryLost reports whether a remote node may be running resources that the status section does
+// not show. That is the case if the node was connected once, but neither its history nor a fencing
+// or shutdown is recorded.
 //
-// Pacemaker has no such rule, and its own histories get its own graphs.
+// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
 func (n *Node) HistoryLost(c *Cluster) bool {
 	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.neverThere(n) {
 		return false

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// replica makes the resources of one replica of a bundle.
+// replica creates the resources of one bundle replica.
 func (s *bundleSpec) replica(rep *BundleReplica) error {
 	r := s.r
 	add := func(e *etree.Element) (*Resource, error) {
@@ -54,8 +54,7 @@ func (s *bundleSpec) replica(rep *BundleReplica) error {
 	return nil
 }
 
-// guestNode makes the node that the container is, and places the instance on it
-// alone.
+// guestNode creates the guest node of a replica and restricts the replica's clone instance to it.
 func (s *bundleSpec) guestNode(rep *BundleReplica) (name string) {
 	c := s.c
 	name = s.r.ID + "-" + strconv.Itoa(rep.Offset)
@@ -74,8 +73,8 @@ func (s *bundleSpec) guestNode(rep *BundleReplica) (name string) {
 	}
 	rep.Node = n
 	rep.Child.Allowed = Places{}
-	rep.Child.Allowed.put(n, Allowed{Score: 500, Probe: ProbeExclusive, Why: []Reason{{500, "the replica's container"}}})
-	rep.Child.Parent.Allowed.put(n, Allowed{Score: -Infinity, Probe: ProbeExclusive, Why: []Reason{{-Infinity, "replicas are placed one by one"}}})
+	rep.Child.Allowed.put(n, Allowed{Score: 500, Probe: ProbeExclusive, Why: []Reason{{500, "this node is the replica's container"}}})
+	rep.Child.Parent.Allowed.put(n, Allowed{Score: -Infinity, Probe: ProbeExclusive, Why: []Reason{{-Infinity, "bundle replicas are assigned individually"}}})
 	return name
 }
 
@@ -104,7 +103,7 @@ func (s *bundleSpec) remoteXML(rep *BundleReplica, name string) *etree.Element {
 	return e
 }
 
-// agentXML is the configuration of one implied resource.
+// agentXML returns the XML element of an implicit resource and its instance_attributes block.
 func (s *bundleSpec) agentXML(id, agent string, offset int) (e, params *etree.Element) {
 	id = strings.NewReplacer(":", ".", "#", ".").Replace(id)
 	e = document.New("primitive", "id", id, "class", "ocf", "provider", "heartbeat", "type", agent)
@@ -150,8 +149,8 @@ func (s *bundleSpec) containerXML(rep *BundleReplica) *etree.Element {
 	return e
 }
 
-// runOptions are the options of the container's launcher and the directories
-// that have to exist.
+// runOptions returns the options for the container runtime and the host directories that must
+// exist.
 func (s *bundleSpec) runOptions(rep *BundleReplica) (options string, dirs []string) {
 	var b strings.Builder
 	name := s.r.ID + "-" + strconv.Itoa(rep.Offset)

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Variant is the kind of a resource.
+// Variant is the type of a resource: primitive, group, clone or bundle.
 type Variant int
 
-// The variants.
+// The resource variants.
 const (
 	Primitive Variant = iota
 	Group
@@ -24,15 +24,15 @@ const (
 	BundleVariant
 )
 
-// Flags are a resource's yes-or-no properties.
+// Flags is a set of boolean properties of a resource.
 type Flags uint64
 
-// The flags.
+// The resource flags.
 const (
 	Managed Flags = 1 << iota
 	Blocked
-	Removed         // in the history only ("orphan")
-	RemovedLaunched // removed, and it ran inside another resource
+	Removed         // in the history but not in the configuration (an orphan)
+	RemovedLaunched // an orphan that ran inside another resource
 	Failed
 	StopIfFailed
 	Unique
@@ -43,7 +43,7 @@ const (
 	NeedsFencing
 	NeedsUnfencing
 	Critical
-	IsConnection // of a remote or guest node
+	IsConnection // the connection resource of a remote or guest node
 	Migratable
 	InMaintenance
 	StartPending
@@ -55,10 +55,10 @@ const (
 	ConnectFailed // a connection whose start has failed on some node
 )
 
-// MultipleActive is what to do with a resource active more often than allowed.
+// MultipleActive defines how to recover a resource that is active on more than one node.
 type MultipleActive int
 
-// The policies.
+// The values of multiple-active.
 const (
 	MultipleRestart MultipleActive = iota
 	MultipleStop
@@ -94,47 +94,47 @@ type Resource struct {
 
 	PendingAction      string
 	PendingNode        *Node
-	MigrationTarget    *Node // of a migration under way
+	MigrationTarget    *Node // target of a migration in progress
 	MigrationSource    *Node
 	DanglingMigrations []*Node
 	// HandedFrom and HandedTo are the nodes of a migration whose migrate_to has succeeded and
 	// whose migrate_from has not. Unlike MigrationSource, the source may be offline.
 	HandedFrom, HandedTo *Node
-	LockNode             *Node // shutdown lock
+	LockNode             *Node // node that holds the resource's shutdown lock
 	LockTime             time.Time
-	Launcher             *Resource   // the resource this one runs inside of
-	Launched             []*Resource // what runs inside this one
+	Launcher             *Resource   // the resource that this one runs inside
+	Launched             []*Resource // the resources that run inside this one
 
-	// Of a clone: limits and the element that is cloned.
+	// The instance limits of a clone and the XML element of the cloned resource.
 	CloneMax, CloneNodeMax, PromotedMax, PromotedNodeMax int
 	ChildXML                                             *etree.Element
-	Ordered                                              bool // instances one after the other; or a group's default
-	Colocated                                            bool // a group's default
+	Ordered                                              bool // clone instances or group members start in order
+	Colocated                                            bool // group members run on the same node
 	instances                                            int
-	// Bundle is set for a bundle.
+	// Bundle is set only for a bundle.
 	Bundle *Bundle
 
-	ops    *etree.Element
-	params map[*Node]map[string]string
-	place  int  // among its siblings, or in Cluster.Resources
-	filed  bool // in Cluster.named
+	ops     *etree.Element
+	params  map[*Node]map[string]string
+	place   int  // index in the parent's Children or in Cluster.Resources
+	indexed bool // the resource has been added to Cluster.named
 
-	stopIntended bool // by the history
+	stopIntended bool // an IntentStop has been recorded
 }
 
-// Is tells whether all the flags are set.
+// Is reports whether all of the given flags are set.
 func (r *Resource) Is(f Flags) bool { return r.Flags&f == f }
 
-// Any tells whether any of the flags is set.
+// Any reports whether any of the given flags is set.
 func (r *Resource) Any(f Flags) bool { return r.Flags&f != 0 }
 
-// Set sets flags.
+// Set sets the given flags.
 func (r *Resource) Set(f Flags) { r.Flags |= f }
 
-// Clear clears flags.
+// Clear clears the given flags.
 func (r *Resource) Clear(f Flags) { r.Flags &^= f }
 
-// SetAll sets flags of the resource and all below.
+// SetAll sets flags on the resource and its descendants.
 func (r *Resource) SetAll(f Flags) {
 	r.Set(f)
 	for _, k := range r.Children {
@@ -142,8 +142,8 @@ func (r *Resource) SetAll(f Flags) {
 	}
 }
 
-// Top is the outermost resource that holds this one; inside a bundle it ends
-// below the bundle unless withBundle is set.
+// Top returns the resource's outermost ancestor, or the resource itself if it has no parent. An
+// enclosing bundle is considered only if withBundle is set.
 func (r *Resource) Top(withBundle bool) *Resource {
 	for r.Parent != nil && (withBundle || r.Parent.Variant != BundleVariant) {
 		r = r.Parent
@@ -151,10 +151,10 @@ func (r *Resource) Top(withBundle bool) *Resource {
 	return r
 }
 
-// XMLID is the id in the configuration, without an instance number.
+// XMLID returns the resource's configured ID, which has no instance number.
 func (r *Resource) XMLID() string { return document.ID(r.XML) }
 
-// PrintableID is the id that status tools show.
+// PrintableID returns the ID that status tools show.
 func (r *Resource) PrintableID() string {
 	if r.Is(Unique) {
 		return r.ID
@@ -162,7 +162,7 @@ func (r *Resource) PrintableID() string {
 	return r.XMLID()
 }
 
-// Agent names the agent: class, provider and type.
+// Agent returns the resource's agent as class:provider:type, or class:type if it has no provider.
 func (r *Resource) Agent() string {
 	s := document.Get(r.XML, "class")
 	if p := document.Get(r.XML, "provider"); p != "" && hasCap(s, capProvider) {
@@ -171,16 +171,16 @@ func (r *Resource) Agent() string {
 	return s + ":" + document.Get(r.XML, "type")
 }
 
-// IsAnonymousClone tells whether the resource is a clone whose instances cannot
-// be told apart.
+// IsAnonymousClone reports whether the resource is a clone that is not globally unique.
 func (r *Resource) IsAnonymousClone() bool { return r.Variant == Clone && !r.Is(Unique) }
 
-// InBundle tells whether a bundle holds the resource.
+// InBundle reports whether the resource is part of a bundle.
 func (r *Resource) InBundle() bool {
 	return r.Top(true).Variant == BundleVariant && r.Variant != BundleVariant
 }
 
-// Disabled tells whether target-role keeps the resource from full activity.
+// Disabled reports whether target-role keeps the resource stopped or, if it is promotable,
+// unpromoted.
 func (r *Resource) Disabled() bool {
 	switch ParseRole(r.Meta["target-role"]) {
 	case RoleStopped:
@@ -191,8 +191,8 @@ func (r *Resource) Disabled() bool {
 	return false
 }
 
-// TargetRole is the role the configuration limits the resource to; ok is false
-// where it does not.
+// TargetRole returns the highest role that target-role allows. If target-role does not limit the
+// resource, ok is false.
 func (r *Resource) TargetRole() (role Role, ok bool) {
 	v, has := r.Meta["target-role"]
 	if !has || strings.EqualFold(v, "Started") || strings.EqualFold(v, "default") {
@@ -214,14 +214,15 @@ func (r *Resource) TargetRole() (role Role, ok bool) {
 	return role, true
 }
 
-// SetNextRole sets the role to reach.
+// SetNextRole sets the role that the resource should have after the transition, and records why.
 func (r *Resource) SetNextRole(role Role, why string) {
 	if r.NextRole != role {
 		r.NextRole, r.NextRoleWhy = role, why
 	}
 }
 
-// Active tells whether any (all: each) part of the resource is active.
+// Active reports whether any primitive in the resource is active or, if all is set, whether all of
+// them are.
 func (r *Resource) Active(all bool) bool {
 	if r.Variant == Primitive {
 		for _, n := range r.ActiveOn {
@@ -245,7 +246,8 @@ func (r *Resource) Active(all bool) bool {
 	return any || all && r.Variant == Clone
 }
 
-// State is the highest role of the resource's parts, now or next.
+// State returns the highest current role of the primitives in the resource or, if current is false,
+// the highest next role.
 func (r *Resource) State(current bool) Role {
 	if r.Bundle != nil {
 		return RoleUnknown
@@ -263,8 +265,8 @@ func (r *Resource) State(current bool) Role {
 	return role
 }
 
-// Nodes lists where the parts of the resource are active; pending adds where an
-// operation is under way.
+// Nodes returns the nodes on which the resource or its descendants are active. If pending is set,
+// it includes the nodes on which an operation is in progress.
 func (r *Resource) Nodes(pending bool) []*Node {
 	var out []*Node
 	add := func(n *Node) {
@@ -290,8 +292,8 @@ func (r *Resource) Nodes(pending bool) []*Node {
 	return out
 }
 
-// ActiveNode picks, of the nodes where the resource is active, the one that
-// counts as its current one, and counts all and those that are clean and online.
+// ActiveNode returns the resource's current node, chosen from the nodes on which it is active. It
+// also returns the number of those nodes and how many of them are online and clean.
 func (r *Resource) ActiveNode() (node *Node, all, clean int) {
 	if r.Bundle != nil {
 		return r.Bundle.activeNode(r)
@@ -303,9 +305,9 @@ func (r *Resource) ActiveNode() (node *Node, all, clean int) {
 }
 
 func (r *Resource) countActive(n, best *Node, all, clean int) (*Node, int, int) {
-	happy := n.Online && !n.Unclean
+	healthy := n.Online && !n.Unclean
 	all++
-	if happy {
+	if healthy {
 		clean++
 	}
 	switch {
@@ -314,7 +316,7 @@ func (r *Resource) countActive(n, best *Node, all, clean int) (*Node, int, int) 
 			best = n
 		}
 	case !r.Is(NeedsFencing):
-		if happy && (best == nil || !best.Online || best.Unclean) {
+		if healthy && (best == nil || !best.Online || best.Unclean) {
 			best = n
 		}
 	}
@@ -324,14 +326,14 @@ func (r *Resource) countActive(n, best *Node, all, clean int) (*Node, int, int) 
 	return best, all, clean
 }
 
-// CurrentNode is the node that counts as the resource's current one.
+// CurrentNode returns the resource's current node, as chosen by [Resource.ActiveNode].
 func (r *Resource) CurrentNode() *Node {
 	n, _, _ := r.ActiveNode()
 	return n
 }
 
-// ActiveRequires is the current node and on how many nodes the resource counts
-// as active: all of them where it needs fencing, else the clean ones.
+// ActiveRequires returns the resource's current node and the number of nodes on which it is
+// considered active. Unclean and offline nodes are counted only if the resource requires fencing.
 func (r *Resource) ActiveRequires() (*Node, int) {
 	n, all, clean := r.ActiveNode()
 	if r.Is(NeedsFencing) {
@@ -340,7 +342,8 @@ func (r *Resource) ActiveRequires() (*Node, int) {
 	return n, clean
 }
 
-// Ban adds a score to the resource, and to all below it, on a node (nil: all).
+// Ban adds the score s to node n for the resource and its descendants. Despite the name, the score
+// may be positive. If n is nil, the score is added to all nodes.
 func (r *Resource) Ban(n *Node, s Score, why string) {
 	if n != nil {
 		r.addScore(n, s, why)
@@ -367,7 +370,7 @@ func (r *Resource) addScore(n *Node, s Score, why string) {
 	}
 }
 
-// banEverywhere makes the resource unable to run anywhere.
+// banEverywhere bans the resource from all nodes.
 func (r *Resource) banEverywhere(why string) {
 	r.Allowed = Places{}
 	for _, n := range r.Cluster.Nodes {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// historyKey is the operation key of a history entry.
+// historyKey returns the operation key of a history entry.
 func historyKey(op *etree.Element) string {
 	if k, ok := document.Lookup(op, "operation_key"); ok {
 		return k
@@ -26,8 +26,8 @@ func isProbeEntry(op *etree.Element) bool {
 	return IsProbe(document.Get(op, "operation"), uintAttr(op, "interval"))
 }
 
-// maskedFailure tells whether a failed probe only says that the resource cannot
-// be there.
+// maskedFailure reports whether an entry is a probe that failed only because the resource cannot
+// run on the node, for example because its agent is not installed.
 func maskedFailure(op *etree.Element) bool {
 	if !isProbeEntry(op) {
 		return false
@@ -38,8 +38,7 @@ func maskedFailure(op *etree.Element) bool {
 
 func (h *entry) masked() bool { return !h.r.InBundle() && maskedFailure(h.xml) }
 
-// newEntry reads what all judging needs; ok is false where the entry does not
-// count.
+// newEntry parses a history entry. If the entry should be ignored, ok is false.
 func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok bool) {
 	h = entry{c: c, r: r, n: n, xml: op, id: document.ID(op), task: document.Get(op, "operation"), intervalMS: uintAttr(op, "interval")}
 	if h.id == "" || h.task == "" {
@@ -63,7 +62,7 @@ func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok
 	return h, true
 }
 
-// unpackOp judges one entry.
+// unpackOp updates the resource's state from one history entry.
 func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure **etree.Element, onFail *OnFail) {
 	h, ok := c.newEntry(r, n, op)
 	if !ok {
@@ -98,7 +97,7 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 		if strategy == OnFailIgnore {
 			*onFail = OnFailBan
 		}
-		parent.Ban(n, -Infinity, "agent is not installed")
+		parent.Ban(n, -Infinity, "the agent is not installed")
 		h.failure(strategy, role, lastFailure, onFail)
 		return
 	case ExecNotConnected:
@@ -119,25 +118,26 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	h.failure(strategy, role, lastFailure, onFail)
 	switch h.status {
 	case ExecErrorHard:
-		parent.Ban(n, -Infinity, "hard failure of "+h.id+": "+h.exit.String())
+		parent.Ban(n, -Infinity, "operation "+h.id+" failed with a hard error: "+h.exit.String())
 	case ExecErrorFatal:
-		parent.Ban(nil, -Infinity, "fatal failure of "+h.id+": "+h.exit.String())
+		parent.Ban(nil, -Infinity, "operation "+h.id+" failed with a fatal error: "+h.exit.String())
 	}
 }
 
-// handling is what the configuration says about a failure of the entry.
+// handling returns the on-fail policy of the entry's operation and the role after a failure.
 func (h *entry) handling() (OnFail, Role) {
 	op := h.r.Operation(h.task, h.intervalMS, true)
 	meta := h.c.OpMeta(h.r, h.n, h.task, h.intervalMS, op)
 	f := h.c.OnFailOf(h.r, h.task, h.intervalMS, meta)
 	if _, asked := meta["on-fail"]; f == OnFailFence && !asked && h.neverActive() {
-		h.c.warnf("%s failed to stop on %s, where it was never active: it is blocked, and the node is not fenced (is what it needs installed there?)", h.r.ID, h.n.Name)
+		h.c.warnf("%s failed to stop on %s but was never active there; blocking it instead of fencing the node "+
+			"(check that the software it needs is installed)", h.r.ID, h.n.Name)
 		f = OnFailBlock
 	}
 	return f, h.r.RoleAfterFailure(h.task, f)
 }
 
-// setActive gives the lowest active role.
+// setActive sets the resource's role to Started, or to Unpromoted if it is promotable.
 func (r *Resource) setActive() {
 	if r.Top(false).Is(Promotable) {
 		r.Role = RoleUnpromoted
@@ -146,7 +146,7 @@ func (r *Resource) setActive() {
 	}
 }
 
-// recordFailure lists the entry among the failures, once.
+// recordFailure adds the entry to the cluster's failed operations unless it is already listed.
 func (h *entry) recordFailure() {
 	if !h.n.Online {
 		return
@@ -162,7 +162,7 @@ func (h *entry) recordFailure() {
 	})
 }
 
-// failure draws the conclusions of a failure that counts.
+// failure updates the resource's state after a failure that is not ignored.
 func (h *entry) failure(strategy OnFail, role Role, lastFailure **etree.Element, onFail *OnFail) {
 	r := h.r
 	*lastFailure = h.xml
@@ -172,7 +172,7 @@ func (h *entry) failure(strategy OnFail, role Role, lastFailure **etree.Element,
 	*onFail = max(*onFail, strategy)
 	switch h.task {
 	case "stop":
-		r.Ban(h.n, -Infinity, "stop failed there")
+		r.Ban(h.n, -Infinity, "the resource failed to stop on this node")
 	case "migrate_to":
 		h.migrateToFailure()
 	case "migrate_from":
@@ -203,12 +203,11 @@ func (h *entry) failure(strategy OnFail, role Role, lastFailure **etree.Element,
 		if top := r.Top(false); r.Parent != nil && top.IsAnonymousClone() {
 			b = top
 		}
-		b.banEverywhere("failure of " + h.id + " with on-fail=stop")
+		b.banEverywhere("operation " + h.id + " failed with on-fail=stop")
 	}
 }
 
-// blockIfStuck blocks a resource whose stop cannot succeed and whose node cannot
-// be fenced.
+// blockIfStuck blocks a resource whose stop has failed on a node that cannot be fenced.
 func (h *entry) blockIfStuck() {
 	if h.task == "stop" && !h.c.CanFence(h.n) {
 		h.r.Clear(Managed)
@@ -216,7 +215,8 @@ func (h *entry) blockIfStuck() {
 	}
 }
 
-// remap translates the agent's result into what it means for the cluster.
+// remap normalizes the entry's exit code and execution status, taking the expected result into
+// account.
 func (h *entry) remap(onFail *OnFail, expired bool) {
 	orig := h.exit
 	switch h.exit {
@@ -294,8 +294,8 @@ func (h *entry) remapExit(onFail *OnFail, expired bool) {
 	}
 }
 
-// expired reports whether the entry is a failure that is too old to count, and clears
-// the fail counts that are due. A pending operation never expires.
+// expired reports whether the entry is a failure that has outlived its failure timeout. It also
+// schedules the clearing of expired fail counts. A pending operation never expires.
 func (h *entry) expired() bool {
 	c, r := h.c, h.r
 	if h.status == ExecNotInstalled || h.status == ExecPending {
@@ -344,8 +344,8 @@ func (h *entry) expired() bool {
 	return expired
 }
 
-// waitsForFencing tells whether a remote node has to be fenced before failures
-// of its connection expire.
+// waitsForFencing reports whether a remote node has to be fenced before the failure of its
+// connection can expire.
 func (h *entry) waitsForFencing() bool {
 	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
 		return false
@@ -354,7 +354,8 @@ func (h *entry) waitsForFencing() bool {
 	return n != nil && !n.RemoteFenced
 }
 
-// paramsChanged tells whether the resource's parameters changed since the entry.
+// paramsChanged reports whether the resource's parameters have changed since the entry was
+// recorded.
 func (h *entry) paramsChanged() bool {
 	if h.task != "start" && h.task != "monitor" {
 		return false
@@ -370,7 +371,8 @@ func (h *entry) paramsChanged() bool {
 	return false
 }
 
-// expiredResult handles an expired failure; false where it counts nonetheless.
+// expiredResult handles an expired failure. It returns false if the entry still has to be
+// processed.
 func (h *entry) expiredResult(old ExitCode) bool {
 	if h.masked() && old != h.target {
 		if h.r.Role <= RoleStopped {
@@ -394,7 +396,7 @@ func (h *entry) expiredResult(old ExitCode) bool {
 	return false
 }
 
-// maskProbe bans the resource where its probe says that it cannot be.
+// maskProbe bans the resource from a node on which its probe showed that it cannot run.
 func (h *entry) maskProbe(lastFailure *etree.Element, onFail *OnFail) {
 	b := h.r
 	if !b.Is(Unique) {
@@ -402,10 +404,11 @@ func (h *entry) maskProbe(lastFailure *etree.Element, onFail *OnFail) {
 	}
 	h.success(h.target, lastFailure, onFail)
 	h.recordFailure()
-	b.Ban(h.n, -Infinity, "probe says that it cannot run there: "+ExitCode(intAttr(h.xml, "rc-code", 0)).String())
+	b.Ban(h.n, -Infinity, "the probe showed that the resource cannot run on this node: "+ExitCode(intAttr(h.xml, "rc-code", 0)).String())
 }
 
-// success draws the conclusions of an operation that went well, or counts so.
+// success updates the resource's state after an operation that succeeded or whose failure is
+// ignored.
 func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFail) {
 	r, clear := h.r, false
 	switch {
@@ -450,7 +453,7 @@ func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFai
 	}
 }
 
-// pending handles an operation that is under way.
+// pending updates the resource's state for an operation that is in progress.
 func (h *entry) pending(lastFailure *etree.Element) {
 	if h.failedSince(lastFailure) {
 		return
@@ -464,18 +467,20 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		r.Set(PromotePending)
 		r.Role = RolePromoted
 	case "stop":
-		// This record has replaced that of the start, and the resource runs until the stop ends.
-		// Without another stop, neither what comes after it nor a shutdown would wait.
+		// This entry has replaced the entry of the start, but the resource runs until the stop
+		// finishes. Schedule another stop so that dependent actions and a node shutdown wait for
+		// it.
 		if r.Role < RoleStarted {
 			r.setActive()
 		}
 		h.c.intendStop(r, h.n)
 	case "demote":
-		// The instance is promoted until the demotion ends, whatever older records say.
+		// The instance is promoted until the demotion finishes, regardless of older entries.
 		r.Set(DemotePending)
 		r.Role = RolePromoted
 	case "migrate_from":
-		// Usually the source's record says that it arrives here. That may be gone or outdated.
+		// The source's history usually shows that the resource is arriving here, but that entry may
+		// be missing or outdated.
 		if !h.announced() {
 			r.Set(StartPending)
 			r.setActive()
@@ -488,7 +493,7 @@ func (h *entry) pending(lastFailure *etree.Element) {
 	}
 }
 
-// failedSince tells whether the same operation failed after the entry.
+// failedSince reports whether f is a failure of the same operation that is newer than the entry.
 func (h *entry) failedSince(f *etree.Element) bool {
 	if f == nil || document.Get(f, "operation") != h.task || uintAttr(f, "interval") != h.intervalMS {
 		return false
@@ -501,8 +506,8 @@ func (h *entry) failedSince(f *etree.Element) bool {
 	return ok1 && ok2 && theirs >= mine
 }
 
-// changedAt is when the result of an entry last changed; one that does not say
-// counts as the oldest.
+// changedAt returns the time at which an entry's result last changed. An entry without a time is
+// treated as the oldest.
 func changedAt(op *etree.Element) (at int64, ok bool) {
 	v, has := document.Lookup(op, "last-rc-change")
 	if !has {
@@ -511,7 +516,8 @@ func changedAt(op *etree.Element) (at int64, ok bool) {
 	return value.Int(v)
 }
 
-// FailedProbe finds a probe that says that the resource cannot be on the node.
+// FailedProbe returns the probe that showed that the resource cannot run on the node, or nil. An
+// empty node name matches any node.
 func (c *Cluster) FailedProbe(r *Resource, node string) *FailedOp {
 	id := r.ID
 	if top := r.Top(false); top.Variant == Clone {

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/internal/outcome"
 )
 
-// A Role is what a resource does on a node, in rising order.
+// A Role is the state of a resource on a node. Roles are ordered from Stopped to Promoted.
 type Role int
 
-// The roles.
+// The resource roles.
 const (
 	RoleUnknown Role = iota
 	RoleStopped
@@ -21,7 +21,7 @@ const (
 	RolePromoted
 )
 
-// String gives the role's name.
+// String returns the name of the role.
 func (r Role) String() string {
 	switch r {
 	case RoleStopped:
@@ -36,7 +36,8 @@ func (r Role) String() string {
 	return "Unknown"
 }
 
-// ParseRole reads a role's name, new or old; RoleUnknown for any other text.
+// ParseRole parses a role name, including the legacy names Master and Slave. It returns RoleUnknown
+// for any other text.
 func ParseRole(s string) Role {
 	switch strings.ToLower(s) {
 	case "stopped":
@@ -51,10 +52,10 @@ func ParseRole(s string) Role {
 	return RoleUnknown
 }
 
-// OnFail is what to do after a failure, in rising order of severity.
+// OnFail is a policy for recovering from a failed operation. Higher values are more severe.
 type OnFail int
 
-// The reactions.
+// The on-fail policies.
 const (
 	OnFailIgnore OnFail = iota
 	OnFailDemote
@@ -68,25 +69,25 @@ const (
 	OnFailFence
 )
 
-// String gives the reaction in the words of transition summaries.
+// String returns the name of the policy as used in transition summaries.
 func (o OnFail) String() string {
 	return [...]string{"ignore", "demote", "recover", "reset-remote", "restart-container", "migrate", "block", "stop", "standby", "fence"}[o]
 }
 
-// Requires is what must be there before an action may run.
+// Requires is the condition that must be met before an action may run.
 type Requires int
 
-// The needs.
+// The conditions that an action can require.
 const (
 	RequiresNothing Requires = iota
 	RequiresQuorum
 	RequiresFencing
 )
 
-// ExitCode is an agent's result in OCF's numbers.
+// ExitCode is the OCF exit code of an agent.
 type ExitCode = outcome.ExitCode
 
-// The exit codes that decisions depend on.
+// The exit codes that the scheduler distinguishes.
 const (
 	ExitOK               = outcome.OK
 	ExitInvalidParam     = outcome.InvalidParam
@@ -102,7 +103,7 @@ const (
 	ExitUnknown          = outcome.NoExitCode
 )
 
-// ExecStatus is how an operation ended, in Pacemaker's numbers.
+// ExecStatus is the execution status of an operation. It uses Pacemaker's numeric values.
 type ExecStatus = outcome.Status
 
 // The execution statuses.

@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestOldSchemasAreUnderstood is about tools, which read a CIB as it is saved; decisions
-// are made in the newest schema anyway.
-func TestOldSchemasAreUnderstood(t *testing.T) {
+// Tools unpack saved CIBs, which may use an old schema. The scheduler always gets the newest one.
+func TestUnpackAcceptsOldSchemas(t *testing.T) {
 	for _, with := range []string{"pacemaker-1.0", "pacemaker-1.1", "transitional-0.6"} {
 		readsOld(t, with)
 	}

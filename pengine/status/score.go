@@ -12,10 +12,11 @@ import (
 // A Score is a preference between -Infinity and +Infinity.
 type Score int
 
-// Infinity is the largest score; it is a million.
+// Infinity is the largest score.
 const Infinity Score = 1000000
 
-// Add adds two scores: -Infinity absorbs everything, then +Infinity does.
+// Add returns the sum of two scores. The sum is -Infinity if either score is -Infinity, and
+// otherwise +Infinity if either score is +Infinity.
 func (s Score) Add(o Score) Score {
 	switch {
 	case s <= -Infinity || o <= -Infinity:
@@ -26,7 +27,7 @@ func (s Score) Add(o Score) Score {
 	return max(-Infinity, min(Infinity, s+o))
 }
 
-// String gives the score as administrators write it.
+// String formats the score as it is written in the configuration.
 func (s Score) String() string {
 	switch {
 	case s >= Infinity:
@@ -37,8 +38,8 @@ func (s Score) String() string {
 	return strconv.Itoa(int(s))
 }
 
-// ParseScore reads a number or an infinity. ok is false, and the score def, for
-// anything else.
+// ParseScore parses a number, INFINITY or -INFINITY. It returns def for any other text, with ok set
+// to false unless the text is empty.
 func ParseScore(s string, def Score) (score Score, ok bool) {
 	n, ok := value.Score(s)
 	if !ok {
@@ -47,7 +48,7 @@ func ParseScore(s string, def Score) (score Score, ok bool) {
 	return Score(n), true
 }
 
-// minInt reads a number that is not below least; def where there is none.
+// minInt parses an integer and applies the lower bound least. It returns def if s is not an integer.
 func minInt(s string, def, least int) int {
 	n, ok := value.Int(s)
 	if !ok {
@@ -56,7 +57,7 @@ func minInt(s string, def, least int) int {
 	return max(int(min(n, 1<<31-1)), least)
 }
 
-// CompareNames orders node names: letters without case, numbers by value.
+// CompareNames compares node names, ignoring case and comparing embedded numbers by value.
 func CompareNames(a, b string) int {
 	for a != "" && b != "" {
 		if isDigit(a[0]) && isDigit(b[0]) {
@@ -104,7 +105,7 @@ func sign(less bool) int {
 	return 1
 }
 
-// ParseAmount reads a number of a utilization.
+// ParseAmount parses a utilization value and clamps it to 32 bits.
 func ParseAmount(s string) (int64, bool) {
 	n, ok := value.Int(s)
 	return min(max(n, -1<<31), 1<<31-1), ok

@@ -17,14 +17,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// moment is the time of all states: 2027-01-15 08:00:00 UTC.
-var moment = time.Unix(1_800_000_000, 0).UTC()
+// testTime is the current time in all scripts: 2027-01-15 08:00:00 UTC.
+var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// TestScripts unpacks the terse CIBs in testdata and prints what the arguments
-// name: nodes, resources, meta and params and scores and failcount of a resource
-// (or resource@node), intents, failed, errors, warnings, options, tags, tickets,
-// recheck, xml of a resource. The command each unpacks once for each line that
-// begins with a question mark, with that line in addition, and prints one line.
+// TestScripts unpacks the terse CIBs in testdata and prints what the arguments select: nodes,
+// resources, intents, failed, errors, warnings, options, tags, tickets or recheck, or the meta,
+// params, scores, failcount or xml of a resource (or resource@node).
+//
+// The command "each" unpacks the CIB once for every line that starts with a question mark, with
+// that line added to the input.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -42,7 +43,7 @@ func TestScripts(t *testing.T) {
 					d.Fatalf(t, "%v", err)
 				}
 				before := string(document.Format(root))
-				c, err := status.Unpack(root, status.Settings{Now: moment})
+				c, err := status.Unpack(root, status.Settings{Now: testTime})
 				if err != nil {
 					d.Fatalf(t, "%v", err)
 				}
@@ -125,7 +126,7 @@ func show(t *testing.T, d *datadriven.TestData, b *strings.Builder, c *status.Cl
 	}
 }
 
-// one prints something of one resource, at a node where there is an @.
+// one prints a property of one resource. The name may have the form resource@node.
 func one(t *testing.T, d *datadriven.TestData, b *strings.Builder, c *status.Cluster, what, name string) {
 	id, node, _ := strings.Cut(name, "@")
 	r, n := c.FindResource(id, status.MatchHistory), c.FindNode(node)
@@ -164,7 +165,7 @@ func one(t *testing.T, d *datadriven.TestData, b *strings.Builder, c *status.Clu
 			values(b, fmt.Sprintf("%s_%d on-fail %s, then %s,", task, ms, f, r.RoleAfterFailure(task, f)), meta)
 		}
 	default:
-		d.Fatalf(t, "nothing is known of %s", what)
+		d.Fatalf(t, "unknown argument %s", what)
 	}
 }
 

@@ -14,22 +14,23 @@ import (
 
 // Attributes of history entries that Pacemaker does not write.
 const (
-	// SequenceAttr numbers the entries of one resource on one node in the order of their writing.
+	// SequenceAttr numbers the entries of one resource on one node in the order in which they were
+	// written.
 	SequenceAttr = "op-sequence"
-	// RoleAttr is the role that an instance keeps through a reload.
+	// RoleAttr records the role that an instance had during a reload.
 	RoleAttr = "op-role"
-	// StartedPrefix begins the names of the attributes with which the entry of a promotion or
-	// demotion keeps the operation and the digests of the start that it has replaced.
+	// StartedPrefix is the prefix of the attributes in which a promote or demote entry preserves
+	// the operation name and digests of the start entry that it replaced.
 	StartedPrefix = "started-"
 )
 
-// StartedAttrs are the attributes that are kept under [StartedPrefix].
+// StartedAttrs are the attributes that are preserved with [StartedPrefix].
 var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith returns an entry that stands for the operation which gave a promoted or demoted
-// instance its parameters, or nil if the entry does not say.
+// StartedWith reconstructs, from a promote or demote entry, the entry of the operation that last
+// set the instance's parameters. It returns nil if op does not have that information.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if task != "promote" && task != "demote" || document.Get(op, StartedPrefix+"operation") == "" {
@@ -45,15 +46,15 @@ func StartedWith(op *etree.Element) *etree.Element {
 	return start
 }
 
-// compareSequence orders two entries of one node by their sequence numbers. The result is
+// compareSequence compares two entries of one node by their sequence numbers. The result is
 // positive if a is newer.
 func compareSequence(a, b *etree.Element) (order int, known bool) {
 	sa, sb := intAttr(a, SequenceAttr, 0), intAttr(b, SequenceAttr, 0)
 	return cmp.Compare(sa, sb), sa > 0 && sb > 0 && sa != sb
 }
 
-// compareTransitions orders two entries by the transitions that ordered them. That is possible
-// for different transitions of one DC. The result is positive if a is newer.
+// compareTransitions compares two entries by the transitions that initiated them. The order is
+// known only for different transitions of the same DC. The result is positive if a is newer.
 func compareTransitions(a, b *etree.Element) (order int, known bool) {
 	ta, tb, sameDC := transitions(a, b)
 	return cmp.Compare(ta, tb), sameDC && ta != tb && ta >= 0 && tb >= 0

@@ -3,11 +3,13 @@
 
 package status
 
-// MergeSort sorts by halves, the shorter half first. Where the order is one,
-// every stable sort gives the same; the ages of history entries are none as soon
-// as one is under way (it is older than an entry of its own controller and newer
-// than one of another), and then the way of sorting decides. This is that of
-// GLib's lists, which the classic scheduler sorts.
+// MergeSort is a stable merge sort that makes the same comparisons as GLib's list sort, which
+// Pacemaker's scheduler uses.
+//
+// With a consistent comparison function, every stable sort has the same result. However, comparing
+// history entries by age is not transitive if one of them is pending: it can be older than an entry
+// from its own controller and newer than one from another. The result then depends on the
+// algorithm.
 func MergeSort[T any](list []T, cmp func(a, b T) int) {
 	if len(list) < 2 {
 		return
@@ -19,7 +21,7 @@ func MergeSort[T any](list []T, cmp func(a, b T) int) {
 	i, j := 0, half
 	for k := range list {
 		if i == len(first) {
-			return // the rest is in its place
+			return // the remaining elements are already in place
 		}
 		if j == len(list) || cmp(first[i], list[j]) <= 0 {
 			list[k] = first[i]

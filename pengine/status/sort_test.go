@@ -32,10 +32,9 @@ func TestSortingIsStable(t *testing.T) {
 	})
 }
 
-// TestAnEntryUnderWayLeavesTheOrderOfOthers has the ages of a promotion, of an
-// monitor and of a notification that never ended in a circle; the order is that
-// in which the classic scheduler reads them.
-func TestAnEntryUnderWayLeavesTheOrderOfOthers(t *testing.T) {
+// A pending notification makes the age comparison of a promotion, a monitor and the notification
+// cyclic. The entries must be sorted in the same order as in Pacemaker's scheduler.
+func TestSortOpsMatchesPacemakerWithPendingEntry(t *testing.T) {
 	var ops []*etree.Element
 	add := func(id string, call, transition int, controller string) {
 		magic := fmt.Sprintf("0:0;1:%d:0:%s", transition, controller)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// unpackStatus reads tickets, node states, then histories: those of remote and
-// guest nodes only once their connections are known.
+// unpackStatus unpacks tickets and node states, and then the operation histories. The history of a
+// remote or guest node is unpacked only after the state of its connection is known.
 func (c *Cluster) unpackStatus() {
 	c.Tickets = map[string]*Ticket{}
 	for e := range document.Children(c.statusXML, "") {
@@ -45,13 +45,14 @@ func (c *Cluster) unpackStatus() {
 			c.remoteOnline(n)
 		}
 		if n.Unclean && n.IsRemote() && n.Connection != nil && n.Connection.Is(ConnectFailed) && c.neverThere(n) {
-			n.Unclean = false // it is unseen only because it was never connected
+			n.Unclean = false // the node is unseen only because it was never connected
 		}
 	}
 	c.stopArrivals()
 }
 
-// Ticket gives the ticket with the id, making one that is not granted.
+// Ticket returns the ticket with the given ID. If there is none, it creates one that is not
+// granted.
 func (c *Cluster) Ticket(id string) *Ticket {
 	t := c.Tickets[id]
 	if t == nil {
@@ -90,7 +91,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		// Each guest that was stopped and deleted leaves such an entry behind.
+		// Every guest node that was stopped and deleted leaves such an entry behind.
 		if !value.True(document.Get(e, "absent")) {
 			c.warnf("ignoring recorded state for removed node %s", id)
 		}
@@ -118,7 +119,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 }
 
-// online finds out whether a cluster node takes part.
+// online determines whether a cluster node is online.
 func (c *Cluster) online(e *etree.Element, n *Node) {
 	n.Join, n.Expected = document.Get(e, "join"), document.Get(e, "expected")
 	n.Member, n.Controller = c.memberSince(e), controllerSince(e)
@@ -135,8 +136,8 @@ func (c *Cluster) online(e *etree.Element, n *Node) {
 	}
 }
 
-// memberSince is when a node joined the membership, 0 where it is none, −1 where
-// that is not known.
+// memberSince returns the Unix time at which a node joined the membership. It returns 0 if the node
+// is not a member and -1 if its membership is unknown.
 func (c *Cluster) memberSince(e *etree.Element) int64 {
 	v, has := document.Lookup(e, "in_ccm")
 	if !has {
@@ -214,7 +215,7 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	return n.Member > 0
 }
 
-// terminate tells whether somebody asked for the node to be fenced.
+// terminate reports whether the node's terminate attribute requests fencing.
 func (n *Node) terminate() bool {
 	v, has := n.Attrs["terminate"]
 	if !has {
@@ -240,7 +241,7 @@ func (c *Cluster) pendingTooLong(n *Node) bool {
 	return false
 }
 
-// remoteOnline finds out whether a remote or guest node takes part.
+// remoteOnline determines whether a remote or guest node is online.
 func (c *Cluster) remoteOnline(n *Node) {
 	r := n.Connection
 	if r == nil {
@@ -270,7 +271,7 @@ func (c *Cluster) remoteOnline(n *Node) {
 	}
 }
 
-// remoteAttrs reads the state of a remote or guest node.
+// remoteAttrs unpacks the attributes and state of a remote or guest node.
 func (c *Cluster) remoteAttrs(n *Node, e *etree.Element) {
 	n.RemoteMaintenance = minInt(document.Get(e, "node_in_maintenance"), 0, 0) != 0
 	r := n.Connection
@@ -296,8 +297,8 @@ func (c *Cluster) remoteAttrs(n *Node, e *etree.Element) {
 	}
 }
 
-// unpackHistories reads the histories of the nodes that can be read now and
-// tells whether there was any. fence reads those of the others too.
+// unpackHistories unpacks the histories of the nodes that are ready, and reports whether there were
+// any. If fence is set, it also unpacks the histories of all remaining nodes.
 func (c *Cluster) unpackHistories(fence bool) bool {
 	any := false
 	for e := range document.Children(c.statusXML, "node_state") {
@@ -332,8 +333,8 @@ func (c *Cluster) historyReady(n *Node) bool {
 	return c.Options.FencingEnabled || c.Options.ShutdownLock || n.Online
 }
 
-// History finds the history of a resource on a node. Few are asked for, so they
-// are indexed only then.
+// History returns the lrm_resource element of a resource on a node, or nil. Lookups are rare, so a
+// node's histories are indexed on first use.
 func (c *Cluster) History(node, rsc string) *etree.Element {
 	of := c.histories[node]
 	if of == nil {

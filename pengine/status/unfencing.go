@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// UnfencingDevices gives the fence devices by which nodes are unfenced, the
-// last ones first.
+// UnfencingDevices returns the fence devices that unfence nodes, in reverse order of Resources.
 func (c *Cluster) UnfencingDevices() []*Resource {
 	list := unfencingDevices(c.Resources, nil)
 	slices.Reverse(list)
@@ -28,25 +27,24 @@ func unfencingDevices(list, out []*Resource) []*Resource {
 	return out
 }
 
-// Unfences reports whether the resource is a fence device by which nodes are
-// unfenced.
+// Unfences reports whether the resource is a fence device that unfences nodes.
 func (r *Resource) Unfences() bool {
 	return r.Is(FenceDevice) && (r.Is(NeedsUnfencing) || strings.EqualFold(r.Meta["provides"], "unfencing"))
 }
 
-// An UnfencingDigest is what a fence device's parameters come to.
+// An UnfencingDigest holds the hashes of a fence device's parameters.
 type UnfencingDigest struct {
 	Digest
 
-	// Summary and SecureSummary are what a node keeps of them once it is
-	// unfenced.
+	// Summary and SecureSummary are the values that are stored in a node's attributes after it has
+	// been unfenced.
 	Summary, SecureSummary string
-	// Notes tell what changed, in Pacemaker's words.
+	// Notes describe what has changed, using Pacemaker's wording.
 	Notes []string
 }
 
-// UnfencingDigest compares a fence device's parameters with those with which the
-// node was unfenced.
+// UnfencingDigest compares a fence device's parameters with those that were used to unfence the
+// node.
 func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	d := &UnfencingDigest{Digest: *c.digest(r, n, "stonith-on", 0, nil, true)}
 	agent := r.ID + ":" + r.Meta["type"] + ":"
@@ -69,19 +67,18 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	return d
 }
 
-// UnfencingNotes tells what changed of the devices that unfence the nodes whose
-// fencing the history demands.
+// UnfencingNotes describes the changes to unfencing devices for each node that has to be fenced.
 func (c *Cluster) UnfencingNotes() []string {
 	if !c.EnableUnfencing {
 		return nil
 	}
 	var notes []string
-	var told []*Node
+	var reported []*Node
 	for _, i := range c.Intents {
-		if i.Kind != IntentFence || slices.Contains(told, i.Node) {
+		if i.Kind != IntentFence || slices.Contains(reported, i.Node) {
 			continue
 		}
-		told = append(told, i.Node)
+		reported = append(reported, i.Node)
 		for _, d := range c.UnfencingDevices() {
 			notes = append(notes, c.UnfencingDigest(d, i.Node).Notes...)
 		}

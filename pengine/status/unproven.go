@@ -9,14 +9,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// KnownActive is the attribute of a failed stop's history entry that is "false" where
-// the node had never seen the resource active, nor tried to start it, and its probe
-// could not be run either.
+// KnownActive is an attribute of the history entry of a failed stop. It is "false" if the node had
+// never seen the resource active, had never tried to start it, and could not run its probe either.
 const KnownActive = "known-active"
 
-// neverActive reports whether the entry is a failed stop of a resource that, as far
-// as is known, was never active anywhere: a bundle, say, whose container runtime is
-// missing. Pacemaker fences each node where such a stop fails, and so all of them.
+// neverActive reports whether the entry is a failed stop of a resource that is not known to have
+// been active on any node, such as a bundle whose container runtime is missing. Pacemaker fences
+// every node on which such a stop fails, which can be all nodes.
 func (h *entry) neverActive() bool {
 	if h.task != "stop" || document.Get(h.xml, KnownActive) != "false" {
 		return false
@@ -33,14 +32,14 @@ func (h *entry) neverActive() bool {
 	return true
 }
 
-// mayHaveRun reports whether a history entry leaves it possible that the resource was
-// active: anything but a stop, and a probe that did not find it.
+// mayHaveRun reports whether a history entry means that the resource may have been active. Only a
+// stop or a probe that did not find the resource can rule that out.
 func mayHaveRun(op *etree.Element) bool {
 	switch rc := ExitCode(intAttr(op, "rc-code", 0)); {
 	case document.Get(op, "operation") == "stop":
 		return rc != ExitOK && document.Get(op, KnownActive) != "false"
 	case isProbeEntry(op) && ExecStatus(intAttr(op, "op-status", 0)) == ExecTimeout:
-		return true // hung storage looks like this
+		return true // the probe of an active resource can time out if its storage hangs
 	case isProbeEntry(op):
 		return rc == ExitOK || rc == ExitPromoted || rc == ExitFailedPromoted || rc == ExitDegraded || rc == ExitDegradedPromoted
 	}

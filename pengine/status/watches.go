@@ -11,21 +11,20 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// watched are the node attributes that decisions read in every cluster, and the
-// beginnings of their names.
+// watched lists the node attributes that the scheduler reads in every cluster, and watchedPrefixes
+// lists the prefixes of further such attributes.
 var (
 	watched         = []string{"standby", "maintenance", "shutdown", "terminate", "resource-discovery-enabled", "site-name"}
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 
-// ProofPrefix and the id of a fence device name the attribute in which a node notes how its
-// checks of the device ended.
+// ProofPrefix, followed by the ID of a fence device, is the name of the attribute in which a node
+// records the results of its checks of that device.
 const ProofPrefix = "#fence-proof-"
 
-// Watches returns a function that reports whether a decision can depend on the value
-// of a node attribute, by its name, under the configuration of this CIB. It is false
-// only where it is certain that nothing looks at it: no rule, no colocation by
-// attribute, no utilization, and not the policy engine itself.
+// Watches returns a function that reports whether the named node attribute can affect scheduling
+// under the configuration in this CIB. The function returns false only if no rule, colocation or
+// utilization setting refers to the attribute and the scheduler itself does not read it.
 func Watches(cib *etree.Element) func(name string) bool {
 	named := map[string]bool{}
 	add := func(name string) { named[strings.ToLower(name)] = true }

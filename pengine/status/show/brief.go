@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// brief counts primitives by agent: one line for each node where some are active and,
-// with inactive, one for agents that are active nowhere.
+// brief prints the number of active primitives for each agent and node. If inactive is set, it also
+// prints a line for each agent that is not active on any node.
 func brief(t List, list []*status.Resource, inactive, nodes bool) bool {
 	total, active := map[string]int{}, map[string]map[string]int{}
 	for _, r := range list {
@@ -49,7 +49,7 @@ func brief(t List, list []*status.Resource, inactive, nodes bool) bool {
 	return shown
 }
 
-// counted are the resources of a list that a brief line counts.
+// counted returns the resources in list that are selected for the brief output.
 func (o Options) counted(list []*status.Resource) []*status.Resource {
 	var out []*status.Resource
 	for _, r := range list {

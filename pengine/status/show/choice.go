@@ -11,20 +11,20 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Choice is what is to be shown, by name. The zero Choice takes everything.
+// A Choice is a filter that selects nodes or resources by name. The zero Choice selects everything.
 type Choice struct {
 	some  bool
 	names []string
 }
 
-// Has reports whether something is chosen by its own name.
+// Has reports whether the filter selects the name.
 func (c Choice) Has(name string) bool { return !c.some || slices.Contains(c.names, name) }
 
-// Everything reports whether nothing is left out.
+// Everything reports whether the filter selects everything.
 func (c Choice) Everything() bool { return !c.some }
 
-// ChooseNodes chooses the node with the name, or those with the tag; "" and * choose
-// all.
+// ChooseNodes selects the node with the given name, or the nodes with that tag. The names "" and
+// "*" select all nodes.
 func ChooseNodes(c *status.Cluster, name string) Choice {
 	if name == "" || name == "*" {
 		return Choice{}
@@ -45,8 +45,8 @@ func ChooseNodes(c *status.Cluster, name string) Choice {
 	return out
 }
 
-// ChooseResources chooses the resource with the name, or those with the tag; "" and *
-// choose all. A name with a colon is that of one instance of a clone.
+// ChooseResources selects the resource with the given name, or the resources with that tag. The
+// names "" and "*" select all resources. A name with a colon selects one clone instance.
 func ChooseResources(c *status.Cluster, name string) Choice {
 	if name == "" || name == "*" {
 		return Choice{}
@@ -66,11 +66,11 @@ func ChooseResources(c *status.Cluster, name string) Choice {
 	return out
 }
 
-// names reports whether a resource itself is chosen.
+// itself reports whether the filter selects the resource by its own ID.
 func (c Choice) itself(r *status.Resource) bool { return c.Has(r.PrintableID()) || c.Has(r.ID) }
 
-// Takes reports whether a resource or something below it is chosen or, with above, what
-// holds it.
+// Takes reports whether the filter selects the resource or one of its descendants. If above is set,
+// selecting an ancestor also selects the resource.
 func (c Choice) Takes(r *status.Resource, above bool) bool {
 	if c.itself(r) || r.Variant == status.Clone && c.Has(document.ID(r.ChildXML)) {
 		return true
@@ -94,8 +94,8 @@ func (c Choice) Takes(r *status.Resource, above bool) bool {
 	return c.Takes(r.Top(true), false)
 }
 
-// onShown reports whether a resource may be shown by where it is: nowhere, or on a node
-// that is chosen.
+// onShown reports whether a resource passes the node filter, which it does if it is inactive or
+// runs on a selected node.
 func (o Options) onShown(r *status.Resource) bool {
 	if o.Nodes.Everything() || !r.Active(false) {
 		return true
@@ -103,8 +103,8 @@ func (o Options) onShown(r *status.Resource) bool {
 	return slices.ContainsFunc(r.Nodes(false), func(n *status.Node) bool { return o.Nodes.Has(n.Name) })
 }
 
-// members are the parts of a group that are shown: those chosen, and those of a chosen
-// group unless they run nowhere.
+// members returns the members of a group that should be shown: the selected members and, if the
+// group itself is selected, its active members.
 func (o Options) members(r *status.Resource) []*status.Resource {
 	whole := o.Resources.itself(r)
 	var out []*status.Resource

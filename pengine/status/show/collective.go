@@ -42,11 +42,11 @@ func inactiveMembers(r *status.Resource) string {
 	return strconv.Itoa(n) + " members inactive"
 }
 
-// instances are what is shown of a clone's instances.
+// instances holds the instances of a clone, grouped by how they are shown.
 type instances struct {
 	full              []*status.Resource
 	promoted, started []string
-	stopped           map[string]string // name → state
+	stopped           map[string]string // state by instance or node name
 }
 
 func clone(t List, r *status.Resource, o Options) bool {
@@ -66,20 +66,20 @@ func clone(t List, r *status.Resource, o Options) bool {
 	}
 	l := lazy{List: t, header: "Clone Set: " + r.ID + " [" + document.ID(r.ChildXML) + "]" + remarks(r, words...) + o.description(r)}
 	inside := o
-	inside.Resources = Choice{} // that of the instances is made
+	inside.Resources = Choice{} // the instances have already been filtered
 	for _, k := range in.full {
 		Resource(&l, k, inside)
 	}
 	if !o.Detail {
 		in.lists(&l, r, o)
 		if o.Inactive {
-			l.start() // also a clone that has no instance is one
+			l.start() // show the header even if the clone has no instances
 		}
 	}
 	return l.finish()
 }
 
-// sort decides how one instance is shown.
+// sort adds an instance to the list in which it should be shown.
 func (in *instances) sort(r, k *status.Resource, o Options) {
 	part := k.Active(false)
 	switch {
@@ -161,7 +161,7 @@ func (in *instances) lists(t List, r *status.Resource, o Options) {
 	}
 }
 
-// stoppedOn tells where a clone has no instance, and why.
+// stoppedOn returns the state to show for each node on which the clone has no active instance.
 func stoppedOn(r *status.Resource, o Options) map[string]string {
 	out := map[string]string{}
 	for _, n := range r.Cluster.Nodes {
@@ -216,13 +216,13 @@ func bundle(t List, r *status.Resource, o Options) bool {
 	return l.finish()
 }
 
-// replicaParts are the parts of a replica that are chosen; whole is set where the bundle
-// is.
+// replicaParts returns the selected resources of a replica. The caller sets whole if the bundle
+// itself is selected.
 func (o Options) replicaParts(rep *status.BundleReplica, whole bool) []*status.Resource {
 	return slices.DeleteFunc(rep.Parts(), func(k *status.Resource) bool { return !o.Resources.Takes(k, whole) })
 }
 
-// replica is the line of one replica of a bundle.
+// replica returns the status line of a bundle replica.
 func replica(rep *status.BundleReplica, o Options) string {
 	shown, named := rep.Child, rep.Remote
 	if shown == nil {

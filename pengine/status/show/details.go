@@ -14,20 +14,20 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An Attribute is a node attribute that is shown.
+// An Attribute is a node attribute prepared for display.
 type Attribute struct {
 	Name, Value string
-	// Expected is the value of full connectivity where a ping resource writes
-	// the attribute (Ping).
+	// Ping is true if a ping resource sets the attribute. Expected is then its value when all hosts
+	// are reachable.
 	Ping     bool
 	Expected int
 }
 
-// hiddenPrefixes begin the names of attributes that other lists show.
+// hiddenPrefixes are the prefixes of the attributes that other sections of the output show.
 var hiddenPrefixes = []string{"fail-count", "last-failure", "shutdown", "terminate", "standby", "#"}
 
-// Attributes lists what is shown of a node's attributes, sorted by name; nothing
-// of a node that is offline.
+// Attributes returns the attributes to show for a node, sorted by name. It returns nil for an
+// offline node.
 func Attributes(n *status.Node) []Attribute {
 	var out []Attribute
 	if !n.Online {
@@ -45,8 +45,8 @@ func Attributes(n *status.Node) []Attribute {
 	return out
 }
 
-// connectivity finds the ping resource on the node that writes the attribute,
-// and what it writes when all hosts answer.
+// connectivity looks for a ping resource on the node that sets the attribute, and returns the value
+// that the attribute has when all hosts are reachable.
 func connectivity(n *status.Node, attr string) (expected int, ok bool) {
 	for _, r := range n.Running {
 		switch strings.ToLower(document.Get(r.XML, "type")) {
@@ -88,11 +88,10 @@ func (a Attribute) text() string {
 	return line
 }
 
-// NodeAttributes adds the list of node attributes, after an empty line, where
-// there are any.
+// NodeAttributes writes an empty line and the list of node attributes, unless there are none.
 func NodeAttributes(t *Text, c *status.Cluster) { AttributeList(&spaced{Text: t}, c, Options{}) }
 
-// AttributeList adds the list of node attributes where there are any.
+// AttributeList writes the list of node attributes, unless there are none.
 func AttributeList(t List, c *status.Cluster, o Options) {
 	l := lazy{List: t, header: "Node Attributes"}
 	for _, n := range c.Nodes {
@@ -109,7 +108,7 @@ func AttributeList(t List, c *status.Cluster, o Options) {
 	l.finish()
 }
 
-// spaced puts an empty line before the first header.
+// spaced is a List that writes an empty line before its first header.
 type spaced struct {
 	*Text
 
@@ -130,23 +129,22 @@ func begin(t *Text, head string) {
 	t.Begin(head)
 }
 
-// A FailCount is how often a resource failed on a node.
+// A FailCount records how often a resource has failed on a node.
 type FailCount struct {
-	ID        string // of the history
+	ID        string // the resource's ID in the operation history
 	Resource  *status.Resource
 	Count     status.Score
-	Last      time.Time // zero where it is not known
+	Last      time.Time // time of the last failure, or zero if unknown
 	Threshold status.Score
 }
 
-// A NodeFailures is what failed on a node that is online.
+// A NodeFailures holds the fail counts of an online node.
 type NodeFailures struct {
 	Node *status.Node
 	List []FailCount
 }
 
-// Failures lists the fail counts of each node that is online, in the order of
-// the status section.
+// Failures returns the fail counts of each online node, in the order of the status section.
 func Failures(c *status.Cluster) []NodeFailures {
 	var out []NodeFailures
 	for state := range document.Children(document.Child(c.Root, "status"), "node_state") {
@@ -170,7 +168,7 @@ func Failures(c *status.Cluster) []NodeFailures {
 	return out
 }
 
-// MigrationSummary adds the list of fail counts where a node is online.
+// MigrationSummary writes the list of fail counts, unless no node is online.
 func MigrationSummary(t *Text, c *status.Cluster) {
 	all := Failures(c)
 	if len(all) == 0 {
@@ -194,8 +192,8 @@ func MigrationSummary(t *Text, c *status.Cluster) {
 	t.End()
 }
 
-// ShownFailures leaves out probes that only found that the resource cannot be
-// there: the list of resources tells that.
+// ShownFailures returns the failed operations to show. It omits probes that failed only because the
+// resource cannot run on the node, because the resource list already shows those.
 func ShownFailures(c *status.Cluster) []*status.FailedOp {
 	var out []*status.FailedOp
 	for _, f := range c.Failed {
@@ -207,8 +205,7 @@ func ShownFailures(c *status.Cluster) []*status.FailedOp {
 	return out
 }
 
-// FailedActions adds the list of failed operations, where there are any, with
-// all that is known of them.
+// FailedActions writes the list of failed operations with their details, unless there are none.
 func FailedActions(t *Text, c *status.Cluster) {
 	list := ShownFailures(c)
 	if len(list) == 0 {
@@ -221,7 +218,7 @@ func FailedActions(t *Text, c *status.Cluster) {
 	t.End()
 }
 
-// execText words how an operation ended, as the scheduler's own tools do.
+// execText returns the name of an execution status as Pacemaker's scheduler tools print it.
 func execText(s status.ExecStatus) string {
 	switch s {
 	case status.ExecPending:
@@ -238,7 +235,7 @@ func execText(s status.ExecStatus) string {
 	return s.String()
 }
 
-// FailureText tells a failure with its details.
+// FailureText returns a one-line description of a failed operation.
 func FailureText(f *status.FailedOp) string {
 	call := document.Get(f.XML, "call-id")
 	if call == "" {
@@ -260,7 +257,7 @@ func FailureText(f *status.FailedOp) string {
 	return line
 }
 
-// lastChange is when the operation gave the result first.
+// lastChange returns the time at which the operation first returned its current result.
 func lastChange(f *status.FailedOp) (time.Time, bool) {
 	n, err := strconv.ParseInt(document.Get(f.XML, "last-rc-change"), 10, 64)
 	if err != nil {

@@ -3,15 +3,15 @@
 
 package show
 
-// A List takes nested lists: a [Text], or a page. An empty header begins a list without
-// one.
+// A List receives nested lists. It is implemented by [Text] and by other output formats. Calling
+// Begin with an empty header starts a list without a header.
 type List interface {
 	Begin(header string)
 	Item(line string)
 	End()
 }
 
-// lazy is a list whose header is written before its first item, or not at all.
+// lazy is a List that writes its header only when the first item is added.
 type lazy struct {
 	List
 
@@ -38,7 +38,7 @@ func (l *lazy) Item(line string) {
 	l.List.Item(line)
 }
 
-// finish ends the list and reports whether there was anything in it.
+// finish ends the list and reports whether its header was written.
 func (l *lazy) finish() bool {
 	if l.begun {
 		l.End()

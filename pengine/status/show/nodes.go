@@ -9,25 +9,24 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Options choose what is shown.
+// Options select what is shown.
 type Options struct {
-	Inactive bool // also what runs nowhere
-	Pending  bool // operations under way
-	Detail   bool // instances of clones one by one, ids of nodes, their feature sets
-	Implicit bool // also resources that others imply
-	Brief    bool // numbers of primitives instead of their names
-	ByNode   bool // resources below the node where they run
-	// Alone leaves out where a resource runs; its description is shown then, as it
-	// is with Descriptions.
+	Inactive bool // include inactive resources
+	Pending  bool // show operations that are in progress
+	Detail   bool // show individual clone instances, node IDs and feature sets
+	Implicit bool // include implicit resources
+	Brief    bool // show counts of primitives instead of their names
+	ByNode   bool // group resources by node
+	// Alone omits the node on which a resource runs and shows the resource's description.
+	// Descriptions only adds the description.
 	Alone, Descriptions bool
-	// Nodes and Resources choose some of them.
+	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice
-	// Attributes adds node attributes, FailCounts fail counts and failures.
+	// Attributes adds the node attributes. FailCounts adds the fail counts and failed operations.
 	Attributes, FailCounts bool
 }
 
-// Status adds the whole picture: nodes, resources and what else the options ask
-// for.
+// Status writes the nodes, the resources and the other sections that the options select.
 func Status(t *Text, c *status.Cluster, o Options) {
 	if Nodes(t, c, o) {
 		t.Space()
@@ -42,7 +41,7 @@ func Status(t *Text, c *status.Cluster, o Options) {
 	}
 }
 
-// NodeState words a node's state.
+// NodeState returns the text that describes a node's state.
 func NodeState(n *status.Node) string {
 	switch {
 	case n.Unclean && n.Online:
@@ -71,8 +70,8 @@ func NodeState(n *status.Node) string {
 	return "OFFLINE"
 }
 
-// NodeName is a node's name with the machine below a guest node; detail adds its
-// id.
+// NodeName returns a node's name. If detail is set, it adds the node's ID and the host of a guest
+// node.
 func NodeName(n *status.Node, detail bool) string {
 	name := n.Name
 	if detail && n.IsGuest() {
@@ -87,7 +86,7 @@ func NodeName(n *status.Node, detail bool) string {
 	return name
 }
 
-// Nodes adds the list of nodes. It reports whether there was one to show.
+// Nodes writes the list of nodes and reports whether there was any node to show.
 func Nodes(t List, c *status.Cluster, o Options) bool {
 	l := lazy{List: t, header: "Node List"}
 	lists := map[string][]string{}
@@ -108,7 +107,7 @@ func Nodes(t List, c *status.Cluster, o Options) bool {
 			lists["RemoteOnline"] = append(lists["RemoteOnline"], name)
 		case n.Online:
 			lists["Online"] = append(lists["Online"], name)
-		case n.IsGuest(): // known by its resource
+		case n.IsGuest(): // an offline guest node is shown only through its resource
 		case n.Remote:
 			lists["RemoteOFFLINE"] = append(lists["RemoteOFFLINE"], name)
 		default:
@@ -123,7 +122,7 @@ func Nodes(t List, c *status.Cluster, o Options) bool {
 	return l.finish()
 }
 
-// node adds a node, with what runs there where that is wanted.
+// node writes a node and, if the output is grouped by node, its resources.
 func node(t List, n *status.Node, line string, o Options) {
 	if !o.ByNode {
 		t.Item(line)

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Resources adds the list of resources.
+// Resources writes the list of resources.
 func Resources(t List, c *status.Cluster, o Options) {
 	if o.ByNode && !o.Inactive {
-		return // they stand with their nodes
+		return // active resources are shown in the node list
 	}
 	head, none := "Active Resources", "No active resources"
 	switch {
@@ -36,7 +36,7 @@ func Resources(t List, c *status.Cluster, o Options) {
 	t.End()
 }
 
-// lists reports whether a resource of the outermost level is in the list of resources.
+// lists reports whether a top-level resource belongs in the list of resources.
 func (o Options) lists(r *status.Resource) bool {
 	all, part := r.Active(true), r.Active(false)
 	switch {
@@ -52,8 +52,7 @@ func (o Options) lists(r *status.Resource) bool {
 	return o.onShown(r)
 }
 
-// Resource adds one resource with its parts. It reports whether there was anything
-// to show.
+// Resource writes a resource and its descendants, and reports whether there was anything to show.
 func Resource(t List, r *status.Resource, o Options) bool {
 	switch {
 	case !o.Resources.Takes(r, true):
@@ -71,7 +70,7 @@ func Resource(t List, r *status.Resource, o Options) bool {
 	return true
 }
 
-// Line is the line of a primitive.
+// Line returns the status line of a primitive.
 func Line(r *status.Resource, o Options) string {
 	n := r.CurrentNode()
 	if n == nil {
@@ -80,7 +79,8 @@ func Line(r *status.Resource, o Options) string {
 	return Primitive(r, r.PrintableID(), n, o)
 }
 
-// Role is the role that is shown.
+// Role returns the role to show for a resource. A started promotable instance is shown as
+// Unpromoted.
 func Role(r *status.Resource) status.Role {
 	if r.Role == status.RoleStarted && r.Top(false).Is(status.Promotable) {
 		return status.RoleUnpromoted
@@ -93,7 +93,7 @@ var pendingWords = map[string]string{
 	"promote": "Promoting", "demote": "Demoting",
 }
 
-// State words a resource's state: its role, or what is under way.
+// State returns the resource's role or, if pending is set, the operation that is in progress.
 func State(r *status.Resource, pending bool) string {
 	if w := pendingWords[r.PendingAction]; pending && w != "" {
 		return w
@@ -101,7 +101,7 @@ func State(r *status.Resource, pending bool) string {
 	return Role(r).String()
 }
 
-// Primitive is the line of one resource.
+// Primitive returns the status line of a primitive, using the given name and node.
 func Primitive(r *status.Resource, name string, n *status.Node, o Options) string {
 	if n == nil {
 		n = r.LockNode
@@ -150,7 +150,7 @@ func Primitive(r *status.Resource, name string, n *status.Node, o Options) strin
 	return b.String()
 }
 
-// flags are the remarks about a resource.
+// flags returns the annotations for a resource's status line, such as "disabled".
 func flags(r *status.Resource, n *status.Node, o Options) []string {
 	var f []string
 	if n != nil && !n.Online && n.Unclean {
@@ -200,7 +200,8 @@ func remarks(r *status.Resource, words ...string) string {
 	return " (" + strings.Join(words, ", ") + ")"
 }
 
-// description is the text that a resource was given, where descriptions are shown.
+// description returns the resource's description in parentheses, or "" if it has none or
+// descriptions are not shown.
 func (o Options) description(r *status.Resource) string {
 	d := document.Get(r.XML, "description")
 	if d == "" || !o.Descriptions && !o.Alone {

@@ -9,18 +9,18 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// A Text is an indented list under construction. Headers and items hold names and
-// values of the configuration: each stays one line of text.
+// A Text builds nested lists as indented text. Headers and items can contain values from the
+// configuration, so each is escaped to fit on one line.
 type Text struct {
-	// Plain drops headers and indentation, for programs that read the items.
+	// Plain omits headers and indentation, for output that programs parse.
 	Plain bool
 
 	b       strings.Builder
 	depth   int
-	settled int // the length of b up to the last item
+	settled int // length of b after the last item
 }
 
-// Begin opens a list with a header, or only indents where that is "".
+// Begin starts a nested list. If the header is empty, it only increases the indentation.
 func (t *Text) Begin(header string) {
 	if !t.Plain && header != "" {
 		t.indent()
@@ -44,19 +44,19 @@ func (t *Text) Item(line string) {
 	t.settled = t.b.Len()
 }
 
-// End closes a list.
+// End ends the current list.
 func (t *Text) End() { t.depth-- }
 
 // Space adds an empty line.
 func (t *Text) Space() { t.b.WriteByte('\n') }
 
-// Line adds text of our own that belongs to no list, as it is.
+// Line adds a line outside any list. The text is not escaped.
 func (t *Text) Line(s string) { t.b.WriteString(s + "\n") }
 
-// String is the text so far.
+// String returns the text that has been written.
 func (t *Text) String() string { return t.b.String() }
 
-// Take gives the text so far and forgets it.
+// Take returns the text that has been written and clears the buffer.
 func (t *Text) Take() string {
 	s := t.b.String()
 	t.b.Reset()
@@ -64,8 +64,7 @@ func (t *Text) Take() string {
 	return s
 }
 
-// TakeItems is Take of all up to the last item; a header or remark after that
-// stays.
+// TakeItems is like Take, but leaves any text after the last item in the buffer.
 func (t *Text) TakeItems() string {
 	s := t.b.String()
 	settled := t.settled

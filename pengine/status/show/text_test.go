@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestTakeItemsLeavesWhatFollowsTheLastItem(t *testing.T) {
+func TestTakeItemsKeepsTextAfterLastItem(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")
@@ -15,7 +15,7 @@ func TestTakeItemsLeavesWhatFollowsTheLastItem(t *testing.T) {
 		t.Errorf("taken %q, want %q", got, want)
 	}
 	if got := text.TakeItems(); got != "" {
-		t.Errorf("taken %q where there is no item", got)
+		t.Errorf("TakeItems() = %q without a new item, want nothing", got)
 	}
 	text.Item("two")
 	if got, want := text.Take(), "Second:\n  * two\n"; got != want {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// zoned writes an instant for programs.
+// zoned formats a time with its UTC offset, for XML output.
 func zoned(t time.Time) string {
 	if _, offset := t.Zone(); offset == 0 {
 		return t.Format("2006-01-02 15:04:05Z")
@@ -24,8 +24,7 @@ func zoned(t time.Time) string {
 
 func yes(b bool) string { return strconv.FormatBool(b) }
 
-// element makes an element of names and values; values that are nil are left
-// out.
+// element creates an element from pairs of attribute names and values. Nil values are omitted.
 func element(tag string, pairs ...any) *etree.Element {
 	e := document.New(tag)
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -46,7 +45,7 @@ func element(tag string, pairs ...any) *etree.Element {
 	return e
 }
 
-// given is the value of a table as [element] takes it.
+// given returns a map entry as a value for [element], or nil if there is no such entry.
 func given(table map[string]string, name string) *string {
 	if v, ok := table[name]; ok {
 		return &v
@@ -54,8 +53,8 @@ func given(table map[string]string, name string) *string {
 	return nil
 }
 
-// XML gives the state as elements: nodes and resources, then what the options
-// ask for.
+// XML returns the cluster state as XML elements: the nodes, the resources and the other sections
+// that the options select.
 func XML(c *status.Cluster, o Options) []*etree.Element {
 	out := []*etree.Element{o.NodesXML(c)}
 	for _, e := range []*etree.Element{
@@ -77,10 +76,10 @@ func when(on bool, make func() *etree.Element) *etree.Element {
 	return make()
 }
 
-// NodesXML is the list of all nodes.
+// NodesXML returns the element that lists all nodes.
 func NodesXML(c *status.Cluster) *etree.Element { return Options{}.NodesXML(c) }
 
-// NodesXML is the list of the nodes that are chosen.
+// NodesXML returns the element that lists the selected nodes.
 func (o Options) NodesXML(c *status.Cluster) *etree.Element {
 	list := document.New("nodes")
 	for _, n := range c.Nodes {
@@ -116,7 +115,7 @@ func (o Options) NodesXML(c *status.Cluster) *etree.Element {
 	return list
 }
 
-// featureSet is shown of a member that is up.
+// featureSet returns the feature set of an online cluster node, and nil for any other node.
 func featureSet(n *status.Node) *string {
 	if !n.Online || !n.ExpectedUp || n.Remote {
 		return nil
@@ -128,14 +127,14 @@ func featureSet(n *status.Node) *string {
 	return &set
 }
 
-// add adds an element where there is one.
+// add appends the child e unless it is nil.
 func add(to, e *etree.Element) {
 	if e != nil {
 		to.AddChild(e)
 	}
 }
 
-// ResourcesXML is the list of resources, nil where there are none.
+// ResourcesXML returns the element that lists the resources, or nil if there are none.
 func ResourcesXML(c *status.Cluster, o Options) *etree.Element {
 	o.Brief = false
 	if o.ByNode && !o.Inactive {
@@ -154,7 +153,8 @@ func ResourcesXML(c *status.Cluster, o Options) *etree.Element {
 	return list
 }
 
-// ResourceXML is one resource with its parts, nil where none of it is to be shown.
+// ResourceXML returns the element for a resource and its descendants, or nil if none of them is
+// selected.
 func ResourceXML(r *status.Resource, o Options) *etree.Element {
 	switch {
 	case !o.Resources.Takes(r, true):
@@ -254,7 +254,7 @@ func bundleXML(r *status.Resource, o Options) *etree.Element {
 	return e
 }
 
-// AttributesXML is the list of node attributes, nil where there are none.
+// AttributesXML returns the element that lists the node attributes, or nil if there are none.
 func AttributesXML(c *status.Cluster, o Options) *etree.Element {
 	list := document.New("node_attributes")
 	for _, n := range c.Nodes {
@@ -302,7 +302,7 @@ func historyXML(c *status.Cluster) *etree.Element {
 	return list
 }
 
-// FailuresXML is a list of failures, nil where there are none.
+// FailuresXML returns the element that lists the given failures, or nil if there are none.
 func FailuresXML(shown []*status.FailedOp) *etree.Element {
 	if len(shown) == 0 {
 		return nil
@@ -333,7 +333,7 @@ func FailuresXML(shown []*status.FailedOp) *etree.Element {
 	return list
 }
 
-// attr is an attribute's value as [element] takes it.
+// attr returns an XML attribute as a value for [element], or nil if it is not set.
 func attr(e *etree.Element, name string) *string {
 	if v, ok := document.Lookup(e, name); ok {
 		return &v

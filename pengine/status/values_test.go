@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestScoresAdd(t *testing.T) {
+func TestScoreAddition(t *testing.T) {
 	for _, c := range []struct{ a, b, want Score }{
 		{1, 2, 3},
 		{Infinity, 1, Infinity},
@@ -30,7 +30,7 @@ func TestScoresAdd(t *testing.T) {
 	}
 }
 
-func TestAddingScoresHasNoOrderOfTwo(t *testing.T) {
+func TestScoreAdditionIsCommutative(t *testing.T) {
 	score := rapid.OneOf(rapid.SampledFrom([]Score{Infinity, -Infinity, Infinity - 1, 0}), rapid.Custom(func(t *rapid.T) Score {
 		return Score(rapid.IntRange(int(-Infinity), int(Infinity)).Draw(t, "score"))
 	}))
@@ -38,7 +38,7 @@ func TestAddingScoresHasNoOrderOfTwo(t *testing.T) {
 		a, b := score.Draw(t, "a"), score.Draw(t, "b")
 		sum := a.Add(b)
 		if sum != b.Add(a) || sum > Infinity || sum < -Infinity {
-			t.Fatalf("%s + %s = %s, the other way %s", a, b, sum, b.Add(a))
+			t.Fatalf("%s + %s = %s, but the reverse sum is %s", a, b, sum, b.Add(a))
 		}
 		if (a == -Infinity || b == -Infinity) && sum != -Infinity {
 			t.Fatalf("%s + %s = %s", a, b, sum)
@@ -62,7 +62,7 @@ func TestParseScore(t *testing.T) {
 	}
 }
 
-func TestColoursAreScores(t *testing.T) {
+func TestHealthColorsParseAsScores(t *testing.T) {
 	c := &Cluster{Options: Options{HealthRed: -Infinity, HealthYellow: -5, HealthGreen: 3}}
 	for text, want := range map[string]Score{"red": -Infinity, "Yellow": -5, "GREEN": 3, "8": 8} {
 		if got, ok := c.ParseScore(text, 0); got != want || !ok {
@@ -78,11 +78,11 @@ func TestParseAmount(t *testing.T) {
 		}
 	}
 	if _, ok := ParseAmount("lots"); ok {
-		t.Error("words are no amount")
+		t.Error("ParseAmount accepted a value that is not a number")
 	}
 }
 
-func TestNamesAreInTheOrderOfTheirNumbers(t *testing.T) {
+func TestCompareNamesSortsNumbersByValue(t *testing.T) {
 	want := []string{"a", "A1", "a1b", "a2", "a10", "a010", "a11", "b"}
 	got := slices.Clone(want)
 	slices.Reverse(got)
@@ -94,10 +94,10 @@ func TestNamesAreInTheOrderOfTheirNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := names.Draw(t, "a"), names.Draw(t, "b"), names.Draw(t, "c")
 		if sgn(CompareNames(a, b)) != -sgn(CompareNames(b, a)) {
-			t.Fatalf("%q and %q: %d, the other way %d", a, b, CompareNames(a, b), CompareNames(b, a))
+			t.Fatalf("%q and %q: %d, but %d in reverse", a, b, CompareNames(a, b), CompareNames(b, a))
 		}
 		if CompareNames(a, b) < 0 && CompareNames(b, c) < 0 && CompareNames(a, c) >= 0 {
-			t.Fatalf("%q < %q < %q is not an order", a, b, c)
+			t.Fatalf("%q < %q < %q is not transitive", a, b, c)
 		}
 	})
 }
@@ -112,7 +112,7 @@ func TestRoles(t *testing.T) {
 	}
 	for r := RoleStopped; r <= RolePromoted; r++ {
 		if ParseRole(r.String()) != r {
-			t.Errorf("%s does not read back", r)
+			t.Errorf("role %s does not survive a round trip", r)
 		}
 	}
 }
@@ -125,7 +125,7 @@ func TestStripInstance(t *testing.T) {
 	}
 }
 
-func TestAddressesOfReplicasCountUp(t *testing.T) {
+func TestNextIPIncrementsAddress(t *testing.T) {
 	for ip, want := range map[string]string{
 		"192.0.2.9": "192.0.2.10", "192.0.2.253": "192.0.2.254", "192.0.2.254": "192.0.3.1", "192.0.253.254": "192.0.254.1",
 		"192.0.254.254": "", "192.0.2": "", "2001:db8::1": "", "192.0.x.1": "",
