@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// whyBlocked finds what keeps the actions of a resource from being carried out.
+// whyBlocked finds out why the actions of a resource cannot run.
 func (x *search) whyBlocked(t *sched.ResourceTrace, depth int) {
 	for i := range t.Actions {
 		a := &t.Actions[i]
@@ -40,7 +40,7 @@ func (x *search) noQuorum(r *status.Resource) {
 	})
 }
 
-// actionLosses follows an action's lost flag to the actions that caused it.
+// actionLosses finds the actions that caused action a to lose the given flag.
 func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -77,13 +77,12 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 	}
 }
 
-// within follows a loss that comes from another action of the same resource,
-// or of what holds it.
+// within follows a lost flag to another action of the same resource or of one of its ancestors.
 func (x *search) within(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
 			x.actionLosses(other, b, flag, depth+1)
-			if flag == "optional" { // a stop that is needed since the start cannot be
+			if flag == "optional" { // the stop may be required because the start is unrunnable
 				x.actionLosses(other, b, "runnable", depth+1)
 			}
 		}
@@ -111,7 +110,7 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required by the " + task + " of " + l.Resource
 }
 
-// whyTouched is about another resource to which something is done.
+// whyTouched finds out why actions are scheduled for a resource that the subject depends on.
 func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("touched "+t.Resource.ID, depth) {
 		return
@@ -119,18 +118,18 @@ func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	if t.Resource.Variant != status.Primitive {
 		for _, k := range x.v.deciding(t.Resource) {
 			kt := x.v.trace(k)
-			if f := x.v.fate(k, kt.Assigned); f.Verb != "" {
+			if f := x.v.outcome(k, kt.Assigned); f.Verb != "" {
 				x.whyTouched(kt, depth)
 				return
 			}
 		}
 		return
 	}
-	f := x.v.fate(t.Resource, t.Assigned)
+	f := x.v.outcome(t.Resource, t.Assigned)
 	switch {
 	case f.Now == "" && f.Next != "":
 		x.add(finding{
-			Cause{Kind: KindAction, With: t.Resource.ID, Node: f.Next, Text: t.Resource.ID + " is started on " + f.Next},
+			Cause{Kind: KindAction, With: t.Resource.ID, Node: f.Next, Text: t.Resource.ID + " will be started on " + f.Next},
 			[]Edit{{Kind: SetMeta, Resource: configID(t.Resource), Name: "target-role", Value: "Stopped"}},
 		})
 		return
@@ -144,7 +143,7 @@ func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	x.disturbed(t, f, depth)
 }
 
-// whyDisturbed is about what moves, or is restarted in its place.
+// whyDisturbed finds out why a resource moves or restarts.
 func (x *search) whyDisturbed(t *sched.ResourceTrace, f Fate) {
 	if f.Now != "" && f.Next != f.Now {
 		x.failures(t.Resource, f.Now)
@@ -156,7 +155,7 @@ func (x *search) whyDisturbed(t *sched.ResourceTrace, f Fate) {
 	x.disturbed(t, f, 0)
 }
 
-// disturbed finds what makes stops and starts of a running resource necessary.
+// disturbed finds out why a running resource has to be stopped and started.
 func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	r := t.Resource
 	x.failures(r, f.Now)
@@ -199,16 +198,15 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	}
 }
 
-// changed is about a definition that is another than when the resource started.
+// changed records that the definition of a resource has changed since the resource was started.
 func (x *search) changed(r *status.Resource, node string) {
 	x.add(finding{
-		Cause{Kind: KindChanged, Node: node, ID: r.ID, With: x.other(r), Text: "the definition of " + r.ID + " changed since it was started"},
+		Cause{Kind: KindChanged, Node: node, ID: r.ID, With: x.other(r), Text: "the definition of " + r.ID + " has changed since it was started"},
 		[]Edit{{Kind: SetMeta, Resource: configID(r), Name: "is-managed", Value: "false"}},
 	})
 }
 
-// whyHere finds what speaks for a place: what draws the resource there and what
-// keeps it off the others.
+// whyHere finds out why a resource prefers the given node, and what keeps it off the other nodes.
 func (x *search) whyHere(t *sched.ResourceTrace, node string) {
 	if x.unmanaged(t) {
 		return
@@ -241,11 +239,11 @@ func (x *search) whyHere(t *sched.ResourceTrace, node string) {
 		}
 	}
 	if len(x.found) == 0 {
-		x.add(finding{Cause: Cause{Kind: KindTie, Node: node, Text: node + ": it is the only node, or all are equal"}})
+		x.add(finding{Cause: Cause{Kind: KindTie, Node: node, Text: node + ": no other node has a higher score"}})
 	}
 }
 
-// promotionEdits set what an agent says about its promotion on a node.
+// promotionEdits returns the edits that set the resource's promotion score on a node.
 func (x *search) promotionEdits(r *status.Resource, node, value string) []Edit {
 	n := x.v.node(node)
 	if n == nil {
@@ -263,7 +261,7 @@ func (x *search) promotionEdits(r *status.Resource, node, value string) []Edit {
 	return []Edit{x.setAttr(node, "master-"+name, value)}
 }
 
-// whyNotPromoted is about an instance that is not promoted, or demoted.
+// whyNotPromoted finds out why an instance is demoted or is not promoted.
 func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 	r := t.Resource
 	top := r.Top(false)
@@ -282,7 +280,7 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 	if t.Assigned != node {
 		x.whyNot(t, node, 0)
 	}
-	if x.v.fate(r, t.Assigned).Next != "" {
+	if x.v.outcome(r, t.Assigned).Next != "" {
 		x.add(finding{
 			Cause{Kind: KindRole, Node: node, ID: r.ID, Score: t.Promotion.String(), Text: node + ": the promotion score of " + r.ID + " is " + t.Promotion.String()},
 			x.promotionEdits(r, node, "INFINITY"),
@@ -290,23 +288,23 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	promoted := 0
 	for _, k := range x.v.primitives(top) {
-		if x.v.fate(k.Resource, k.Assigned).NextRole == status.RolePromoted {
+		if x.v.outcome(k.Resource, k.Assigned).NextRole == status.RolePromoted {
 			promoted++
 		}
 	}
 	if promoted >= top.PromotedMax {
 		x.add(finding{
-			Cause{Kind: string(sched.CauseInstances), ID: "promoted-max", With: top.ID, Text: "as many instances of " + top.ID + " are promoted as promoted-max allows: " + strconv.Itoa(promoted)},
+			Cause{Kind: string(sched.CauseInstances), ID: "promoted-max", With: top.ID, Text: top.ID + " has reached promoted-max (promoted instances: " + strconv.Itoa(promoted) + ")"},
 			[]Edit{{Kind: SetMeta, Resource: configID(top), Name: "promoted-max", Value: strconv.Itoa(promoted + 1)}},
 		})
 	}
 	x.roleConstraints(r)
 	x.tickets(r)
 	x.whyBlocked(t, 0)
-	x.disturbed(t, x.v.fate(r, t.Assigned), 0)
+	x.disturbed(t, x.v.outcome(r, t.Assigned), 0)
 }
 
-// roleConstraints lists the constraints that are about the promoted role.
+// roleConstraints records the constraints that apply to the promoted role of the resource.
 func (x *search) roleConstraints(r *status.Resource) {
 	for i := range x.constraints {
 		k := &x.constraints[i]
@@ -331,7 +329,7 @@ func namesRole(k *constraint) bool {
 	return false
 }
 
-// whyPromoted is about an instance that is promoted.
+// whyPromoted finds out why an instance is promoted.
 func (x *search) whyPromoted(t *sched.ResourceTrace, node string) {
 	r := t.Resource
 	if x.unmanaged(t) {
@@ -343,7 +341,7 @@ func (x *search) whyPromoted(t *sched.ResourceTrace, node string) {
 	})
 	x.roleConstraints(r)
 	for _, k := range x.v.primitives(r.Top(false)) {
-		if k == t || k.Assigned == "" || k.Assigned == node || !x.v.sameThing(k.Resource, r) {
+		if k == t || k.Assigned == "" || k.Assigned == node || !x.v.equivalent(k.Resource, r) {
 			continue
 		}
 		x.add(finding{

@@ -23,12 +23,12 @@ import (
 )
 
 func (y *tally) String() string {
-	return fmt.Sprintf("%5d questions: %5.1f %% with a cause, %5.1f %% with a change, %5.1f %% with a single one, %5.1f %% with one that undoes a cause; %5d changes, %5.1f %% hold; %5.1f %% of %d answers hold",
+	return fmt.Sprintf("%5d questions: %5.1f %% with a cause, %5.1f %% with a change, %5.1f %% with a single one, %5.1f %% with one that removes a cause; %5d changes, %5.1f %% hold; %5.1f %% of %d answers hold",
 		y.questions, percent(y.causes, y.questions), percent(y.changes, y.questions), percent(y.single, y.questions), percent(y.direct, y.questions),
 		y.offered, percent(y.hold, y.offered), percent(y.answersHold, y.answers), y.answers)
 }
 
-// input is a case's state and time.
+// input returns the scheduler input for a corpus case.
 func (c *corpusCase) input(t *testing.T) sched.Input {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "xml", c.Name+".xml"))
 	if err != nil {
@@ -49,17 +49,16 @@ func (c *corpusCase) input(t *testing.T) sched.Input {
 	return in
 }
 
-// A question is what a user asks, and of what kind it is.
+// A question is an explain.Question with a category for the statistics.
 type question struct {
 	explain.Question
 	kind string
 }
 
-// maxNotHere bounds the nodes per resource about which is asked why it is not
-// there.
+// maxNotHere limits the number of "why not on this node" questions for each resource.
 const maxNotHere = 2
 
-// questions lists what users would ask about a state.
+// questions returns the questions that users might ask about a cluster state.
 func questions(t *testing.T, in sched.Input) []question {
 	r, err := sched.Schedule(in)
 	if err != nil {
@@ -94,7 +93,8 @@ func questions(t *testing.T, in sched.Input) []question {
 		switch {
 		case touched:
 			add(x.ID, "", c.Verb)
-		case len(x.ActiveOn) == 0 && x.Is(status.Removed): // nobody misses it
+		case len(x.ActiveOn) == 0 && x.Is(status.Removed):
+			// users do not ask about removed resources that are stopped
 		case len(x.ActiveOn) == 0:
 			add(name, "", "not started")
 		default:
@@ -114,7 +114,7 @@ func questions(t *testing.T, in sched.Input) []question {
 	return out
 }
 
-// ask puts a question and checks the answer.
+// ask asks a question and checks the answer.
 func ask(t *testing.T, name string, e *explain.Explainer, in sched.Input, q question, tallies ...*tally) {
 	before := document.Compact(in.CIB)
 	a, err := e.Ask(q.Question)
@@ -161,8 +161,8 @@ func one(yes bool) int {
 	return 0
 }
 
-// replay makes a change in the text of a CIB, carries the transition out on paper
-// and says what differs from what the change was said to alter; "" for nothing.
+// replay applies a change to a copy of the CIB and simulates the transition. It returns "" if the
+// change has the predicted effect, and otherwise describes the difference.
 func replay(t *testing.T, in sched.Input, c explain.Change) string {
 	root := document.Clone(in.CIB)
 	if !c.Apply(root) {
@@ -177,7 +177,7 @@ func replay(t *testing.T, in sched.Input, c explain.Change) string {
 	if err != nil {
 		return err.Error()
 	}
-	if !rep.Complete { // a cluster would decide again
+	if !rep.Complete { // a real cluster would run the scheduler again
 		if _, err = simulate.Simulate(rep.Output, o); err != nil {
 			return err.Error()
 		}
@@ -227,7 +227,7 @@ func replay(t *testing.T, in sched.Input, c explain.Change) string {
 
 func named(id, name string) bool { return id == name || status.StripInstance(id) == name }
 
-// where lists the nodes on which what the name stands for is active.
+// where returns the nodes on which the named resource is active and those on which it is promoted.
 func where(c *status.Cluster, name string) (active, promoted []string) {
 	var walk func(*status.Resource)
 	walk = func(r *status.Resource) {
@@ -250,7 +250,7 @@ func where(c *status.Cluster, name string) (active, promoted []string) {
 	return active, promoted
 }
 
-// unmanaged tells whether any instance is not managed.
+// unmanaged reports whether any instance of the named resource is unmanaged.
 func unmanaged(c *status.Cluster, name string) bool {
 	any := false
 	var walk func(*status.Resource)
@@ -266,7 +266,7 @@ func unmanaged(c *status.Cluster, name string) bool {
 	return any
 }
 
-// disturbs finds an operation in the graph that takes the resource down or up.
+// disturbs describes the first action in the graph that interrupts the resource, or returns "".
 func disturbs(r *sched.Result, e explain.Effect) string {
 	for _, s := range r.Graph.Synapses {
 		for _, a := range s.Actions {
@@ -275,14 +275,15 @@ func disturbs(r *sched.Result, e explain.Effect) string {
 			}
 			switch a.Operation {
 			case "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "reload-agent":
-				return a.OperationKey + " is done on " + a.OnNode
+				return a.OperationKey + " runs on " + a.OnNode
 			}
 		}
 	}
 	return ""
 }
 
-// executionDate is the time at which the state was recorded, or now.
+// executionDate returns the time at which the CIB was recorded, or the current time if it is
+// unknown.
 func executionDate(root *etree.Element) time.Time {
 	if sec, err := strconv.ParseInt(document.Get(root, "execution-date"), 10, 64); err == nil {
 		return time.Unix(sec, 0).UTC()

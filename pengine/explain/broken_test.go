@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// TestBrokenClustersAreAnswered takes clusters apart at random and asks about what
-// is left: an answer comes, whatever the state.
-func TestBrokenClustersAreAnswered(t *testing.T) {
+// TestDamagedCIBsGetAnswers damages CIBs at random and checks that every question still gets an
+// answer.
+func TestDamagedCIBsGetAnswers(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	files = append(files, "testdata/shop.xml")
 	cases := causeCases(dummy("web", ""))
@@ -42,7 +42,7 @@ func TestBrokenClustersAreAnswered(t *testing.T) {
 		for range rapid.IntRange(1, 10).Draw(r, "damages") {
 			breakOne(r, root)
 		}
-		in := sched.Input{CIB: root, Now: aMoment, TransitionID: 1}
+		in := sched.Input{CIB: root, Now: testTime, TransitionID: 1}
 		e, err := explain.New(in)
 		if err != nil {
 			return
@@ -58,7 +58,7 @@ func TestBrokenClustersAreAnswered(t *testing.T) {
 	})
 }
 
-// breakOne drops, doubles or blanks something.
+// breakOne removes or duplicates a random element, or removes or changes one of its attributes.
 func breakOne(t *rapid.T, root *etree.Element) {
 	all := root.FindElements(".//*")
 	if len(all) == 0 {

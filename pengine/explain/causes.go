@@ -12,33 +12,33 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The kinds of cause beyond those of scores, which package sched names.
+// Kinds of cause that are not scores. Package sched defines the kinds for scores.
 const (
-	KindUnmanaged = "unmanaged"   // the cluster leaves the resource alone
-	KindBlocked   = "blocked"     // it needs a clean-up first
-	KindStopAll   = "stop-all"    // the option stop-all-resources
-	KindNoFencing = "no-fencing"  // fencing is wanted but nothing can fence
-	KindRemoved   = "removed"     // it is not in the configuration any more
-	KindOffline   = "offline"     // the node is not a member
-	KindUnclean   = "unclean"     // the node is to be fenced
-	KindAwaited   = "awaited"     // a start waits for the node's fencing
+	KindUnmanaged = "unmanaged"   // the cluster does not manage the resource
+	KindBlocked   = "blocked"     // the resource is blocked until a failure is cleaned up
+	KindStopAll   = "stop-all"    // the stop-all-resources option is set
+	KindNoFencing = "no-fencing"  // fencing is enabled, but there is no fence device
+	KindRemoved   = "removed"     // the resource was removed from the configuration
+	KindOffline   = "offline"     // the node is not a cluster member
+	KindUnclean   = "unclean"     // the node has to be fenced
+	KindAwaited   = "awaited"     // a start is waiting for the node to be fenced
 	KindStandby   = "standby"     // the node is in standby
-	KindMaint     = "maintenance" // the node is in maintenance
-	KindShutdown  = "shutdown"    // the node is leaving
+	KindMaint     = "maintenance" // the node is in maintenance mode
+	KindShutdown  = "shutdown"    // the node is shutting down
 	KindPending   = "pending"     // the node has not joined yet
-	KindOptIn     = "opt-in"      // symmetric-cluster is false and nothing allows the node
-	KindScore     = "score"       // other nodes are better
-	KindTie       = "tie"         // all else is equal
-	KindAction    = "action"      // what is done to another resource
-	KindQuorum    = "quorum"      // the cluster has none
+	KindOptIn     = "opt-in"      // symmetric-cluster is false and no constraint allows the node
+	KindScore     = "score"       // another node has a higher score
+	KindTie       = "tie"         // the nodes have equal scores
+	KindAction    = "action"      // an action of another resource is the cause
+	KindQuorum    = "quorum"      // the cluster has no quorum
 	KindFailure   = "failure"     // an operation failed
-	KindChanged   = "changed"     // the definition changed
-	KindMultiple  = "multiple"    // it is active more than once
-	KindRole      = "role"        // of a promotable clone's instance
-	KindReason    = "reason"      // the scheduler's own words
+	KindChanged   = "changed"     // the resource's definition has changed
+	KindMultiple  = "multiple"    // the resource is active on more than one node
+	KindRole      = "role"        // the promotion score of a clone instance is the cause
+	KindReason    = "reason"      // the reason that the scheduler gave for an action
 )
 
-// causes finds what decided a fate.
+// causes finds the causes of an instance's outcome.
 func (x *search) causes(f Fate, node string) {
 	t := x.instance(f)
 	switch x.goal.aim {
@@ -64,8 +64,8 @@ func (x *search) causes(f Fate, node string) {
 	x.found = append(x.awaited(t), x.found...)
 }
 
-// awaited names the nodes without whose fencing nothing of a resource starts, wherever
-// it is to start. Where that fails, a service stays down on healthy nodes.
+// awaited returns a cause for each node that has to be fenced before the resource can start
+// anywhere. If that fencing fails, the service stays down even though healthy nodes are available.
 func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	starts := slices.ContainsFunc(t.Actions, func(a sched.ActionTrace) bool { return a.Task == "start" && a.Required })
 	needs := t.Resource.ActionRequires("start")
@@ -75,7 +75,7 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	var list []finding
 	for _, n := range x.v.result.Fence {
 		if needs == status.RequiresQuorum && t.Resource.Probed.Has(x.v.node(n)) {
-			continue // it is known not to run there
+			continue // a probe has shown that the resource is not running on that node
 		}
 		list = append(list, finding{Cause: Cause{
 			Kind: KindAwaited, Node: n,
@@ -85,7 +85,8 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	return list
 }
 
-// again tells whether a question came up before, or lies too deep.
+// again reports whether the search should skip a question, because it was already asked or a search
+// limit has been reached.
 func (x *search) again(key string, depth int) bool {
 	if depth > maxDepth || x.seen[key] || len(x.found) >= maxFound {
 		return true
@@ -94,7 +95,7 @@ func (x *search) again(key string, depth int) bool {
 	return false
 }
 
-// whyStops is about what stops, or runs nowhere.
+// whyStops finds out why a resource stops or is not running on any node.
 func (x *search) whyStops(t *sched.ResourceTrace, f Fate, node string) {
 	x.unmanaged(t)
 	x.whyBlocked(t, 0)
@@ -111,8 +112,8 @@ func (x *search) whyStops(t *sched.ResourceTrace, f Fate, node string) {
 	}
 }
 
-// general finds what keeps a resource down everywhere. It is true where that is
-// all there is to say.
+// general finds the causes that keep a resource stopped on all nodes. It returns true if there is
+// no need to look for further causes.
 func (x *search) general(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	say := func(kind, id, text string, edits ...Edit) {
@@ -138,7 +139,7 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// other is the resource's id where it is not the subject.
+// other returns the resource's ID, or "" if the resource is the subject of the question.
 func (x *search) other(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {
@@ -162,7 +163,7 @@ func (x *search) targetRole(r *status.Resource) {
 	})
 }
 
-// unmanaged tells why the cluster leaves a resource alone.
+// unmanaged reports whether the resource is unmanaged and, if so, records why.
 func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	if r.Is(status.Managed) {
@@ -178,7 +179,7 @@ func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 		})
 		return true
 	case r.Is(status.Blocked):
-		x.add(finding{Cause{Kind: KindBlocked, ID: r.ID, Text: r.ID + " is blocked: a failure needs a clean-up first"}, x.cleanUps(r, "")})
+		x.add(finding{Cause{Kind: KindBlocked, ID: r.ID, Text: r.ID + " is blocked until its failure is cleaned up"}, x.cleanUps(r, "")})
 		x.failures(r, "")
 		x.tickets(r)
 		return true
@@ -188,7 +189,7 @@ func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 	}
 	for _, n := range r.ActiveOn {
 		if n.Maintenance {
-			text, id = n.Name+" is in maintenance", n.Name
+			text, id = n.Name+" is in maintenance mode", n.Name
 			edits = append(edits, x.setAttr(n.Name, "maintenance", ""))
 		}
 	}
@@ -204,7 +205,7 @@ func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 	return true
 }
 
-// cleanUps are the edits that clear a resource's failures.
+// cleanUps returns the edits that clear a resource's failures.
 func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 	id := status.StripInstance(r.ID)
 	if r.Is(status.Unique) {
@@ -216,11 +217,12 @@ func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// failures lists the failed operations of a resource on a node, "" for all.
+// failures records the failed operations of a resource on a node, or on all nodes if node is empty.
+// It reports whether there are any.
 func (x *search) failures(r *status.Resource, node string) bool {
 	any := false
 	for _, f := range x.v.c.Failed {
-		if f.Rsc != r && !x.v.sameThing(f.Rsc, r) || node != "" && f.Node.Name != node {
+		if f.Rsc != r && !x.v.equivalent(f.Rsc, r) || node != "" && f.Node.Name != node {
 			continue
 		}
 		any = true
@@ -234,7 +236,8 @@ func (x *search) failures(r *status.Resource, node string) bool {
 	return any
 }
 
-// tickets lists the tickets that a resource needs and that are not held.
+// tickets records the tickets that a resource depends on and that are not granted or are in
+// standby.
 func (x *search) tickets(r *status.Resource) {
 	for i := range x.constraints {
 		k := &x.constraints[i]
@@ -262,7 +265,7 @@ func (x *search) ticket(r *status.Resource, id, node string) {
 	x.add(f)
 }
 
-// node tells why a node can run nothing. It is true where it cannot.
+// node reports whether a node is unable to run resources and, if so, records why.
 func (x *search) node(n *status.Node, depth int) bool {
 	if mayRun(n) && !n.Pending {
 		return false
@@ -272,7 +275,7 @@ func (x *search) node(n *status.Node, depth int) bool {
 		x.add(finding{Cause{Kind: kind, Node: n.Name, Text: n.Name + ": " + text}, edits})
 	}
 	if n.Remote && n.Connection != nil && !n.Online {
-		say(KindOffline, "its connection "+n.Connection.ID+" is not up", Edit{Kind: CleanUp, Resource: n.Connection.ID})
+		say(KindOffline, "the node's connection resource "+n.Connection.ID+" is not running", Edit{Kind: CleanUp, Resource: n.Connection.ID})
 		x.failures(n.Connection, "")
 		if t := x.v.trace(n.Connection); t != nil && !x.again("conn "+n.Name, depth) {
 			x.whyDown(t, depth+1)
@@ -305,7 +308,7 @@ func (x *search) node(n *status.Node, depth int) bool {
 		say(KindStandby, "the node is in standby", edits...)
 	}
 	if n.Maintenance {
-		say(KindMaint, "the node is in maintenance", x.setAttr(n.Name, "maintenance", ""))
+		say(KindMaint, "the node is in maintenance mode", x.setAttr(n.Name, "maintenance", ""))
 	}
 	if n.Online && n.Shutdown {
 		say(KindShutdown, "the node is shutting down", up...)
@@ -322,8 +325,7 @@ func (x *search) fencingReason(n *status.Node) string {
 	return ""
 }
 
-// whyDown is about another resource that is needed but does not run, or does not
-// stay as it is.
+// whyDown finds out why a resource that the subject depends on is stopped or is being disrupted.
 func (x *search) whyDown(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("down "+t.Resource.ID, depth) {
 		return
@@ -332,14 +334,14 @@ func (x *search) whyDown(t *sched.ResourceTrace, depth int) {
 	if r.Variant != status.Primitive {
 		for _, k := range x.v.deciding(r) {
 			kt := x.v.trace(k)
-			if f := x.v.fate(k, kt.Assigned); f.Next == "" || f.Verb != "" {
+			if f := x.v.outcome(k, kt.Assigned); f.Next == "" || f.Verb != "" {
 				x.whyDown(kt, depth)
 				return
 			}
 		}
 		return
 	}
-	f := x.v.fate(r, t.Assigned)
+	f := x.v.outcome(r, t.Assigned)
 	x.unmanaged(t)
 	x.whyBlocked(t, depth)
 	if f.Next == "" {

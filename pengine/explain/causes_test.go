@@ -15,7 +15,7 @@ type causeCase struct {
 	wants
 }
 
-// causeCases are the clusters of TestEachKindOfCause.
+// causeCases returns the test cases for TestEachKindOfCause.
 func causeCases(web string) map[string]causeCase {
 	all := placeCases(web)
 	maps.Copy(all, nodeCases(web))
@@ -24,7 +24,7 @@ func causeCases(web string) map[string]causeCase {
 	return all
 }
 
-// placeCases are about the scores of places.
+// placeCases returns the cases in which a node score is the cause.
 func placeCases(web string) map[string]causeCase {
 	return map[string]causeCase{
 		"location": {
@@ -37,7 +37,7 @@ func placeCases(web string) map[string]causeCase {
 		},
 		"lower score": {
 			scenario{rsc: web, cons: likeNode1 + `<rsc_location id="like2" rsc="web" node="node2" score="50"/>`, running: "web@node1"},
-			wants{"web@node2", "score", "score 100 against 50", explain.Edit{Kind: explain.RemoveConstraint, ID: "like1"}, explain.EffectRuns},
+			wants{"web@node2", "score", "on node1 (100) than on node2 (50)", explain.Edit{Kind: explain.RemoveConstraint, ID: "like1"}, explain.EffectRuns},
 		},
 		"rule": {
 			scenario{
@@ -48,7 +48,7 @@ func placeCases(web string) map[string]causeCase {
 		},
 		"stickiness": {
 			scenario{rsc: dummy("web", "resource-stickiness=100"), cons: `<rsc_location id="like2" rsc="web" node="node2" score="50"/>`, running: "web@node1"},
-			wants{"web@node1", "stickiness", "runs there already", explain.Edit{Kind: explain.SetMeta, Resource: "web", Name: "resource-stickiness", Value: "0"}, explain.EffectLeaves},
+			wants{"web@node1", "stickiness", "already running on this node", explain.Edit{Kind: explain.SetMeta, Resource: "web", Name: "resource-stickiness", Value: "0"}, explain.EffectLeaves},
 		},
 		"health": {
 			scenario{rsc: web, options: "node-health-strategy=migrate-on-red", nodeAttrs: map[string]string{"node1": "#health-disk=red"}, running: "web@node1"},
@@ -56,7 +56,7 @@ func placeCases(web string) map[string]causeCase {
 		},
 		"opt-in": {
 			scenario{rsc: web, options: "symmetric-cluster=false", cons: likeNode1, running: "web@node1"},
-			wants{"web@node2", "opt-in", "nothing allows web there", explain.Edit{Kind: explain.Prefer, Resource: "web", Node: "node2"}, explain.EffectRuns},
+			wants{"web@node2", "opt-in", "no location constraint allows web", explain.Edit{Kind: explain.Prefer, Resource: "web", Node: "node2"}, explain.EffectRuns},
 		},
 		"discovery": {
 			scenario{rsc: web, cons: `<rsc_location id="only1" rsc="web" node="node1" score="0" resource-discovery="exclusive"/>`, running: "web@node1", nodeAttrs: map[string]string{"node1": "standby=on"}},
@@ -66,7 +66,7 @@ func placeCases(web string) map[string]causeCase {
 			scenario{rsc: web + dummy("db", ""), cons: dbIsPinned + `<rsc_colocation id="web-db" rsc="web" with-rsc="db" score="INFINITY"/>`, running: "web@node1 db@node2"},
 			wants{"web", "colocated", "web has to run with db", explain.Edit{Kind: explain.RemoveConstraint, ID: "web-db"}, explain.EffectUndisturbed},
 		},
-		"colocation with what is stopped": {
+		"colocation with a stopped resource": {
 			scenario{rsc: web + dummy("db", "target-role=Stopped"), cons: `<rsc_colocation id="web-db" rsc="web" with-rsc="db" score="INFINITY"/>`, running: "web@node1"},
 			wants{"web", "target-role", "target-role of db", explain.Edit{Kind: explain.SetMeta, Resource: "db", Name: "target-role", Value: "Started"}, explain.EffectRuns},
 		},
@@ -104,7 +104,7 @@ func placeCases(web string) map[string]causeCase {
 	}
 }
 
-// nodeCases are about nodes and the cluster as a whole.
+// nodeCases returns the cases in which the state of a node or of the cluster is the cause.
 func nodeCases(web string) map[string]causeCase {
 	fence := `<primitive id="fence" class="stonith" type="external/ssh"/>`
 	return map[string]causeCase{
@@ -158,7 +158,7 @@ func nodeCases(web string) map[string]causeCase {
 	}
 }
 
-// actionCases are about failures and about what other resources do.
+// actionCases returns the cases in which a failure or an action of another resource is the cause.
 func actionCases(web string) map[string]causeCase {
 	db := dummy("db", "target-role=Stopped")
 	order := `<rsc_order id="db-web" first="db" then="web"/>`
@@ -177,17 +177,17 @@ func actionCases(web string) map[string]causeCase {
 		},
 		"failed stop": {
 			scenario{rsc: web, cons: banNode1, running: "web@node1", ops: map[string]string{"web@node1": done("web", "stop", "0", "node1", 4, 1, 0)}},
-			wants{"web", "blocked", "needs a clean-up", explain.Edit{Kind: explain.CleanUp, Resource: "web"}, explain.EffectLeaves},
+			wants{"web", "blocked", "until its failure is cleaned up", explain.Edit{Kind: explain.CleanUp, Resource: "web"}, explain.EffectLeaves},
 		},
 		"order": {
 			scenario{rsc: web + db, cons: order},
 			wants{"web", "action", "needs the start of db, which cannot run", explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectRuns},
 		},
-		"root of an order": {
+		"root cause behind an ordering": {
 			scenario{rsc: web + db, cons: order},
 			wants{"web", "target-role", "target-role of db", explain.Edit{Kind: explain.SetMeta, Resource: "db", Name: "target-role", Value: "Started"}, explain.EffectRuns},
 		},
-		"restart for another": {
+		"restart caused by another resource": {
 			scenario{rsc: web + dummy("db", ""), cons: order, running: "web@node1"},
 			wants{"web", "action", "is required by the start of db", explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectUndisturbed},
 		},
@@ -196,16 +196,16 @@ func actionCases(web string) map[string]causeCase {
 				running: "web@node1",
 				rsc:     `<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="web-p"><nvpair id="web-p-1" name="fake" value="new"/></instance_attributes></primitive>`,
 			},
-			wants{"web", "changed", "the definition of web changed", explain.Edit{Kind: explain.SetMeta, Resource: "web", Name: "is-managed", Value: "false"}, explain.EffectUndisturbed},
+			wants{"web", "changed", "the definition of web has changed", explain.Edit{Kind: explain.SetMeta, Resource: "web", Name: "is-managed", Value: "false"}, explain.EffectUndisturbed},
 		},
-		"twice active": {
+		"active on two nodes": {
 			scenario{rsc: web, running: "web@node1 web@node2"},
 			wants{"web", "multiple", "active on more than one node", explain.Edit{Kind: explain.Forget, Resource: "web", Node: "node2"}, explain.EffectUndisturbed},
 		},
 	}
 }
 
-// cloneCases are about clones.
+// cloneCases returns the cases that involve clones.
 func cloneCases() map[string]causeCase {
 	clone := func(meta string) string {
 		return fmt.Sprintf(`<clone id="c"><meta_attributes id="c-m">%s</meta_attributes>%s</clone>`, nvpairs("c-m", meta), dummy("web", ""))
@@ -217,7 +217,7 @@ func cloneCases() map[string]causeCase {
 		},
 		"instances per node": {
 			scenario{rsc: clone("globally-unique=true clone-max=3 clone-node-max=1"), nodeAttrs: map[string]string{"node3": "standby=on"}, running: "web:0@node1 web:1@node2"},
-			wants{"web:2", "instance-limit", "as clone-node-max allows: 1", explain.Edit{Kind: explain.SetMeta, Resource: "c", Name: "clone-node-max", Value: "2"}, explain.EffectRuns},
+			wants{"web:2", "instance-limit", "clone-node-max (instances on this node: 1)", explain.Edit{Kind: explain.SetMeta, Resource: "c", Name: "clone-node-max", Value: "2"}, explain.EffectRuns},
 		},
 		"clone banned": {
 			scenario{rsc: clone(""), cons: `<rsc_location id="ban-c" rsc="c" node="node3" score="-INFINITY"/>`, running: "web@node1 web@node2"},

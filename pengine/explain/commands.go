@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// String words the edit.
+// String describes the edit as a condition, such as "without constraint c1".
 func (e Edit) String() string {
 	where := ""
 	if e.Node != "" {
@@ -37,7 +37,7 @@ func (e Edit) String() string {
 		}
 		return "with the failures of " + e.Resource + where + " cleared, if it is found well"
 	case Forget:
-		return "if " + e.Resource + " were found not to run" + where
+		return "if a new probe found " + e.Resource + " stopped" + where
 	case BringUp:
 		return "with " + e.Node + " up as a member of the cluster"
 	case GrantTicket:
@@ -45,7 +45,7 @@ func (e Edit) String() string {
 	case RegainQuorum:
 		return "with quorum"
 	case Prefer:
-		return "with a preference of " + e.Resource + " for " + e.Node
+		return "with " + e.Resource + " moved to " + e.Node
 	case Ban:
 		return "with " + e.Resource + " banned from " + e.Node
 	case Allow:
@@ -54,9 +54,8 @@ func (e Edit) String() string {
 	return string(e.Kind)
 }
 
-// Command is what an administrator types to make the edit, "" where it is not a
-// matter of one command, or where a name cannot be typed: the command would do
-// something else.
+// Command returns the shell command that makes the edit. It returns "" if no single command does
+// so, or if a name contains characters that would change the meaning of the command.
 func (e Edit) Command() string {
 	for _, s := range []string{e.ID, e.Resource, e.Node, e.Name} {
 		if strings.HasPrefix(s, "-") || !quote.Plain(s) {
@@ -66,7 +65,7 @@ func (e Edit) Command() string {
 	if !quote.Plain(e.Value) {
 		return ""
 	}
-	switch e.Kind { // those that become a part of XML or of an XPath
+	switch e.Kind { // these edits embed names in XML or in an XPath expression
 	case RemoveConstraint, SetScore, Allow, GrantTicket:
 		if strings.ContainsAny(e.ID+e.Resource+e.Node+e.Name+e.Value, "\"<&") {
 			return ""
@@ -120,7 +119,7 @@ func (e Edit) command() string {
 		return "cibadmin --modify --allow-create --scope constraints --xml-text " +
 			quote.Shell(`<constraints><rsc_location id="allow-`+e.Resource+`-on-`+e.Node+`" rsc="`+e.Resource+`" node="`+e.Node+`" score="0"`+more+`/></constraints>`)
 	case GrantTicket:
-		// Without --force, so that the tool first warns that another site may have it.
+		// Omit --force, so that the tool first warns that another site may hold the ticket.
 		return "crm_ticket --ticket " + quote.Shell(e.ID) + " --activate --grant"
 	case Prefer:
 		return "crm_resource --move --resource " + rsc + " --node " + node

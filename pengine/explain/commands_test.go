@@ -5,9 +5,9 @@ package explain
 
 import "testing"
 
-// A name that no schema would allow comes from somebody else's CIB, and whoever reads
-// the answer pastes the command.
-func TestNoCommandIsOfferedForWhatCannotBeTyped(t *testing.T) {
+// A CIB from an untrusted source can contain names that the schema forbids. Users paste the
+// suggested commands into a shell, so no command may be suggested for such names.
+func TestNoCommandIsSuggestedForUnsafeNames(t *testing.T) {
 	for _, e := range []Edit{
 		{Kind: RemoveConstraint, ID: `x"] | //*[@id="y`},
 		{Kind: SetScore, ID: "a", Name: `rsc_location"/><x`, Value: "1"},

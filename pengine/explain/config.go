@@ -12,15 +12,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// constraint is one constraint and the resources that it names, tags and
-// templates resolved.
+// constraint is a constraint and the resources that it refers to, with tags and templates expanded.
 type constraint struct {
 	id, tag string
 	e       *etree.Element
 	refs    map[string]bool
 }
 
-// constraints reads the constraints of a configuration.
+// constraints returns the constraints in the cluster's configuration.
 func constraints(c *status.Cluster) []constraint {
 	var out []constraint
 	for e := range document.Children(document.At(c.Root, "configuration", "constraints"), "") {
@@ -45,7 +44,7 @@ func constraints(c *status.Cluster) []constraint {
 	return out
 }
 
-// names are all the names by which constraints may mean a resource.
+// names returns all IDs by which a constraint can refer to the resource.
 func names(r *status.Resource) []string {
 	var out []string
 	for x := r; x != nil; x = x.Parent {
@@ -63,7 +62,8 @@ func (k *constraint) mentions(r *status.Resource) bool {
 	return false
 }
 
-// between lists the constraints with the tag that tie two resources.
+// between returns the IDs of the constraints of the given element type that refer to both
+// resources.
 func (x *search) between(tag string, a, b *status.Resource) []string {
 	var out []string
 	for i := range x.constraints {
@@ -75,7 +75,7 @@ func (x *search) between(tag string, a, b *status.Resource) []string {
 	return out
 }
 
-// owner gives the constraint that an id (of a rule, a set or itself) is of.
+// owner returns the constraint that has the given ID or contains a rule or set with that ID.
 func (x *search) owner(id string) *constraint {
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.id == id || document.ByID(k.e, "", id) != nil {
@@ -85,10 +85,10 @@ func (x *search) owner(id string) *constraint {
 	return nil
 }
 
-// topID is what commands name for a resource: the outermost one.
+// topID returns the ID of the resource's outermost ancestor, which is the ID to use in commands.
 func topID(r *status.Resource) string { return r.Top(true).ID }
 
-// configID is the id in the configuration of a primitive or what holds it.
+// configID returns the ID of the resource's XML element in the configuration.
 func configID(r *status.Resource) string {
 	if id := r.XMLID(); id != "" {
 		return id
@@ -96,8 +96,8 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// holder gives the nearest resource, from r outwards, on which a meta-attribute
-// is set itself; r where that is none.
+// holder returns r or its nearest ancestor that explicitly sets the named meta-attribute. If none
+// does, it returns r.
 func holder(r *status.Resource, name string) *status.Resource {
 	for h := r; h != nil; h = h.Parent {
 		for b := range document.Children(h.XML, "meta_attributes") {
@@ -109,8 +109,8 @@ func holder(r *status.Resource, name string) *status.Resource {
 	return r
 }
 
-// ruleEdits are changes of a node's attributes that may alter what a rule says
-// about it.
+// ruleEdits returns changes to node attributes that might change the result of a constraint's rule
+// for that node.
 func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	var out []Edit
 	for e := range document.All(k.e, "expression") {
@@ -139,8 +139,8 @@ func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	return out
 }
 
-// setAttr changes an attribute of a node where it is: among the transient or the
-// permanent ones.
+// setAttr returns an edit that changes a node attribute. The edit applies to the transient
+// attribute if one exists, and otherwise to the permanent one.
 func (x *search) setAttr(node, name, value string) Edit {
 	e := Edit{Kind: SetNodeAttr, Node: node, Name: name, Value: value}
 	for p := range document.All(document.Child(nodeState(x.in.CIB, node), "transient_attributes"), "nvpair") {
@@ -154,10 +154,10 @@ func (x *search) setAttr(node, name, value string) Edit {
 	return e
 }
 
-// maxRuleEdits bounds what is derived from one rule.
+// maxRuleEdits limits the number of edits that are derived from one rule.
 const maxRuleEdits = 6
 
-// steps are the values just below and above a limit.
+// steps returns edits that set an attribute to the values just below and just above a limit.
 func steps(e Edit, limit string) []Edit {
 	n, ok := status.ParseAmount(limit)
 	if !ok {

@@ -15,17 +15,17 @@ import (
 	"github.com/quorate/quorate/pengine/explain"
 )
 
-// corpusDir is where the conformance corpus lies beside the module, if at all.
+// corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../../shared/conformance/scheduler"
 
-// Shares that have to be reached, in percent.
+// Minimum percentages that the test requires.
 const (
-	wantHold    = 95 // of the answers, those of which everything holds
-	wantCauses  = 95 // of the questions, those with a cause
-	wantChanges = 90 // of the questions, those with a change
+	wantHold    = 95 // answers in which every change has the predicted effect
+	wantCauses  = 95 // questions that get a cause
+	wantChanges = 90 // questions that get a change
 )
 
-// Unless EXPLAIN_EVERY says otherwise, only every so many questions of a case are asked.
+// By default, the test asks only every nth question. EXPLAIN_EVERY overrides n.
 const sampleEvery, sampleShort = 61, 401
 
 type corpusCase struct {
@@ -33,21 +33,20 @@ type corpusCase struct {
 	Args []string `json:"args"`
 }
 
-// tally counts how questions were answered.
+// tally holds statistics about the answers.
 type tally struct {
 	questions, causes, changes, single, direct int
 	offered, hold, answers, answersHold        int
 }
 
-// TestCorpusAnswersHold asks, about every state of the corpus, what users ask:
-// why something moves, stops, is restarted, is not started, runs here and not
-// there. Each change that is offered is then made in the text of the CIB, the
-// transition is carried out on paper, and the status afterwards is compared with
-// what the answer said.
+// TestCorpusAnswersHold asks typical questions about every cluster state in the corpus: why a
+// resource moves, stops, restarts, does not start, or runs on one node and not on another. It
+// applies each suggested change to the CIB, simulates the transition and compares the result with
+// the prediction.
 func TestCorpusAnswersHold(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
 	if err != nil {
-		t.Skipf("no conformance corpus beside the module: %v", err)
+		t.Skipf("the conformance corpus is not available: %v", err)
 	}
 	var cases []corpusCase
 	if err := json.Unmarshal(text, &cases); err != nil {
@@ -87,7 +86,7 @@ func TestCorpusAnswersHold(t *testing.T) {
 	}
 	t.Logf("%-14s %s", "all", total)
 	if total.answersHold*100 < wantHold*total.answers || total.causes*100 < wantCauses*total.questions || total.changes*100 < wantChanges*total.questions {
-		t.Errorf("wanted: %d %% of the answers hold, %d %% of the questions have a cause, %d %% a change", wantHold, wantCauses, wantChanges)
+		t.Errorf("want at least %d%% correct answers, a cause for %d%% of the questions and a change for %d%%", wantHold, wantCauses, wantChanges)
 	}
 }
 

@@ -1,15 +1,13 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package explain answers why a resource is where it is, or is not; why it moves,
-// stops or is restarted; and what single change would alter that.
+// Package explain answers questions about the scheduler's decisions: why a resource does or does
+// not run on a node, why it moves, stops or restarts, and which change would alter that.
 //
-// [Explain] schedules the cluster's state once more with all causes remembered
-// (sched.Input.Trace), finds those that decided the question, and derives changes
-// from them: a constraint to remove, a fail count to clear, a node to take out of
-// standby. A change is offered only after a trial: it is applied to a copy of the
-// CIB, the copy is scheduled, and the outcome is compared. So an answer says what
-// would happen, not what might.
+// [Explain] runs the scheduler with tracing enabled (sched.Input.Trace) and finds the causes that
+// are relevant to the question. From these it derives candidate changes, such as removing a
+// constraint, clearing a fail count or taking a node out of standby. Each change is verified before
+// it is suggested: it is applied to a copy of the CIB, and the scheduler is run again on the copy.
 //
-// The package is pure: it runs no command, reads no clock and changes no input.
+// The package is pure: it runs no commands, reads no clock and does not modify its input.
 package explain

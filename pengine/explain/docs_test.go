@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// TestTheManualTellsTheTruth asks what the page for operators asks and compares
-// the answers with those that are printed there.
-func TestTheManualTellsTheTruth(t *testing.T) {
+// TestManualExamplesMatchOutput checks that the examples in docs/operations/why.md show the real
+// output.
+func TestManualExamplesMatchOutput(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/why.md")
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestTheManualTellsTheTruth(t *testing.T) {
 			t.Fatal(err)
 		}
 		if asked++; a.Text() != printed {
-			t.Errorf("the manual says of %s:\n%s\nbut the answer is:\n%s", spec, printed, a.Text())
+			t.Errorf("for %s, the manual shows:\n%s\nbut the answer is:\n%s", spec, printed, a.Text())
 		}
 	}
 	if asked == 0 {

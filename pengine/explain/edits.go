@@ -12,36 +12,38 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An EditKind is a kind of single change to the CIB.
+// An EditKind is the type of an Edit.
 type EditKind string
 
-// The kinds of edit, and the fields of an Edit that each uses.
+// The types of edit. Each comment lists the fields of Edit that the type uses.
 const (
 	RemoveConstraint EditKind = "remove-constraint"  // ID
-	SetScore         EditKind = "set-score"          // ID and Name (the element) of a constraint or rule, Value
+	SetScore         EditKind = "set-score"          // ID, Name (the XML element name), Value
 	SetMeta          EditKind = "set-meta"           // Resource, Name, Value
 	SetOption        EditKind = "set-option"         // Name, Value
-	SetNodeAttr      EditKind = "set-node-attribute" // Node, Name, Value (an empty one deletes it), Lifetime
+	SetNodeAttr      EditKind = "set-node-attribute" // Node, Name, Value (empty to delete), Lifetime
 	SetCapacity      EditKind = "set-capacity"       // Node, Name, Value
-	CleanUp          EditKind = "clean-up"           // failures of Resource on Node, "" for all nodes
-	Forget           EditKind = "forget"             // the history of Resource on Node
-	BringUp          EditKind = "bring-up"           // Node joins and is well
+	CleanUp          EditKind = "clean-up"           // Resource, Node (empty for all nodes): clear failures
+	Forget           EditKind = "forget"             // Resource, Node: delete the operation history
+	BringUp          EditKind = "bring-up"           // Node: the node joins as a healthy member
 	GrantTicket      EditKind = "grant-ticket"       // ID
 	RegainQuorum     EditKind = "regain-quorum"      //
-	Prefer           EditKind = "prefer"             // Resource, Node: a location of INFINITY
-	Ban              EditKind = "ban"                // Resource, Node: a location of -INFINITY
-	Allow            EditKind = "allow"              // Resource, Node: a location of 0; Value is its resource-discovery
+	Prefer           EditKind = "prefer"             // Resource, Node: add a location score of INFINITY
+	Ban              EditKind = "ban"                // Resource, Node: add a location score of -INFINITY
+	// Resource, Node, Value (resource-discovery): add a location score of 0
+	Allow EditKind = "allow"
 )
 
-// An Edit is one change that an administrator, or the world, can make.
+// An Edit is a single change to the configuration or the state of the cluster.
 type Edit struct {
 	Kind                            EditKind
 	ID, Resource, Node, Name, Value string
-	// Lifetime is "reboot" for a transient attribute, "" for a permanent one.
+	// Lifetime is "reboot" for a transient attribute and empty for a permanent one.
 	Lifetime string
 }
 
-// editTable tells how each kind is made; false where there is nothing to change.
+// editTable maps each type of edit to the function that applies it. The function reports whether it
+// changed the CIB.
 var editTable = map[EditKind]func(Edit, *etree.Element) bool{
 	RemoveConstraint: Edit.removeConstraint,
 	SetScore:         Edit.setScore,
@@ -59,14 +61,13 @@ var editTable = map[EditKind]func(Edit, *etree.Element) bool{
 	Allow:            func(e Edit, cib *etree.Element) bool { return e.locate(cib, "allow-", "0") },
 }
 
-// Apply makes the change in a CIB. It is false where the CIB has nothing to
-// change.
+// Apply applies the edit to a CIB. It returns false if there was nothing to change.
 func (e Edit) Apply(cib *etree.Element) bool {
 	do := editTable[e.Kind]
 	return do != nil && do(e, cib)
 }
 
-// constraintOf gives the constraint that an element (a rule, a set) is of.
+// constraintOf returns the constraint that contains an element such as a rule or a resource set.
 func constraintOf(e *etree.Element) *etree.Element {
 	for e != nil && e.Parent() != nil && e.Parent().Tag != "constraints" {
 		e = e.Parent()
@@ -95,8 +96,8 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// pair sets (or with an empty value drops) a name in the first block of the tag
-// below an element; true where that changed something.
+// pair sets a name-value pair in the first unconditional child block of parent that has the given
+// tag. An empty value deletes the pair. It reports whether anything changed.
 func pair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false
@@ -152,7 +153,8 @@ func (e Edit) setOption(cib *etree.Element) bool {
 	return pair(config, "cluster_property_set", e.Name, e.Value)
 }
 
-// oldOptions are former names of options, which must not stand in the way.
+// oldOptions maps deprecated option names to current ones. Setting an option removes its deprecated
+// name so that the two cannot conflict.
 var oldOptions = map[string]string{"stonith-enabled": "fencing-enabled", "stop-orphan-resources": "stop-removed-resources"}
 
 func nodeElement(cib *etree.Element, name string) *etree.Element {
@@ -164,8 +166,7 @@ func nodeElement(cib *etree.Element, name string) *etree.Element {
 	return nil
 }
 
-// nodeState gives the states of a node: by name, or by the id of a node with the
-// name.
+// nodeState returns the node_state element of the named node, matching by name or by node ID.
 func nodeState(cib *etree.Element, name string) *etree.Element {
 	id := name
 	if n := nodeElement(cib, name); n != nil {
@@ -198,7 +199,8 @@ func (e Edit) setCapacity(cib *etree.Element) bool {
 	return pair(nodeElement(cib, e.Node), "utilization", e.Name, e.Value)
 }
 
-// histories lists the lrm_resource elements of a resource on a node, "" for all.
+// histories returns the lrm_resource elements of the edit's resource on the edit's node, or on all
+// nodes if Node is empty.
 func (e Edit) histories(cib *etree.Element) (out []*etree.Element) {
 	for st := range document.Children(document.Child(cib, "status"), "node_state") {
 		if e.Node != "" && st != nodeState(cib, e.Node) {
@@ -222,8 +224,8 @@ func stripInstance(id string) string {
 	return id
 }
 
-// cleanUp drops failed operations and fail counts, as a clean-up does where the
-// resource is found well.
+// cleanUp removes failed operations and fail counts. This simulates a cleanup after which the
+// resource is found to be healthy.
 func (e Edit) cleanUp(cib *etree.Element) bool {
 	changed := false
 	for _, h := range e.histories(cib) {
@@ -250,8 +252,8 @@ func (e Edit) cleanUp(cib *etree.Element) bool {
 	return changed
 }
 
-// countsFailures tells whether an attribute is a fail count of the resource, or
-// the time of one.
+// countsFailures reports whether name is a fail-count or last-failure attribute of the edit's
+// resource.
 func (e Edit) countsFailures(name string) bool {
 	for _, prefix := range []string{"fail-count-", "last-failure-"} {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
@@ -262,8 +264,7 @@ func (e Edit) countsFailures(name string) bool {
 	return false
 }
 
-// failedOp tells whether a history entry records a failure: another result than
-// was expected, or a last failure.
+// failedOp reports whether a history entry is a last-failure entry or has an unexpected result.
 func failedOp(op *etree.Element) bool {
 	if strings.HasSuffix(document.ID(op), "_last_failure_0") {
 		return true
@@ -285,8 +286,8 @@ func failedOp(op *etree.Element) bool {
 	return true
 }
 
-// forget drops the whole history, as a refresh does where the resource is found
-// not to run.
+// forget removes the resource's whole history. This simulates a refresh after which the resource is
+// found to be stopped.
 func (e Edit) forget(cib *etree.Element) bool {
 	changed := false
 	for _, h := range e.histories(cib) {
@@ -295,7 +296,7 @@ func (e Edit) forget(cib *etree.Element) bool {
 	return e.cleanUp(cib) || changed
 }
 
-// bringUp makes a node a member that is well and was not asked to leave.
+// bringUp makes a node a healthy member that has no pending shutdown or fencing request.
 func (e Edit) bringUp(cib *etree.Element) bool {
 	st := nodeState(cib, e.Node)
 	if st == nil {
@@ -307,7 +308,7 @@ func (e Edit) bringUp(cib *etree.Element) bool {
 		st = document.Add(status, "node_state", "id", document.ID(n), "uname", e.Node)
 	}
 	if joined := document.Get(st, "in_ccm"); joined == "" || joined == "false" || joined == "0" || document.Get(st, "crmd") == "offline" {
-		for _, tag := range []string{"lrm", "transient_attributes"} { // it comes back with nothing running
+		for _, tag := range []string{"lrm", "transient_attributes"} { // a node that rejoins runs no resources
 			for k := document.Child(st, tag); k != nil; k = document.Child(st, tag) {
 				st.RemoveChild(k)
 			}

@@ -11,90 +11,88 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Errors of Explain.
+// Errors returned by Explain.
 var (
 	ErrUnknownResource = errors.New("explain: no such resource")
 	ErrUnknownNode     = errors.New("explain: no such node")
 )
 
-// Bounds of the work for one question.
+// Limits on the work that is done for one question.
 const (
-	maxTrials   = 40 // decisions made to try changes out
-	maxChanges  = 3  // changes that are offered
-	maxTogether = 4  // edits of one change
-	maxCauses   = 12 // causes that are told
-	maxFound    = 60 // causes that are looked into
-	maxDepth    = 4  // how far causes of causes are followed
+	maxTrials   = 40 // scheduler runs to verify changes
+	maxChanges  = 3  // changes that are suggested
+	maxTogether = 4  // edits in one change
+	maxCauses   = 12 // causes that are reported
+	maxFound    = 60 // causes that are examined
+	maxDepth    = 4  // length of a chain of causes
 )
 
-// A Question asks about a resource, and where Node is set about that node.
+// A Question asks about a resource and, optionally, about a specific node.
 type Question struct {
 	Resource, Node string
-	// Promoted asks of an instance that stays unpromoted why it is not promoted, rather
-	// than why it runs.
+	// Promoted asks why an unpromoted instance is not promoted, instead of why it runs on its node.
 	Promoted bool
 }
 
-// A Cause is one thing that decided.
+// A Cause is one reason for the scheduler's decision.
 type Cause struct {
-	Kind  string // see the constants of this package and of pengine/sched
-	Node  string // "" where it is about none
-	ID    string // of a constraint, rule, ticket, attribute, operation…
-	With  string // the other resource
+	Kind  string // a Kind constant of this package, or a sched.CauseKind
+	Node  string // empty if the cause does not concern a node
+	ID    string // ID of the constraint, rule, ticket, attribute or operation
+	With  string // ID of the other resource involved, if any
 	Score string
-	Text  string // in words
+	Text  string // human-readable description
 }
 
-// A Change is what would alter the outcome, and how: a single edit wherever one
-// suffices, else a few that have to be made together.
+// A Change is a set of edits that would alter the outcome, together with their effect. It has
+// several edits only if no single edit is enough.
 type Change struct {
 	Edits  []Edit
 	Effect Effect
-	// Override is set where the edit does not undo a cause but outweighs all of
-	// them, as a ban or a preference of the administrator's does.
+	// Override is true if the edit does not remove a cause but overrides all of them, as a manual
+	// ban or move does.
 	Override bool
 }
 
-// An Answer tells why.
+// An Answer explains the outcome for a resource and suggests changes that would alter it.
 type Answer struct {
 	Question Question
-	Subject  string // the resource that it is about
-	Node     string // the node that it is about, "" for none
-	Fates    []Fate // of the subject's instances that matter
-	Outcome  string // in words
+	Subject  string // the resource that the answer describes
+	Node     string // the node that the answer describes, if any
+	Fates    []Fate // the outcomes of the subject's relevant instances
+	Outcome  string // human-readable description of the outcome
 	Causes   []Cause
 	Changes  []Change
-	Trials   int // decisions that were made to find the changes
+	Trials   int // number of scheduler runs used to verify changes
 }
 
-// An Explainer answers questions about one state of the cluster. It is not safe
-// for use by several goroutines at once.
+// An Explainer answers questions about one state of the cluster. It is not safe for concurrent use.
 type Explainer struct {
 	in          sched.Input
 	v           *view
 	constraints []constraint
 }
 
-// search is the work on one question.
+// search holds the state that is needed to answer one question.
 type search struct {
 	*Explainer
 
-	subject *subject
-	fates   []Fate
-	goal    goal
-	found   []finding
-	seen    map[string]bool // causes that were followed
-	trials  int
+	subject  *subject
+	outcomes []Fate
+	goal     goal
+	found    []finding
+	seen     map[string]bool // questions that were already examined
+	trials   int
 }
 
-// finding is a cause with the edits that would undo it.
+// finding is a cause together with the edits that might remove it.
 type finding struct {
 	Cause
 	edits []Edit
 }
 
-// New schedules the input with all causes remembered. The input is not changed,
-// and must not be while questions are asked.
+// New runs the scheduler on the input with tracing enabled. It does not modify the input, and the
+// caller must not modify it while the Explainer is in use.
 func New(in sched.Input) (*Explainer, error) {
 	in.Trace, in.Scores, in.Utilization = true, false, false
 	base, err := sched.Schedule(in)
@@ -104,7 +102,7 @@ func New(in sched.Input) (*Explainer, error) {
 	return &Explainer{in: in, v: newView(base), constraints: constraints(base.Cluster)}, nil
 }
 
-// Explain answers one question about what the scheduler makes of the input.
+// Explain runs the scheduler on the input and answers one question about the result.
 func Explain(in sched.Input, q Question) (*Answer, error) {
 	e, err := New(in)
 	if err != nil {
@@ -131,17 +129,17 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 			subjects = x.v.hosts(subjects)
 		}
 	}
-	fate := x.focus(subjects, q.Resource, node)
+	outcome := x.focus(subjects, q.Resource, node)
 	if node == "" {
-		node = nodeOf(fate)
+		node = nodeOf(outcome)
 	}
-	x.goal = goalOf(fate, node, x.fates)
-	if q.Promoted && x.goal.aim == aimLeave && fate.NextRole == status.RoleUnpromoted {
+	x.goal = goalOf(outcome, node, x.outcomes)
+	if q.Promoted && x.goal.aim == aimLeave && outcome.NextRole == status.RoleUnpromoted {
 		x.goal.aim = aimPromote
 	}
-	x.causes(fate, node)
-	a := &Answer{Question: q, Subject: x.subject.name, Node: node, Fates: x.fatesAt(fate, node)}
-	a.Outcome = x.outcome(fate, node)
+	x.causes(outcome, node)
+	a := &Answer{Question: q, Subject: x.subject.name, Node: node, Fates: x.outcomesAt(outcome, node)}
+	a.Outcome = x.describe(outcome, node)
 	for _, f := range x.found {
 		if len(a.Causes) < maxCauses {
 			a.Causes = append(a.Causes, f.Cause)
@@ -152,8 +150,8 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 	return a, nil
 }
 
-// nodeOf is the node that a question without node is about: where the instance
-// is, else where it will be.
+// nodeOf returns the default node for a question: the instance's current node, or its next node if
+// the instance is not running yet.
 func nodeOf(f Fate) string {
 	if f.Now != "" && f.Verb != "Start" {
 		return f.Now
@@ -161,18 +159,17 @@ func nodeOf(f Fate) string {
 	return f.Next
 }
 
-// focus chooses, of the things and instances that a name stands for, the one that
-// the answer is about: what something is done to, else what runs not, else the
-// first.
+// focus selects the instance that the answer describes if a name refers to several. It prefers an
+// instance on the given node, then an instance with scheduled actions, then a running one.
 func (x *search) focus(subjects []subject, name, node string) Fate {
 	best, rank := Fate{}, -1
 	for i := range subjects {
 		s := &subjects[i]
-		fates := x.v.fates(s)
-		for _, f := range fates {
+		outcomes := x.v.outcomes(s)
+		for _, f := range outcomes {
 			if r := rankOf(f, name, node); r > rank {
 				best, rank = f, r
-				x.subject, x.fates = s, fates
+				x.subject, x.outcomes = s, outcomes
 			}
 		}
 	}
@@ -196,7 +193,7 @@ func rankOf(f Fate, name, node string) int {
 		case f.Now == node || f.Next == node:
 			return 10 + rank
 		case f.Next == "":
-			return 5 // an instance that is free
+			return 5 // an unassigned instance could run on the node
 		default:
 			return 1
 		}
@@ -207,10 +204,11 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// fatesAt are the fates that the answer shows.
-func (x *search) fatesAt(f Fate, node string) []Fate {
+// outcomesAt returns the outcomes to include in the answer: f and those of other instances on the
+// node.
+func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
-	for _, o := range x.fates {
+	for _, o := range x.outcomes {
 		if o.Instance != f.Instance && (o.Now == node || o.Next == node) && node != "" {
 			out = append(out, o)
 		}
@@ -218,7 +216,7 @@ func (x *search) fatesAt(f Fate, node string) []Fate {
 	return out
 }
 
-// add notes a cause once.
+// add records a cause unless it has already been recorded.
 func (x *search) add(f finding) {
 	for i := range x.found {
 		o := &x.found[i]
@@ -229,5 +227,5 @@ func (x *search) add(f finding) {
 	x.found = append(x.found, f)
 }
 
-// instance is the trace of the instance that a fate is of.
+// instance returns the trace of the instance that f describes.
 func (x *search) instance(f Fate) *sched.ResourceTrace { return x.v.byID[f.Instance] }

@@ -13,11 +13,10 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// maxFuzzed bounds the questions about one input.
+// maxFuzzed limits the number of questions for one input.
 const maxFuzzed = 12
 
-// FuzzAsk asks about whatever a document says of a cluster: no input makes it
-// panic, and the input stays as it was.
+// FuzzAsk checks that no CIB makes Ask panic or modify its input.
 func FuzzAsk(f *testing.F) {
 	files, _ := filepath.Glob("../testdata/scenarios/*/cib.xml")
 	for _, file := range append(files, "testdata/shop.xml") {
@@ -35,7 +34,7 @@ func FuzzAsk(f *testing.F) {
 		if err != nil || len(text) > 1<<16 {
 			return
 		}
-		in := sched.Input{CIB: root, Now: aMoment, TransitionID: 1}
+		in := sched.Input{CIB: root, Now: testTime, TransitionID: 1}
 		before := string(document.Compact(root))
 		e, err := explain.New(in)
 		if err != nil {

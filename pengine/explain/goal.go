@@ -9,21 +9,21 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An EffectKind is how the outcome differs once a change is made.
+// An EffectKind describes how a change alters the outcome.
 type EffectKind string
 
-// The kinds of effect.
+// The types of effect. Node and To refer to the fields of [Effect].
 const (
-	EffectRuns        EffectKind = "runs"         // it is active on Node
-	EffectLeaves      EffectKind = "leaves"       // it is not active on Node; To is where it goes, if anywhere
-	EffectUndisturbed EffectKind = "undisturbed"  // it stays active on Node, and nothing is done to it
-	EffectPromoted    EffectKind = "promoted"     // it has the promoted role on Node
-	EffectNotPromoted EffectKind = "not-promoted" // it has not the promoted role on Node
-	EffectAllowed     EffectKind = "allowed"      // it is no longer banned from Node, though it runs elsewhere
-	EffectManaged     EffectKind = "managed"      // the cluster manages it again
+	EffectRuns        EffectKind = "runs"         // the resource runs on Node
+	EffectLeaves      EffectKind = "leaves"       // the resource leaves Node, and moves to To if that is set
+	EffectUndisturbed EffectKind = "undisturbed"  // the resource stays on Node without interruption
+	EffectPromoted    EffectKind = "promoted"     // the resource is promoted on Node
+	EffectNotPromoted EffectKind = "not-promoted" // the resource is not promoted on Node
+	EffectAllowed     EffectKind = "allowed"      // the resource is allowed on Node but runs elsewhere
+	EffectManaged     EffectKind = "managed"      // the cluster manages the resource again
 )
 
-// An Effect is what a change does to the outcome for a resource.
+// An Effect is the result that a change would have for a resource.
 type Effect struct {
 	Kind     EffectKind
 	Resource string
@@ -52,17 +52,16 @@ func (e Effect) String() string {
 	}
 }
 
-// aim is what a question asks for: the outcome that would be an answer to "what
-// would change that".
+// aim is the outcome that a suggested change has to produce.
 type aim int
 
 const (
-	aimRun       aim = iota // active on the node
-	aimRunAny               // active on the node, or for what can run anywhere, anywhere
-	aimLeave                // not active on the node
-	aimKeep                 // undisturbed on the node, else at least active there
-	aimPromote              // promoted on the node
-	aimUnpromote            // not promoted on the node
+	aimRun       aim = iota // the resource runs on the node
+	aimRunAny               // the resource runs on any node
+	aimLeave                // the resource does not run on the node
+	aimKeep                 // the resource stays on the node, preferably without a restart
+	aimPromote              // the resource is promoted on the node
+	aimUnpromote            // the resource is not promoted on the node
 )
 
 type goal struct {
@@ -70,16 +69,16 @@ type goal struct {
 	node string
 }
 
-// at is what a subject is on one node once the transition is done.
-type at struct {
+// nodeOutcome is the state of a subject on one node after the transition.
+type nodeOutcome struct {
 	active, promoted, touched bool
 }
 
-func on(fates []Fate, node string) (a at) {
+func on(outcomes []Fate, node string) (a nodeOutcome) {
 	if node == "" {
 		return a
 	}
-	for _, f := range fates {
+	for _, f := range outcomes {
 		if f.Next == node {
 			a.active = true
 			a.promoted = a.promoted || f.NextRole == status.RolePromoted
@@ -91,15 +90,15 @@ func on(fates []Fate, node string) (a at) {
 	return a
 }
 
-// met tells whether the fates are what the goal asks for, and what they are.
-func (g goal) met(name string, fates []Fate) (Effect, bool) {
-	a := on(fates, g.node)
+// met returns the effect that the outcomes represent and reports whether they meet the goal.
+func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
+	a := on(outcomes, g.node)
 	e := Effect{Resource: name, Node: g.node}
 	switch g.aim {
 	case aimRun, aimRunAny:
 		e.Kind = EffectRuns
 		if !a.active && g.aim == aimRunAny {
-			for _, f := range fates {
+			for _, f := range outcomes {
 				if f.Next != "" {
 					e.Node = f.Next
 					return e, true
@@ -109,8 +108,8 @@ func (g goal) met(name string, fates []Fate) (Effect, bool) {
 		return e, a.active
 	case aimLeave:
 		e.Kind = EffectLeaves
-		if len(fates) == 1 {
-			e.To = fates[0].Next
+		if len(outcomes) == 1 {
+			e.To = outcomes[0].Next
 		}
 		return e, !a.active
 	case aimKeep:
@@ -127,18 +126,18 @@ func (g goal) met(name string, fates []Fate) (Effect, bool) {
 	}
 }
 
-// goalOf is what a question about a fate asks for.
-func goalOf(f Fate, node string, fates []Fate) goal {
-	a := on(fates, node)
+// goalOf returns the goal that a question about the outcome f implies.
+func goalOf(f Fate, node string, outcomes []Fate) goal {
+	a := on(outcomes, node)
 	switch {
 	case f.Verb == "Promote":
 		return goal{aimUnpromote, node}
 	case f.Verb == "Demote":
 		return goal{aimPromote, node}
 	case !a.active && f.Now == node && f.Next != "":
-		return goal{aimKeep, node} // it moves away
+		return goal{aimKeep, node} // the resource moves away
 	case !a.active && f.Now == node:
-		return goal{aimRunAny, node} // it stops
+		return goal{aimRunAny, node} // the resource stops
 	case !a.active && f.Now == "" && f.Next == "" && node == "":
 		return goal{aimRunAny, node}
 	case !a.active:

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// whyNot finds what keeps a primitive off a node.
+// whyNot finds out what keeps a primitive off a node.
 func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 	if t == nil || x.again("not "+t.Resource.ID+" "+node, depth) {
 		return
@@ -28,7 +28,7 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 		x.unmanaged(t)
 	}
 	x.node(n, depth)
-	if f := x.v.fate(r, t.Assigned); f.Blocked || f.Verb == "Stop" && t.Assigned != "" {
+	if f := x.v.outcome(r, t.Assigned); f.Blocked || f.Verb == "Stop" && t.Assigned != "" {
 		x.whyBlocked(t, depth)
 	}
 	x.unplaced(t, depth)
@@ -47,7 +47,7 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 			x.worse(t, p, depth)
 		}
 	}
-	for h := r.Parent; h != nil; h = h.Parent { // of clones and groups
+	for h := r.Parent; h != nil; h = h.Parent { // check the enclosing groups and clones too
 		ht := x.v.trace(h)
 		if hp := place(ht, node); hp != nil && hp.Score < 0 {
 			x.bans(ht, hp, depth)
@@ -58,7 +58,7 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 	x.limits(t, depth)
 }
 
-// unplaced is about what had to give its place up again.
+// unplaced finds out why a resource lost the node that it had been assigned to.
 func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	u := t.Unplaced
 	if u == nil || x.again("unplaced "+t.Resource.ID, depth) {
@@ -68,9 +68,9 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	if other == nil {
 		return
 	}
-	tag, text := "rsc_colocation", t.Resource.ID+" has to run with "+u.With+", which has no instance for it"
+	tag, text := "rsc_colocation", t.Resource.ID+" has to run with "+u.With+", which has no instance on a suitable node"
 	if u.Kind == sched.CauseOrder {
-		tag, text = "rsc_order", t.Resource.ID+" has to start after "+u.With+", which has no instance for it"
+		tag, text = "rsc_order", t.Resource.ID+" has to start after "+u.With+", which has no instance on a suitable node"
 	}
 	f := finding{Cause: Cause{Kind: string(u.Kind), With: u.With, Text: text}}
 	for _, id := range x.between(tag, t.Resource, other.Resource) {
@@ -84,7 +84,8 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	x.whyDown(other, depth+1)
 }
 
-// inside is about what runs in a container: its place is the container's.
+// inside explains the placement of a resource in a bundle by the placement of its container. It
+// returns true if there is no need to look for further causes.
 func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool {
 	r := t.Resource
 	if !r.InBundle() || r.Is(status.ReplicaContainer) {
@@ -93,8 +94,8 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	b := r.Top(true)
 	if n.IsGuest() && n.Connection.Top(true) == b {
 		if l := x.v.trace(n.Connection.Launcher); l != nil {
-			if f := x.v.fate(l.Resource, l.Assigned); f.Next == "" || f.Verb != "" {
-				x.add(finding{Cause: Cause{Kind: string(sched.CauseContainer), Node: n.Name, With: l.Resource.ID, Text: n.Name + ": its container " + l.Resource.ID + " " + word(f)}})
+			if f := x.v.outcome(l.Resource, l.Assigned); f.Next == "" || f.Verb != "" {
+				x.add(finding{Cause: Cause{Kind: string(sched.CauseContainer), Node: n.Name, With: l.Resource.ID, Text: n.Name + ": its container " + l.Resource.ID + " " + shortOutcome(f)}})
 				x.whyDown(l, depth+1)
 			}
 		}
@@ -103,7 +104,7 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	for _, k := range x.v.deciding(b) {
 		kt := x.v.trace(k)
 		if !n.IsGuest() && kt.Assigned != n.Name {
-			x.add(finding{Cause: Cause{Kind: string(sched.CauseContainer), Node: n.Name, With: k.ID, Text: n.Name + ": " + r.ID + " runs where the containers of " + b.ID + " do"}})
+			x.add(finding{Cause: Cause{Kind: string(sched.CauseContainer), Node: n.Name, With: k.ID, Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID}})
 			x.whyNot(kt, n.Name, depth+1)
 			return true
 		}
@@ -111,33 +112,35 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	return false
 }
 
-// word says what becomes of another resource.
-func word(f Fate) string {
+// shortOutcome returns a short verb phrase for the outcome of a resource that the subject depends
+// on.
+func shortOutcome(f Fate) string {
 	switch {
 	case f.Verb == "Stop":
 		return "stops on " + f.Now
 	case f.Verb == "Start" && f.Blocked:
 		return "cannot start"
 	case f.Verb != "":
-		return "is to " + strings.ToLower(f.Verb)
+		return "is scheduled to " + strings.ToLower(f.Verb)
 	case f.Next == "":
-		return "runs nowhere"
+		return "is not running"
 	}
 	return "runs on " + f.Next
 }
 
-// optIn is about a node that nothing allows.
+// optIn records that no constraint allows the resource on a node in an opt-in cluster.
 func (x *search) optIn(r *status.Resource, node string) {
 	if x.v.c.Options.SymmetricCluster && !r.Is(status.ExclusiveProbes) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: KindOptIn, Node: node, ID: "symmetric-cluster", With: x.other(r), Text: node + ": nothing allows " + r.ID + " there (symmetric-cluster is false or its discovery is exclusive)"},
+		Cause{Kind: KindOptIn, Node: node, ID: "symmetric-cluster", With: x.other(r), Text: node + ": no location constraint allows " + r.ID + " on this node " +
+			"(one is required if symmetric-cluster=false or resource-discovery=exclusive)"},
 		[]Edit{{Kind: Allow, Resource: topID(r), Node: node}, {Kind: SetOption, Name: "symmetric-cluster", Value: "true"}},
 	})
 }
 
-// bans lists the contributions that make a score negative.
+// bans records the contributions that make a node's score negative.
 func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	if p.Score >= 0 || x.again("bans "+t.Resource.ID+" "+p.Node, depth) {
 		return
@@ -149,7 +152,7 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 		}
 		switch s.Kind {
 		case sched.CauseElsewhere, sched.CauseDependent, sched.CauseColocation, sched.CauseInstances:
-			if !p.Available { // nothing is there: that follows from the node's state
+			if !p.Available { // these scores merely follow from the node being unavailable
 				continue
 			}
 		}
@@ -157,7 +160,7 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	}
 }
 
-// worse compares a place with the one that was chosen.
+// worse finds out why node p lost against the node that the resource was assigned to.
 func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := place(t, t.Assigned)
 	if best == nil || best == p || x.again("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -172,7 +175,8 @@ func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	} else {
 		x.add(finding{Cause: Cause{
 			Kind: KindScore, Node: p.Node, With: x.other(t.Resource), Score: p.Score.String(),
-			Text: best.Node + " is better for " + id + ": score " + best.Score.String() + " against " + p.Score.String() + " on " + p.Node,
+			Text: id + " has a higher score on " + best.Node + " (" + best.Score.String() + ") than on " +
+				p.Node + " (" + p.Score.String() + ")",
 		}})
 	}
 	for i := range best.Steps {
@@ -189,7 +193,7 @@ func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	x.utilized(t.Resource, p.Node)
 }
 
-// raise offers higher scores for locations that speak for a place.
+// raise suggests higher scores for the location constraints that apply to node p.
 func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {
@@ -201,17 +205,17 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 		tag := document.ByID(k.e, "", s.ID).Tag
 		e := Edit{Kind: SetScore, ID: s.ID, Name: tag, Value: (s.Score + need).String()}
 		x.add(finding{
-			Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: x.other(t.Resource), Score: s.Score.String(), Text: p.Node + ": preferred by " + k.id + " with only " + s.Score.String()},
+			Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: x.other(t.Resource), Score: s.Score.String(), Text: p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String()},
 			[]Edit{e, {Kind: SetScore, ID: s.ID, Name: tag, Value: "INFINITY"}},
 		})
 	}
 }
 
-// step tells of one contribution to a score, with what would undo it.
+// step records one contribution to a score, together with the edits that would remove it.
 func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
 	r := t.Resource
 	f := finding{Cause: Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}}
-	verb, who := attitude(s.Score), ""
+	verb, who := scoreVerb(s.Score), ""
 	if o := x.other(r); o != "" {
 		who = o + " is "
 	}
@@ -231,17 +235,17 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 			f.edits = append(x.ruleEdits(k, n), f.edits...)
 		}
 	case sched.CauseHealth:
-		f.Text = who + verb + " for its health" + score
+		f.Text = who + verb + " because of the node's health attributes" + score
 		f.edits = x.healthEdits(p.Node)
 	case sched.CauseStickiness:
-		f.Text = x.nameOf(r) + " runs there already (stickiness " + s.Score.String() + ")"
+		f.Text = x.nameOf(r) + " is already running on this node (stickiness " + s.Score.String() + ")"
 		for _, h := range []*status.Resource{holder(r, "resource-stickiness"), r, r.Top(true)} {
 			f.edits = append(f.edits, Edit{Kind: SetMeta, Resource: configID(h), Name: "resource-stickiness", Value: "0"})
 		}
 	case sched.CauseFailCount:
 		f = x.failCount(f, r, p.Node)
 	case sched.CauseLock:
-		f.Text = who + "locked to " + s.ID + " while that node restarts"
+		f.Text = who + "locked to " + s.ID + " by shutdown-lock until that node rejoins"
 		f.edits = []Edit{{Kind: SetOption, Name: "shutdown-lock", Value: "false"}, {Kind: BringUp, Node: s.ID}, {Kind: Forget, Resource: status.StripInstance(r.ID), Node: s.ID}}
 	case sched.CauseTicket:
 		x.ticket(r, s.ID, p.Node)
@@ -251,7 +255,7 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 		if s.ID == "" || s.ID == "target-role" {
 			return
 		}
-		f.Text = r.ID + " is to be stopped: " + s.ID
+		f.Text = r.ID + " must be stopped: " + s.ID
 		x.failures(r, "")
 	case sched.CauseCapacity:
 		f.Text = "not enough of what " + x.nameOf(r) + " needs is left"
@@ -261,15 +265,15 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 		x.limits(t, depth)
 		return
 	case sched.CauseRemote:
-		f.Text = x.nameOf(r) + " can run on cluster nodes only"
+		f.Text = x.nameOf(r) + " can run only on cluster nodes, not on remote or guest nodes"
 	case sched.CauseDiscovery:
-		f.Text = who + "allowed only where a constraint with resource-discovery=exclusive names the node"
+		f.Text = who + "allowed only on nodes that have a constraint with resource-discovery=exclusive"
 		f.edits = []Edit{{Kind: Allow, Resource: topID(r), Node: p.Node, Value: "exclusive"}}
 		if id := x.exclusive(r); id != "" {
 			f.edits = append(f.edits, Edit{Kind: RemoveConstraint, ID: id})
 		}
 	case sched.CauseContainer:
-		f.Text = x.nameOf(r) + " runs with its container " + s.With
+		f.Text = x.nameOf(r) + " has to run with its container " + s.With
 	case sched.CauseHistory:
 		f = x.history(f, r, p.Node)
 	case sched.CauseNode:
@@ -287,18 +291,18 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 	}
 }
 
-// attitude words a score.
-func attitude(s status.Score) string {
+// scoreVerb returns the word that describes the effect of a score.
+func scoreVerb(s status.Score) string {
 	switch {
 	case s <= -status.Infinity:
 		return "banned"
 	case s < 0:
-		return "disliked"
+		return "discouraged"
 	}
 	return "preferred"
 }
 
-// nameOf is the resource's name within a sentence.
+// nameOf returns "it" for the subject of the question, and the ID for any other resource.
 func (x *search) nameOf(r *status.Resource) string {
 	if x.other(r) == "" {
 		return "it"
@@ -306,16 +310,16 @@ func (x *search) nameOf(r *status.Resource) string {
 	return r.ID
 }
 
-// partner tells of a contribution that comes from a colocation.
+// partner records a contribution to a score that comes from a colocation.
 func (x *search) partner(f finding, t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, partner *sched.ResourceTrace, depth int) {
 	r := t.Resource
 	name := r.ID
 	if s.Kind == sched.CauseDependent {
-		f.Text = p.Node + ": " + s.With + ", which is to run with " + name + ", counts with " + s.Score.String()
+		f.Text = p.Node + ": " + s.With + " is colocated with " + name + " and adds " + s.Score.String() + " to the score"
 	} else if s.Kind == sched.CauseElsewhere {
 		f.Text = p.Node + ": " + name + " has to run with " + s.With + ", which is not there"
 	} else {
-		f.Text = p.Node + ": colocation of " + name + " with " + s.With + " (score " + s.Score.String() + ")"
+		f.Text = p.Node + ": the colocation of " + name + " with " + s.With + " adds " + s.Score.String() + " to the score"
 	}
 	if k := x.owner(s.ID); k != nil {
 		f.ID = k.id
@@ -342,7 +346,7 @@ func (x *search) partner(f finding, t *sched.ResourceTrace, p *sched.PlaceTrace,
 	pt := x.v.trace(list[0])
 	switch {
 	case s.Kind == sched.CauseElsewhere:
-		if fate := x.v.fate(pt.Resource, pt.Assigned); fate.Next == "" {
+		if outcome := x.v.outcome(pt.Resource, pt.Assigned); outcome.Next == "" {
 			x.whyDown(pt, depth+1)
 		}
 		x.whyNot(pt, p.Node, depth+1)
@@ -378,7 +382,7 @@ func (x *search) failCount(f finding, r *status.Resource, node string) finding {
 	return f
 }
 
-// history is about what the history of operations demands.
+// history describes a score that results from the operation history.
 func (x *search) history(f finding, r *status.Resource, node string) finding {
 	f.Text = f.ID
 	switch {
@@ -394,7 +398,7 @@ func (x *search) history(f finding, r *status.Resource, node string) finding {
 		x.primFailures(r)
 		for _, k := range x.v.primitives(r) {
 			f.edits = append(f.edits, x.cleanUps(k.Resource, node)...)
-			if x.v.sameThing(k.Resource, r) || len(f.edits) > maxRuleEdits {
+			if x.v.equivalent(k.Resource, r) || len(f.edits) > maxRuleEdits {
 				break
 			}
 		}
@@ -422,18 +426,20 @@ func (x *search) healthEdits(node string) []Edit {
 	return append(out, Edit{Kind: SetOption, Name: "node-health-strategy", Value: "none"})
 }
 
-// utilized names the capacity where the placement counts it.
+// utilized records the placement strategy as a cause if it takes the resource's utilization into
+// account.
 func (x *search) utilized(r *status.Resource, node string) {
 	if x.v.c.Options.Placement == "default" || len(r.Utilization) == 0 {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: string(sched.CauseCapacity), Node: node, ID: "placement-strategy", With: x.other(r), Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which counts what is left of each node"},
+		Cause{Kind: string(sched.CauseCapacity), Node: node, ID: "placement-strategy", With: x.other(r), Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity"},
 		x.capacityEdits(r, node),
 	})
 }
 
-// capacityEdits give a node more room, or let room not count.
+// capacityEdits returns edits that give a node enough capacity or make the cluster ignore
+// utilization.
 func (x *search) capacityEdits(r *status.Resource, node string) []Edit {
 	var out []Edit
 	n := x.v.node(node)
@@ -467,7 +473,8 @@ func sum(a, b string) string {
 	return strconv.FormatInt(x+y, 10)
 }
 
-// exclusive is a constraint that allows a resource on other nodes only.
+// exclusive returns the ID of a location constraint of the resource that has
+// resource-discovery=exclusive, or "".
 func (x *search) exclusive(r *status.Resource) string {
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.tag == "rsc_location" && k.mentions(r) && document.Get(k.e, "resource-discovery") == "exclusive" {
@@ -477,7 +484,7 @@ func (x *search) exclusive(r *status.Resource) string {
 	return ""
 }
 
-// limits is about the numbers of a clone's instances.
+// limits records clone-max as a cause if all instances of the clone are already assigned.
 func (x *search) limits(t *sched.ResourceTrace, depth int) {
 	r := t.Resource
 	top := r.Top(false)
@@ -494,7 +501,7 @@ func (x *search) limits(t *sched.ResourceTrace, depth int) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID, Text: "all " + strconv.Itoa(placed) + " instances of " + top.ID + " have their places (clone-max)"},
+		Cause{Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID, Text: "all " + strconv.Itoa(placed) + " instances of " + top.ID + " that clone-max allows are already assigned to nodes"},
 		x.limitEdits(top),
 	})
 }
@@ -508,12 +515,12 @@ func (x *search) runsSomewhere(r *status.Resource) bool {
 	return false
 }
 
-// perNode is about the number of a clone's instances on one node.
+// perNode records clone-node-max as a cause if the node already has that many instances.
 func (x *search) perNode(t *sched.ResourceTrace, node string) {
 	top := t.Resource.Top(false)
 	count := 0
 	for _, o := range x.v.primitives(top) {
-		if o.Assigned == node && o != t && (o.Resource.Parent == top || x.v.sameThing(o.Resource, t.Resource)) {
+		if o.Assigned == node && o != t && (o.Resource.Parent == top || x.v.equivalent(o.Resource, t.Resource)) {
 			count++
 		}
 	}
@@ -522,7 +529,7 @@ func (x *search) perNode(t *sched.ResourceTrace, node string) {
 	}
 	f := finding{Cause: Cause{
 		Kind: string(sched.CauseInstances), Node: node, ID: "clone-node-max", With: top.ID,
-		Text: node + ": as many instances of " + top.ID + " have their place there as clone-node-max allows: " + strconv.Itoa(count),
+		Text: node + ": " + top.ID + " has reached clone-node-max (instances on this node: " + strconv.Itoa(count) + ")",
 	}}
 	if top.Is(status.Unique) {
 		f.edits = []Edit{{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)}}
@@ -532,7 +539,7 @@ func (x *search) perNode(t *sched.ResourceTrace, node string) {
 
 func (x *search) limitEdits(top *status.Resource) []Edit {
 	e := Edit{Kind: SetMeta, Resource: configID(top), Name: "clone-max", Value: strconv.Itoa(top.CloneMax + 1)}
-	if !top.Is(status.Unique) { // more on one node would make them unique, another thing
+	if !top.Is(status.Unique) { // raising clone-node-max would make the clone globally unique
 		return []Edit{e}
 	}
 	return []Edit{e, {Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)}}

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// drawScenario makes a random cluster of a few resources, some of them active.
+// drawScenario generates a random cluster with a few resources, some of which are active.
 func drawScenario(t *rapid.T) *scenario {
 	s := &scenario{nodeAttrs: map[string]string{}, transient: map[string]string{}, ops: map[string]string{}}
 	pick := func(name string, of ...string) string { return rapid.SampledFrom(of).Draw(t, name) }
@@ -67,12 +67,12 @@ func drawScenario(t *rapid.T) *scenario {
 	return s
 }
 
-// TestAnswersHoldInSmallClusters asks everything about random small clusters:
-// each answer has a cause, and each change that is offered does what it says.
+// TestAnswersHoldInSmallClusters asks all questions about small random clusters. Every answer must
+// have a cause, and every suggested change must have the predicted effect.
 func TestAnswersHoldInSmallClusters(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		s := drawScenario(r)
-		in := sched.Input{CIB: s.cib(t), Now: aMoment, TransitionID: 1}
+		in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}
 		before := string(document.Compact(in.CIB))
 		e, err := explain.New(in)
 		if err != nil {

@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-var aMoment = time.Unix(1_800_000_000, 0).UTC()
+var testTime = time.Unix(1_800_000_000, 0).UTC()
 
 // A scenario is a small cluster of three nodes, node1 to node3.
 type scenario struct {
-	options     string // name=value …
+	options     string // space-separated name=value pairs
 	nodeAttrs   map[string]string
 	rsc, cons   string
-	running     string            // RESOURCE@NODE …
-	ops         map[string]string // RESOURCE@NODE → further lrm_rsc_op elements
-	transient   map[string]string // node → nvpairs, name=value …
-	down, dirty string            // nodes that are offline, or unclean
+	running     string            // space-separated RESOURCE@NODE entries
+	ops         map[string]string // additional lrm_rsc_op elements, by RESOURCE@NODE
+	transient   map[string]string // space-separated name=value pairs, by node
+	down, dirty string            // names of the offline and of the unclean nodes
 	status      string
 	noQuorum    bool
 }
@@ -42,13 +42,13 @@ func nvpairs(prefix, list string) string {
 	return b.String()
 }
 
-// dummy is a primitive with meta-attributes, name=value ….
+// dummy returns the XML of a primitive. Its meta-attributes are given as name=value pairs.
 func dummy(id, meta string) string {
 	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="%s-m">%s</meta_attributes><operations><op id="%s-mon" name="monitor" interval="10s"/></operations></primitive>`,
 		id, id, nvpairs(id+"-m", meta), id)
 }
 
-// done is a history entry; the digest is that of no parameters.
+// done returns the XML of a history entry for an operation without parameters.
 func done(rsc, task, interval, node string, call, rc, want int) string {
 	key := fmt.Sprintf("%d:1:%d:12345678-1234-1234-1234-123456789012", call, want)
 	id := rsc + "_last_0"
@@ -119,22 +119,22 @@ const (
 	dbIsPinned = `<rsc_location id="db-at" rsc="db" node="node2" score="INFINITY"/>`
 )
 
-// wants is what an answer has to contain.
+// wants describes what an answer has to contain.
 type wants struct {
 	question string
 	kind     string
-	text     string // a part of the cause's words
+	text     string // a substring of the cause's text
 	edit     explain.Edit
 	effect   explain.EffectKind
 }
 
-// TestEachKindOfCause asks about small clusters with one thing out of the
-// ordinary, and expects that to be named, with what would undo it.
+// TestEachKindOfCause asks about small clusters that each have one unusual condition. The answer
+// must name that condition and suggest the edit that removes it.
 func TestEachKindOfCause(t *testing.T) {
 	web := dummy("web", "")
 	for name, c := range causeCases(web) {
 		t.Run(name, func(t *testing.T) {
-			in := sched.Input{CIB: c.cib(t), Now: aMoment, TransitionID: 1}
+			in := sched.Input{CIB: c.cib(t), Now: testTime, TransitionID: 1}
 			q := explain.Question{}
 			q.Resource, q.Node, _ = strings.Cut(c.question, "@")
 			a, err := explain.Explain(in, q)
@@ -160,10 +160,10 @@ func TestEachKindOfCause(t *testing.T) {
 	}
 }
 
-// TestAnswerInWords checks the whole of one answer.
-func TestAnswerInWords(t *testing.T) {
+// TestAnswerTextAndXML checks the complete output for one answer.
+func TestAnswerTextAndXML(t *testing.T) {
 	s := scenario{rsc: dummy("web", "resource-stickiness=10"), cons: banNode1, running: "web@node1"}
-	a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: aMoment, TransitionID: 1}, explain.Question{Resource: "web"})
+	a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}, explain.Question{Resource: "web"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -183,16 +183,15 @@ What would change that:
 	}
 }
 
-// A resource is to start on a healthy node, and does not as long as a lost one cannot be
-// fenced.
-func TestAStartThatWaitsForFencingSaysSo(t *testing.T) {
+// A resource cannot start on a healthy node until a lost node has been fenced.
+func TestAnswerNamesFencingThatBlocksStart(t *testing.T) {
 	const device = `<primitive id="fence" class="stonith" type="fence_pdu"/>`
 	for requires, waits := range map[string]bool{"fencing": true, "quorum": false, "nothing": false} {
 		s := scenario{
 			options: "fencing-enabled=true", rsc: device + dummy("web", "requires="+requires), dirty: "node3",
 			ops: map[string]string{"web@node3": done("web", "monitor", "0", "node3", 2, 7, 7)},
 		}
-		a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: aMoment, TransitionID: 1}, explain.Question{Resource: "web"})
+		a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}, explain.Question{Resource: "web"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -203,10 +202,9 @@ func TestAStartThatWaitsForFencingSaysSo(t *testing.T) {
 	}
 }
 
-// TestUnknownNames are refused.
-func TestUnknownNames(t *testing.T) {
+func TestUnknownNamesAreRejected(t *testing.T) {
 	s := scenario{rsc: dummy("web", "")}
-	in := sched.Input{CIB: s.cib(t), Now: aMoment, TransitionID: 1}
+	in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}
 	if _, err := explain.Explain(in, explain.Question{Resource: "nobody"}); !errors.Is(err, explain.ErrUnknownResource) {
 		t.Errorf("got %v for a resource that does not exist", err)
 	}
@@ -215,11 +213,10 @@ func TestUnknownNames(t *testing.T) {
 	}
 }
 
-// TestTogether checks that where no single change suffices, the smallest set of
-// those that do is offered.
-func TestTogether(t *testing.T) {
+// If no single edit is enough, the answer must suggest a combination in which every edit is needed.
+func TestCombinedChangeIsMinimal(t *testing.T) {
 	s := scenario{rsc: dummy("web", ""), cons: banNode1, nodeAttrs: map[string]string{"node1": "standby=on"}, running: "web@node2"}
-	in := sched.Input{CIB: s.cib(t), Now: aMoment, TransitionID: 1}
+	in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}
 	a, err := explain.Explain(in, explain.Question{Resource: "web", Node: "node1"})
 	if err != nil {
 		t.Fatal(err)
@@ -235,6 +232,6 @@ func TestTogether(t *testing.T) {
 		}
 	}
 	if why := replay(t, in, a.Changes[0]); why != "" {
-		t.Errorf("it does not hold: %s\n%s", why, a.Text())
+		t.Errorf("the change does not have the predicted effect: %s\n%s", why, a.Text())
 	}
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Apply makes the change in a CIB. It is false where the CIB has nothing to
-// change.
+// Apply applies all edits of the change to a CIB. It returns false if there was nothing to change.
 func (c *Change) Apply(cib *etree.Element) bool {
 	any := false
 	for _, e := range c.Edits {
@@ -23,11 +22,12 @@ func (c *Change) Apply(cib *etree.Element) bool {
 	return any
 }
 
-// Single tells whether one edit is enough.
+// Single reports whether the change consists of one edit.
 func (c *Change) Single() bool { return len(c.Edits) == 1 }
 
-// changes tries out the edits that undo the causes; where none helps, those that
-// outweigh them; then several together; then those that at least lift a ban.
+// changes returns the changes that would alter the outcome. It tries the following in order and
+// stops at the first that works: single edits that remove a cause, single edits that override all
+// causes, combinations of edits, and edits that at least lift a ban or make the resource managed.
 func (x *search) changes() []Change {
 	edits := x.candidates()
 	out := x.singles(edits, false)
@@ -46,9 +46,8 @@ func (x *search) changes() []Change {
 	return out
 }
 
-// candidates lists the edits of all causes, each once: those of a state before
-// those of the configuration, and among these the first ones of each cause, then
-// the second ones, and so on.
+// candidates returns the distinct edits of all causes, sorted by class. Within a class, the first
+// edit of every cause comes before the second edit of any cause, and so on.
 func (x *search) candidates() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
@@ -66,9 +65,8 @@ func (x *search) candidates() []Edit {
 	return out
 }
 
-// class ranks edits by how much they interfere with what was configured: what is
-// wrong is put right first, then constraints go, then settings, then other
-// resources move.
+// class ranks an edit by how invasive it is. Repairing the cluster's state comes first, followed by
+// changing constraints, changing settings and moving resources.
 func (e Edit) class() int {
 	switch e.Kind {
 	case CleanUp, BringUp, GrantTicket, RegainQuorum, SetNodeAttr:
@@ -104,7 +102,7 @@ func (x *search) singles(edits []Edit, override bool) []Change {
 	return out
 }
 
-// together makes all edits at once, and where that helps drops those that are not
+// together applies several edits at once. If that meets the goal, it removes the edits that are not
 // needed.
 func (x *search) together(edits []Edit) []Change {
 	var list []Edit
@@ -135,7 +133,7 @@ func (x *search) together(edits []Edit) []Change {
 	return []Change{{Edits: list, Effect: effect}}
 }
 
-// try makes edits in a copy and tells whether the outcome is what is aimed at.
+// try applies edits to a copy of the CIB and reports whether the outcome meets the goal.
 func (x *search) try(edits ...Edit) (Effect, bool) {
 	v := x.replay(edits...)
 	if v == nil {
@@ -145,7 +143,7 @@ func (x *search) try(edits ...Edit) (Effect, bool) {
 	if s == nil {
 		return Effect{}, false
 	}
-	return x.goal.met(x.subject.name, v.fates(s))
+	return x.goal.met(x.subject.name, v.outcomes(s))
 }
 
 func (x *search) replay(edits ...Edit) *view {
@@ -162,7 +160,7 @@ func (x *search) replay(edits ...Edit) *view {
 	return newView(r)
 }
 
-// managed finds edits that at least let the cluster manage the subject again.
+// managed returns changes that at least make the subject managed again.
 func (x *search) managed(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims, func(t *sched.ResourceTrace) bool { return !t.Resource.Is(status.Managed) })
@@ -186,7 +184,7 @@ func (x *search) managed(edits []Edit) []Change {
 	return out
 }
 
-// lifted finds edits that at least lift the ban from the node.
+// lifted returns changes that at least lift the subject's ban from the node.
 func (x *search) lifted(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {
@@ -215,7 +213,8 @@ func (x *search) lifted(edits []Edit) []Change {
 	return out
 }
 
-// overrides are the edits that an administrator has against any cause.
+// overrides returns the edits that force the goal regardless of the causes, such as a ban or a
+// move.
 func (x *search) overrides() []Edit {
 	r := x.subject.prims[0].Resource
 	top := topID(r)
@@ -235,7 +234,7 @@ func (x *search) overrides() []Edit {
 		return out
 	default:
 		out := []Edit{{Kind: Prefer, Resource: top, Node: n}}
-		for _, f := range x.fates {
+		for _, f := range x.outcomes {
 			if f.Next != "" && f.Next != n && !x.subject.anonymous && len(out) <= maxTogether {
 				out = append(out, Edit{Kind: Ban, Resource: top, Node: f.Next})
 			}

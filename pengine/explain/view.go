@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// view is one decision, indexed.
+// view is the result of a scheduler run, indexed by resource ID.
 type view struct {
 	result  *sched.Result
 	c       *status.Cluster
 	traces  []*sched.ResourceTrace
 	byID    map[string]*sched.ResourceTrace
-	changes map[string]*sched.Change // by resource, the first of each
+	changes map[string]*sched.Change // the first change of each resource
 }
 
 func newView(r *sched.Result) *view {
@@ -38,7 +38,7 @@ func newView(r *sched.Result) *view {
 	return v
 }
 
-// trace is what is known of a resource, nil for none.
+// trace returns the trace of a resource, or nil.
 func (v *view) trace(r *status.Resource) *sched.ResourceTrace {
 	if r == nil {
 		return nil
@@ -46,7 +46,7 @@ func (v *view) trace(r *status.Resource) *sched.ResourceTrace {
 	return v.byID[r.ID]
 }
 
-// place is a node as a place for the resource, nil where it is none.
+// place returns the trace of the resource's score on a node, or nil if the node is not allowed.
 func place(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
 	if t == nil {
 		return nil
@@ -59,22 +59,23 @@ func place(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
 	return nil
 }
 
-// A Fate is what becomes of one resource instance.
+// A Fate is the outcome of a transition for one resource instance.
 type Fate struct {
 	Instance string
-	// Now and Next are the nodes, "" for none, NowRole and NextRole the roles there.
+	// Now and Next are the instance's nodes before and after the transition, or empty if it is
+	// stopped. NowRole and NextRole are its roles on those nodes.
 	Now, Next         string
 	NowRole, NextRole status.Role
-	// Verb is what is done, as a transition summary has it ("Move", "Restart"…);
-	// "" for nothing.
+	// Verb is the action as shown in a transition summary, such as "Move" or "Restart". It is empty
+	// if nothing happens to the instance.
 	Verb    string
 	Reason  string
 	Blocked bool
-	pending bool // a start is under way
+	pending bool // a start is in progress
 }
 
-// fate tells what becomes of a primitive.
-func (v *view) fate(r *status.Resource, assigned string) Fate {
+// outcome returns the outcome of the transition for a primitive.
+func (v *view) outcome(r *status.Resource, assigned string) Fate {
 	f := Fate{Instance: r.ID, NowRole: status.RoleStopped, pending: r.Is(status.StartPending)}
 	if n := r.CurrentNode(); n != nil {
 		f.Now, f.NowRole = n.Name, max(r.Role, status.RoleStarted)
@@ -82,7 +83,7 @@ func (v *view) fate(r *status.Resource, assigned string) Fate {
 	f.Next, f.NextRole = f.Now, f.NowRole
 	c := v.changes[r.ID]
 	if c == nil {
-		if slices.Contains(v.result.Fence, f.Now) { // whatever is there goes down with the node
+		if slices.Contains(v.result.Fence, f.Now) { // fencing a node stops all of its resources
 			f.Next, f.NextRole = "", status.RoleStopped
 		}
 		return f
@@ -107,14 +108,15 @@ func (v *view) fate(r *status.Resource, assigned string) Fate {
 	return f
 }
 
-// subject is what a question is about: primitives that stand for one thing.
+// subject is what a question refers to: one primitive, or a set of equivalent instances.
 type subject struct {
-	name      string // as the user knows it
-	anonymous bool   // its instances cannot be told apart
+	name      string // the name that the user knows
+	anonymous bool   // the instances are interchangeable
 	prims     []*sched.ResourceTrace
 }
 
-// primitives lists the primitives at or below a resource.
+// primitives returns the traces of the resource if it is a primitive, or of its primitive
+// descendants.
 func (v *view) primitives(r *status.Resource) []*sched.ResourceTrace {
 	if r.Variant == status.Primitive {
 		if t := v.trace(r); t != nil {
@@ -129,8 +131,8 @@ func (v *view) primitives(r *status.Resource) []*sched.ResourceTrace {
 	return out
 }
 
-// subjects finds what a name stands for: the resource itself, or for a group,
-// clone or bundle each of the things it is made of, in their order.
+// subjects returns the subjects that a name refers to. For a group, clone or bundle, these are its
+// members in order.
 func (v *view) subjects(name string) []subject {
 	var found []*status.Resource
 	if t := v.byID[name]; t != nil {
@@ -142,7 +144,7 @@ func (v *view) subjects(name string) []subject {
 			}
 		}
 		if found == nil {
-			for _, t := range v.traces { // a group within a clone
+			for _, t := range v.traces { // the name may refer to a cloned group
 				if r := t.Resource; status.StripInstance(r.ID) == name {
 					found = append(found, v.deciding(r)...)
 				}
@@ -156,7 +158,8 @@ func (v *view) subjects(name string) []subject {
 	return out
 }
 
-// deciding lists the primitives that decide about a resource.
+// deciding returns the primitives that determine where a resource runs. For a bundle, these are its
+// containers.
 func (v *view) deciding(r *status.Resource) []*status.Resource {
 	var out []*status.Resource
 	for _, t := range v.primitives(r) {
@@ -174,7 +177,7 @@ func (v *view) addSubject(list []subject, r *status.Resource) []subject {
 	switch {
 	case r.Top(false).IsAnonymousClone():
 		name, anonymous = status.StripInstance(r.ID), true
-	case r.Parent != nil && r.Parent.Variant == status.BundleVariant: // all parts of a replica go with the container
+	case r.Parent != nil && r.Parent.Variant == status.BundleVariant: // a replica runs wherever its container does
 		return v.addBundle(list, r.Parent)
 	}
 	for i := range list {
@@ -184,10 +187,10 @@ func (v *view) addSubject(list []subject, r *status.Resource) []subject {
 		}
 	}
 	s := subject{name: name, anonymous: anonymous, prims: []*sched.ResourceTrace{t}}
-	if anonymous { // all instances count, whichever was named
+	if anonymous { // include all instances, whichever one was named
 		s.prims = nil
 		for _, o := range v.traces {
-			if o.Resource.Variant == status.Primitive && v.sameThing(o.Resource, r) {
+			if o.Resource.Variant == status.Primitive && v.equivalent(o.Resource, r) {
 				s.prims = append(s.prims, o)
 			}
 		}
@@ -195,7 +198,7 @@ func (v *view) addSubject(list []subject, r *status.Resource) []subject {
 	return append(list, s)
 }
 
-// addBundle adds a bundle as a subject: its containers.
+// addBundle appends a subject that consists of the containers of a bundle.
 func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	if slices.ContainsFunc(list, func(s subject) bool { return s.name == b.ID }) {
 		return list
@@ -207,8 +210,8 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// hosts replaces what runs inside containers by the containers, for questions
-// about a node that is none.
+// hosts replaces the subjects that run inside bundles with the bundles' containers. It is used for
+// questions about a node that is not a guest node.
 func (v *view) hosts(list []subject) []subject {
 	var out []subject
 	for _, s := range list {
@@ -221,25 +224,24 @@ func (v *view) hosts(list []subject) []subject {
 	return out
 }
 
-// sameThing tells whether two primitives are instances of one thing that cannot
-// be told apart.
-func (v *view) sameThing(a, b *status.Resource) bool {
+// equivalent reports whether two primitives are interchangeable instances of the same resource.
+func (v *view) equivalent(a, b *status.Resource) bool {
 	if a.Is(status.ReplicaContainer) || b.Is(status.ReplicaContainer) {
 		return a.Is(status.ReplicaContainer) && b.Is(status.ReplicaContainer) && a.Top(true) == b.Top(true)
 	}
 	return status.StripInstance(a.ID) == status.StripInstance(b.ID) && a.Top(false) == b.Top(false)
 }
 
-// fates lists what becomes of each instance of a subject.
-func (v *view) fates(s *subject) []Fate {
+// outcomes returns the outcome for each instance of a subject.
+func (v *view) outcomes(s *subject) []Fate {
 	var out []Fate
 	for _, t := range s.prims {
-		out = append(out, v.fate(t.Resource, t.Assigned))
+		out = append(out, v.outcome(t.Resource, t.Assigned))
 	}
 	return out
 }
 
-// refreshed finds the subject again in another decision.
+// refreshed looks up a subject by name in the result of another scheduler run.
 func (v *view) refreshed(name string) *subject {
 	list := v.subjects(name)
 	if len(list) == 0 {
@@ -248,7 +250,7 @@ func (v *view) refreshed(name string) *subject {
 	return &list[0]
 }
 
-// node finds a node by name, nil for none.
+// node returns the named node, or nil.
 func (v *view) node(name string) *status.Node {
 	i := slices.IndexFunc(v.c.Nodes, func(n *status.Node) bool { return strings.EqualFold(n.Name, name) })
 	if i < 0 {
@@ -257,7 +259,7 @@ func (v *view) node(name string) *status.Node {
 	return v.c.Nodes[i]
 }
 
-// mayRun tells whether a node can run anything now.
+// mayRun reports whether a node can currently run resources.
 func mayRun(n *status.Node) bool {
 	return n != nil && n.Online && !n.Shutdown && !n.Unclean && !n.Standby && !n.Maintenance
 }

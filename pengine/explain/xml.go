@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// XML gives the answer as an element, why.
+// XML returns the answer as a <why> element.
 func (a *Answer) XML() *etree.Element {
 	root := document.New("why", "resource", a.Question.Resource)
 	set(root, "node", a.Question.Node)
@@ -67,7 +67,7 @@ func (c *Change) xml() *etree.Element {
 	return e
 }
 
-// set sets an attribute that has a value.
+// set sets an attribute unless the value is empty.
 func set(e *etree.Element, name, value string) {
 	if value != "" {
 		document.Set(e, name, value)

@@ -10,26 +10,26 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// outcome words what becomes of the subject.
-func (x *search) outcome(f Fate, node string) string {
+// describe returns a sentence that describes the outcome for the subject.
+func (x *search) describe(f Fate, node string) string {
 	name := x.subject.name
 	if x.subject.anonymous && node != "" {
-		a := on(x.fates, node)
+		a := on(x.outcomes, node)
 		now := false
-		for _, o := range x.fates {
+		for _, o := range x.outcomes {
 			now = now || o.Now == node
 		}
 		if !a.active && !now {
-			return name + " has no instance on " + node + ", and none is started there"
+			return name + " has no instance on " + node + ", and none will be started there"
 		}
 	} else if node != "" && f.Now != node && f.Next != node {
-		return name + " is not on " + node + "; it " + f.words()
+		return name + " is not on " + node + "; it " + f.phrase()
 	}
-	return name + " " + f.words()
+	return name + " " + f.phrase()
 }
 
-// words says what becomes of an instance.
-func (f Fate) words() string {
+// phrase returns a verb phrase that describes the outcome for an instance.
+func (f Fate) phrase() string {
 	role := func(r status.Role) string {
 		if r > status.RoleStarted {
 			return " (" + r.String() + ")"
@@ -59,25 +59,25 @@ func (f Fate) words() string {
 		return "stops on " + f.Now + blocked + why
 	case "Move", "Migrate":
 		if f.Blocked {
-			return "is to leave " + f.Now + blocked + why
+			return "should move away from " + f.Now + blocked + why
 		}
 		return strings.ToLower(f.Verb) + "s from " + f.Now + " to " + f.Next + role(f.NextRole) + why
 	case "Recover":
 		if f.Next != f.Now {
-			return "failed on " + f.Now + " and is recovered on " + f.Next + role(f.NextRole) + why
+			return "failed on " + f.Now + " and will be recovered on " + f.Next + role(f.NextRole) + why
 		}
-		return "failed on " + f.Now + " and is recovered there" + blocked + why
+		return "failed on " + f.Now + " and should be restarted there" + blocked + why
 	case "Promote":
-		return "is promoted on " + f.Now + blocked + why
+		return "is scheduled for promotion on " + f.Now + blocked + why
 	case "Demote":
-		return "is demoted on " + f.Now + blocked + why
+		return "is scheduled for demotion on " + f.Now + blocked + why
 	case "Re-promote":
-		return "is demoted and promoted again on " + f.Now + blocked + why
+		return "is scheduled to be demoted and promoted again on " + f.Now + blocked + why
 	}
-	return "is to " + strings.ToLower(f.Verb) + " on " + f.Now + blocked + why
+	return "is scheduled to " + strings.ToLower(f.Verb) + " on " + f.Now + blocked + why
 }
 
-// Text gives the answer in words, a line for each cause and change.
+// Text formats the answer for people, with one line for each cause and each edit.
 func (a *Answer) Text() string {
 	var b strings.Builder
 	b.WriteString(quote.Line(a.Outcome) + "\n")
