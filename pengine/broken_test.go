@@ -17,15 +17,15 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// odd are values that attributes of a broken cluster take.
-var odd = []string{
+// oddValues are the values that the test puts into attributes to damage a CIB.
+var oddValues = []string{
 	"", "0", "-1", "INFINITY", "-INFINITY", "true", "false", "Promoted", "Stopped", "Started", "4294967296", "-9223372036854775808",
 	"P1Y", "10s", "block", "fence", "migrate", "#uname", "node1", "1", "9", "member", "banana", "%1", "a:b:c",
 }
 
-// TestBrokenClusters damages clusters at random. The scheduler must not panic,
-// and what it decides must be a graph that can be read back and carried out.
-func TestBrokenClusters(t *testing.T) {
+// TestScheduleHandlesDamagedCIBs damages CIBs at random. The scheduler must not panic, and it must
+// produce a graph that can be parsed and simulated.
+func TestScheduleHandlesDamagedCIBs(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	seeds, _ := filepath.Glob("testdata/fuzz-seeds/*.xml")
 	files = append(seeds, files...)
@@ -42,15 +42,15 @@ func TestBrokenClusters(t *testing.T) {
 		for range rapid.IntRange(1, 12).Draw(t, "damages") {
 			damage(t, root)
 		}
-		r, err := sched.Schedule(sched.Input{CIB: root, Now: aMoment, Scores: true, Utilization: true})
+		r, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true})
 		if err != nil {
 			return
 		}
 		if _, err := graph.Parse(graph.Marshal(r.Graph)); err != nil {
-			t.Fatalf("%s: the graph cannot be read back: %v", name, err)
+			t.Fatalf("%s: cannot parse the graph: %v", name, err)
 		}
-		if _, err := simulate.Simulate(root, simulate.Options{Now: aMoment, Simulate: true}); err != nil {
-			t.Fatalf("%s: decided but not carried out: %v", name, err)
+		if _, err := simulate.Simulate(root, simulate.Options{Now: testTime, Simulate: true}); err != nil {
+			t.Fatalf("%s: scheduling succeeded, but the simulation failed: %v", name, err)
 		}
 	})
 }
@@ -74,7 +74,7 @@ func damage(t *rapid.T, root *etree.Element) {
 		}
 	case 3:
 		if len(e.Attr) > 0 {
-			e.Attr[rapid.IntRange(0, len(e.Attr)-1).Draw(t, "attribute")].Value = rapid.SampledFrom(odd).Draw(t, "value")
+			e.Attr[rapid.IntRange(0, len(e.Attr)-1).Draw(t, "attribute")].Value = rapid.SampledFrom(oddValues).Draw(t, "value")
 		}
 	default:
 		if len(e.Attr) > 0 && len(other.Attr) > 0 {

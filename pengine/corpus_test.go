@@ -21,26 +21,26 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// corpusDir is where the conformance corpus lies beside the module, if at all.
+// corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../shared/conformance/scheduler"
 
-// passingList names the cases that pass. It is a ratchet: a listed case that
-// fails is a regression, and a case that newly passes has to be listed.
+// passingList is the file that lists the passing cases. A listed case that fails is a regression,
+// and a case that starts to pass must be added to the list.
 const passingList = "testdata/corpus-passing.txt"
 
-// A corpusCase is one entry of the corpus's tests.json.
+// A corpusCase is one entry in the corpus's tests.json.
 type corpusCase struct {
 	Name string   `json:"name"`
 	Args []string `json:"args"`
 }
 
-// TestCorpus schedules and carries out each state of the corpus and compares the
-// summary, the picture, the graph and the scores with the expected ones. Set
-// CORPUS_UPDATE to rewrite the list of those that pass.
+// TestCorpus schedules and simulates each case of the corpus, and compares the summary, the dot
+// file, the graph and the scores with the expected ones. Set CORPUS_UPDATE to rewrite the list of
+// passing cases.
 func TestCorpus(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
 	if err != nil {
-		t.Skipf("no conformance corpus beside the module: %v", err)
+		t.Skipf("the conformance corpus is not available: %v", err)
 	}
 	var cases []corpusCase
 	if err := json.Unmarshal(text, &cases); err != nil {
@@ -87,7 +87,7 @@ func readList(t *testing.T, path string) []string {
 	return out
 }
 
-// run lists what of a case is not as expected.
+// run runs a case and returns the names of the outputs that differ from the expected ones.
 func (c *corpusCase) run(t *testing.T) []string {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "xml", c.Name+".xml"))
 	if err != nil {
@@ -104,7 +104,7 @@ func (c *corpusCase) run(t *testing.T) []string {
 	o := simulate.Options{Now: time.Now(), Simulate: true, Pending: true, Sanitized: true}
 	for i := 0; i+1 < len(c.Args); i += 2 {
 		if c.Args[i] != "-t" {
-			t.Fatalf("the corpus asks for %q, which this test does not know", c.Args[i])
+			t.Fatalf("the corpus uses the unsupported option %q", c.Args[i])
 		}
 		o.Date = c.Args[i+1]
 		if o.Now, err = iso8601.ParseTime(o.Date, time.UTC, o.Now); err != nil {
@@ -139,8 +139,8 @@ func (c *corpusCase) run(t *testing.T) []string {
 
 var functionName = regexp.MustCompile(`^\w+:`)
 
-// scoreLines keeps all lines of a section of scores, capacities among them;
-// view.Scores is for outputs that have others between.
+// scoreLines normalizes all lines of a scores section, including capacities. In contrast,
+// view.Scores picks the scores out of output that also contains other lines.
 func scoreLines(s string) []string {
 	out := view.Squeeze(s)
 	for i := range out {

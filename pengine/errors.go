@@ -5,10 +5,10 @@ package pengine
 
 import "errors"
 
-// The errors of an engine.
+// Errors returned by an Engine.
 var (
-	// ErrBadInput is the answer to a text that is no CIB.
+	// ErrBadInput is returned if the input is not a valid CIB.
 	ErrBadInput = errors.New("pengine: the input is not a CIB")
-	// ErrClosed is the answer after Close.
+	// ErrClosed is returned after Close has been called.
 	ErrClosed = errors.New("pengine: closed")
 )

@@ -16,11 +16,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// maxFuzzed keeps inputs small enough that each try is quick.
+// maxFuzzed limits the size of an input so that each run is fast.
 const maxFuzzed = 1 << 16
 
-// FuzzSchedule feeds the scheduler with broken clusters: it must not panic, and
-// what it decides must be a graph that can be read back.
+// FuzzSchedule checks that the scheduler never panics and always produces a graph that can be
+// parsed.
 func FuzzSchedule(f *testing.F) {
 	seeds, err := filepath.Glob("testdata/fuzz-seeds/*.xml")
 	if err != nil {
@@ -46,36 +46,35 @@ func FuzzSchedule(f *testing.F) {
 		if err != nil {
 			return
 		}
-		r, err := sched.Schedule(sched.Input{CIB: root, Now: aMoment, Scores: true, Utilization: true})
+		r, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true})
 		if err != nil {
 			return
 		}
 		if _, err := graph.Parse(graph.Marshal(r.Graph)); err != nil {
-			t.Fatalf("the graph cannot be read back: %v", err)
+			t.Fatalf("cannot parse the graph: %v", err)
 		}
-		if _, err := simulate.Simulate(root, simulate.Options{Now: aMoment, Simulate: true}); err != nil {
-			t.Fatalf("decided but not carried out: %v", err)
+		if _, err := simulate.Simulate(root, simulate.Options{Now: testTime, Simulate: true}); err != nil {
+			t.Fatalf("scheduling succeeded, but the simulation failed: %v", err)
 		}
 	})
 }
 
-// FuzzWorlds lets the fuzzer choose what a random cluster, its troubles and its
-// damages are made of.
+// FuzzWorlds lets the fuzzer drive the generators of random clusters, events and CIB damage.
 func FuzzWorlds(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
 		root := drawWorld(t)
 		for range rapid.IntRange(0, 3).Draw(t, "troubles") {
-			trouble(t, root)
+			randomEvent(t, root)
 		}
 		for range rapid.IntRange(0, 6).Draw(t, "damages") {
 			damage(t, root)
 		}
-		r, err := sched.Schedule(sched.Input{CIB: root, Now: aMoment, Scores: true, Utilization: true, Trace: true})
+		r, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true, Trace: true})
 		if err != nil {
 			return
 		}
 		if _, err := graph.Parse(graph.Marshal(r.Graph)); err != nil {
-			t.Fatalf("the graph cannot be read back: %v", err)
+			t.Fatalf("cannot parse the graph: %v", err)
 		}
 	}))
 }

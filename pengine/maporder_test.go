@@ -17,10 +17,9 @@ import (
 	"testing"
 )
 
-// TestEachRangeOverAMapSaysWhyItsOrderDoesNotMatter: decisions depend on nothing
-// but the input, so a loop over a map in the scheduler, or in what reads the CIB
-// for it, has a comment on its line that begins with "any order:".
-func TestEachRangeOverAMapSaysWhyItsOrderDoesNotMatter(t *testing.T) {
+// The scheduler's result must depend only on its input. Therefore, every loop over a map in the
+// packages sched and status needs a comment on the same line that starts with "any order:".
+func TestEveryMapLoopDocumentsOrderIndependence(t *testing.T) {
 	list, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "./status", "./sched").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -70,14 +69,14 @@ func TestEachRangeOverAMapSaysWhyItsOrderDoesNotMatter(t *testing.T) {
 				if _, isMap := info.TypeOf(r.X).Underlying().(*types.Map); isMap {
 					found++
 					if pos := fset.Position(r.Pos()); !said[pos.Line] {
-						t.Errorf("%s: a loop over a map: why does its order not matter? (// any order: …)", pos)
+						t.Errorf("%s: this loop over a map needs a comment that explains why its order is irrelevant (// any order: …)", pos)
 					}
 				}
 				return true
 			})
 		}
 		if found == 0 {
-			t.Errorf("%s has no loop over a map at all: does this test still look?", dir)
+			t.Errorf("found no loop over a map in %s; the test is probably broken", dir)
 		}
 	}
 }

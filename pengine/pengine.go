@@ -8,42 +8,42 @@ import (
 	"time"
 )
 
-// An Engine computes transitions; it is the daemon's interface, in process or
-// over pengine/client. The decision itself is Schedule of pengine/sched, a pure
-// function.
+// An Engine computes transitions. Package pengine/engine implements it in process, and package
+// pengine/client implements it over the daemon's socket. The computation itself is the pure
+// function Schedule in package pengine/sched.
 type Engine interface {
-	// Compute schedules the CIB and keeps it as an input for replay. It gives up
-	// soon after the context ends, with the context's error.
+	// Compute runs the scheduler on a CIB and archives the input so that it can be replayed. If ctx
+	// is canceled, Compute soon stops and returns the context's error.
 	Compute(ctx context.Context, req Request) (Reply, error)
 	Close() error
 }
 
-// A Request is one cluster state to decide on.
+// A Request is a cluster state to compute a transition for.
 type Request struct {
-	// CIB is XML text, with status; have-quorum and dc-uuid set. It is not to be
-	// changed afterwards.
+	// CIB is the XML text of the CIB, including the status section and the have-quorum and dc-uuid
+	// attributes. The caller must not modify it afterward.
 	CIB []byte
 	Now time.Time
-	// Reference names the request in the log.
+	// Reference identifies the request in log messages.
 	Reference string
-	// Trial: the state is not the cluster's, and not kept among its inputs.
+	// Trial marks a what-if request, whose input is not archived.
 	Trial bool
 }
 
-// A Reply is the decision.
+// A Reply is the result of a scheduler run.
 type Reply struct {
-	Graph []byte // <transition_graph>, XML text
-	// InputFile is where the input is kept: …/pengine/pe-input-N.bz2 (pe-warn,
-	// pe-error likewise); "" where it is not.
+	Graph []byte // XML text of the <transition_graph> element
+	// InputFile is the path of the archived input, such as .../pengine/pe-input-N.bz2. It is empty
+	// if the input was not archived.
 	InputFile string
-	// Actions tells whether the graph has any action.
+	// Actions is the number of actions in the graph.
 	Actions  int
-	Warnings []string // problems of the configuration or the cluster, in words
+	Warnings []string // problems with the configuration or the cluster state
 	Errors   []string
-	// RecheckBy is when the outcome would change by itself (failure-timeout,
-	// rules), zero where it would not.
+	// RecheckBy is the earliest time at which the result could change without a change to the CIB,
+	// because of a failure-timeout or a rule. It is zero if there is no such time.
 	RecheckBy time.Time
-	// FenceNodes are the names of nodes that the graph fences.
+	// FenceNodes are the names of the nodes that the graph fences.
 	FenceNodes []string
 	Elapsed    time.Duration
 }

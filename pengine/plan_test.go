@@ -13,28 +13,29 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A plan is what the laws know of the configuration, read anew from the CIB.
+// A plan holds the constraints that the invariants check. It is parsed independently of the
+// scheduler.
 type plan struct {
-	bans      map[string]map[string]bool // top resource → node
-	together  []pairOf                   // a runs where b does
+	bans      map[string]map[string]bool // by resource ID and node name
+	together  []pairOf                   // a must run with b
 	apart     []pairOf
-	orders    []pairOf // b only with a before it
+	orders    []pairOf // b must start after a
 	tickets   map[string][]string
-	landing   map[string][]string // history name → nodes where the graph starts it
+	landing   map[string][]string // nodes on which the graph starts a resource, by history ID
 	promoting map[string][]string
 	leaving   map[place]bool
 	migrated  map[place]bool
 }
 
-// A pairOf is one constraint between two resources, by id.
+// A pairOf is a constraint between two resources, which are identified by their IDs.
 type pairOf struct {
 	id, a, b     string
 	attr         string
 	aRole, bRole string // for colocations
 	aTask, bTask string // for orders
 	oneWay       bool
-	again        bool // another order of any kind is of the same two
-	sameNode     bool // members of a cloned group: what is on another node is another instance
+	again        bool // another ordering exists between the same two resources
+	sameNode     bool // the resources are members of a cloned group, so compare on the same node only
 }
 
 func readPlan(w *walk) *plan {
@@ -87,7 +88,7 @@ func readPlan(w *walk) *plan {
 	return p
 }
 
-// sets gives consecutive members of each sequential set.
+// sets returns the pairs of consecutive members in each sequential resource set.
 func sets(e *etree.Element) (out [][2]string) {
 	for s := range document.Children(e, "resource_set") {
 		if document.Get(s, "sequential") == "false" {
@@ -124,9 +125,8 @@ func (p *plan) colocation(e *etree.Element) {
 	}
 }
 
-// order reads one rsc_order. Those that are not mandatory count only as others of
-// the same two: the first order of two actions hides later ones, be they stronger,
-// here as with Pacemaker.
+// order parses an rsc_order element. Optional orderings are recorded only to detect duplicates: as
+// in Pacemaker, the first ordering of two actions hides later ones, even if they are stricter.
 func (p *plan) order(e *etree.Element) {
 	if document.Get(e, "kind") != "Mandatory" {
 		p.orders = append(p.orders, pairOf{a: document.Get(e, "first"), b: document.Get(e, "then")})
@@ -148,7 +148,7 @@ func (p *plan) order(e *etree.Element) {
 	p.orders = append(p.orders, o)
 }
 
-// groups adds what a group means: each member with and after the one before.
+// groups adds the implicit constraints of groups: each member runs with and after the previous one.
 func (p *plan) groups(r *status.Resource) {
 	if r.Variant == status.Group {
 		for i := 1; i < len(r.Children); i++ {

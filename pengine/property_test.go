@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// TestMain gives rapid the same seed each time, so that a run says something of
-// the change that it is run for; -rapid.seed, and more -rapid.checks, look further.
+// TestMain sets a fixed seed for rapid, so that a failure is caused by a code change and not by
+// chance. Use -rapid.seed and -rapid.checks to explore more cases.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if f := flag.Lookup("rapid.seed"); f != nil && f.Value.String() == f.DefValue {
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// atLeast raises the number of rapid's checks for one test.
+// atLeast raises the number of rapid checks for one test.
 func atLeast(t *testing.T, n int) {
 	f := flag.Lookup("rapid.checks")
 	if before := f.Value.String(); before == f.DefValue && !testing.Short() {
@@ -45,7 +45,7 @@ func atLeast(t *testing.T, n int) {
 	}
 }
 
-var aMoment = time.Unix(1_800_000_000, 0).UTC()
+var testTime = time.Unix(1_800_000_000, 0).UTC()
 
 func parse(t interface{ Fatal(...any) }, text string) *etree.Element {
 	root, err := document.Parse([]byte(text))
@@ -56,21 +56,20 @@ func parse(t interface{ Fatal(...any) }, text string) *etree.Element {
 }
 
 func schedule(t interface{ Fatal(...any) }, root *etree.Element) *sched.Result {
-	r, err := sched.Schedule(sched.Input{CIB: root, Now: aMoment, TransitionID: 1})
+	r, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, TransitionID: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-// maxRounds bounds how often a cluster is troubled and brought to rest again.
+// maxRounds limits the number of rounds of random events and recovery.
 const maxRounds = 3
 
-// TestEveryLegalExecutionKeepsTheLaws makes small clusters, carries their
-// transitions out in random orders that the graph allows, with failures and
-// interruptions, troubles them, and starts anew. The laws are asked before every
-// action, so they hold in every prefix.
-func TestEveryLegalExecutionKeepsTheLaws(t *testing.T) {
+// TestEveryLegalExecutionKeepsInvariants generates small clusters and executes their transitions in
+// random orders that the graph allows, with failures and interruptions. It then applies random
+// events and repeats. The invariants are checked before every action.
+func TestEveryLegalExecutionKeepsInvariants(t *testing.T) {
 	atLeast(t, 1000)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
@@ -78,7 +77,7 @@ func TestEveryLegalExecutionKeepsTheLaws(t *testing.T) {
 		for round := range rapid.IntRange(1, maxRounds).Draw(t, "rounds") {
 			if round > 0 {
 				for range rapid.IntRange(1, 3).Draw(t, "troubles") {
-					history += trouble(t, root) + "\n"
+					history += randomEvent(t, root) + "\n"
 				}
 			}
 			input := string(document.Format(root))
@@ -94,7 +93,7 @@ func TestEveryLegalExecutionKeepsTheLaws(t *testing.T) {
 
 func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 	res := schedule(t, root)
-	before, err := status.Unpack(root, status.Settings{Now: aMoment})
+	before, err := status.Unpack(root, status.Settings{Now: testTime})
 	if err != nil {
 		return err
 	}
@@ -116,28 +115,27 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 		return err
 	}
 	if why := w.atRest(); why != "" && ends < 0 {
-		return fmt.Errorf("law %s\nsteps:\n%s", why, strings.Join(w.trace, "\n"))
+		return fmt.Errorf("invariant %s\nsteps:\n%s", why, strings.Join(w.trace, "\n"))
 	}
 	return w.agrees(unpack(t, root))
 }
 
-// maxRest bounds the transitions until a cluster rests: one, and more where nodes
-// come up on the way whose probes, or whose resources, come next.
+// maxRest limits the number of transitions until a cluster is stable. More than one is needed if a
+// transition brings up nodes that then have to be probed or receive resources.
 const maxRest = 3
 
-// TestAClusterComesToRest: once its transitions are carried out, nothing is left
-// to do. What must keep apart is left out: the first of two does not know where
-// the other ends up, and some of these never rest with Pacemaker, nor here. So
-// are graphs with actions that wait for something that cannot run, and resources
-// that do not stick to their places: what was placed in view of what was to come
-// may be placed anew in view of what came.
-func TestAClusterComesToRest(t *testing.T) {
+// TestClusterBecomesStable checks that nothing is left to do after a few transitions. It excludes:
+//   - Anti-colocations. The first resource is assigned without knowing where the second ends up,
+//     and some of these clusters never become stable in Pacemaker either.
+//   - Graphs with actions that wait for an unrunnable action.
+//   - Resources without stickiness, which may move again after the other resources have started.
+func TestClusterBecomesStable(t *testing.T) {
 	atLeast(t, 1000)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
 		for e := range document.All(root, "rsc_colocation") {
 			if strings.HasPrefix(document.Get(e, "score"), "-") {
-				t.Skip("something must keep apart")
+				t.Skip("the cluster has an anti-colocation")
 			}
 		}
 		setPair(document.At(root, "configuration", "rsc_defaults"), "meta_attributes", "defaults", "resource-stickiness", "1000")
@@ -156,12 +154,12 @@ func TestAClusterComesToRest(t *testing.T) {
 			}
 		}
 		if last = schedule(t, root).Graph; !idle(last) {
-			t.Fatalf("something is left to do\n%s\n%s", first, graph.Marshal(last))
+			t.Fatalf("the cluster did not become stable\n%s\n%s", first, graph.Marshal(last))
 		}
 	})
 }
 
-// idle tells whether a graph does nothing; points in the order may remain.
+// idle reports whether a graph contains only pseudo actions.
 func idle(g *graph.Graph) bool {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -173,23 +171,22 @@ func idle(g *graph.Graph) bool {
 	return true
 }
 
-// TestSameInputSameBytes: the same input gives the same graph, scores and words,
-// and the input is not changed.
-func TestSameInputSameBytes(t *testing.T) {
+// The same input must produce the same graph, scores and summary, and must not be modified.
+func TestScheduleIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
 		for range rapid.IntRange(0, 2).Draw(t, "rounds") {
 			w := newWalk(root, unpack(t, root), schedule(t, root))
 			if err := w.run(); err != nil {
-				t.Skip("TestEveryLegalExecutionKeepsTheLaws is about that")
+				t.Skip("TestEveryLegalExecutionKeepsInvariants covers this failure")
 			}
-			trouble(t, root)
+			randomEvent(t, root)
 		}
 		text := document.Format(root)
 		first := outcome(t, root)
 		for range 3 {
 			if again := outcome(t, parse(t, string(text))); again != first {
-				t.Fatalf("two decisions on one input differ\n%s\n%s\n%s", first, again, text)
+				t.Fatalf("two scheduler runs on the same input differ\n%s\n%s\n%s", first, again, text)
 			}
 		}
 		if !bytes.Equal(text, document.Format(root)) {
@@ -199,16 +196,16 @@ func TestSameInputSameBytes(t *testing.T) {
 }
 
 func unpack(t interface{ Fatal(...any) }, root *etree.Element) *status.Cluster {
-	c, err := status.Unpack(root, status.Settings{Now: aMoment})
+	c, err := status.Unpack(root, status.Settings{Now: testTime})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-// outcome writes all that a decision consists of.
+// outcome runs the scheduler and returns its complete result as text.
 func outcome(t *rapid.T, root *etree.Element) string {
-	r, err := sched.Schedule(sched.Input{CIB: root, Now: aMoment, Scores: true, Utilization: true, TransitionID: 1})
+	r, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true, TransitionID: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,29 +25,29 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// A dc carries transitions out as a DC does that plans again while actions run. Its
-// walk asks the laws before each action, and knows what is active where.
+// A dc executes transitions like a DC that replans while actions are running. Its walk checks the
+// invariants before each action and tracks where each resource is active.
 type dc struct {
 	t interface {
 		Fatal(args ...any)
 		Fatalf(format string, args ...any)
 	}
 	root   *etree.Element
-	number int // of the transition
+	number int // ID of the current transition
 	ledger *replan.Ledger
 	m      *machine.Machine
 	w      *walk
 	flight map[int]*graph.Action
 	keys   map[int]graph.Key
-	fired  []string // since the last plan
+	fired  []string // actions fired since the last plan
 	held   []string
 	again  bool
 }
 
-// compute plans from scratch, or again while actions run.
+// compute computes a new plan and starts it, taking running actions into account.
 func (d *dc) compute() { d.begin(d.ask()) }
 
-// ask has the policy engine compute.
+// ask runs the scheduler on the current state.
 func (d *dc) ask() *sched.Result {
 	shown := d.root
 	if d.ledger != nil {
@@ -70,14 +70,14 @@ func (d *dc) begin(res *sched.Result) {
 		flight, keys := map[int]*graph.Action{}, map[int]graph.Key{}
 		for _, r := range plan.Running {
 			if d.flight[r.Former] == nil {
-				d.t.Fatalf("action %d is said to run and does not", r.Former)
+				d.t.Fatalf("the plan lists action %d as running, but it is not", r.Former)
 			}
 			flight[r.ID], keys[r.ID] = d.flight[r.Former], d.keys[r.Former]
 			opts.Running = append(opts.Running, transition.Running{ActionID: r.ID})
 		}
 		for id, a := range d.flight {
 			if !slices.ContainsFunc(plan.Running, func(r replan.Moved) bool { return r.Former == id }) {
-				d.t.Fatalf("the plan forgets %s on %s (%d), which is running: %v %v %v\n%s\n%s", a.OperationKey, a.OnNode, id, plan.Held, plan.Again, plan.Running, graph.Marshal(res.Graph), strings.Join(d.trace(), "\n"))
+				d.t.Fatalf("the plan omits %s on %s (%d), which is running: %v %v %v\n%s\n%s", a.OperationKey, a.OnNode, id, plan.Held, plan.Again, plan.Running, graph.Marshal(res.Graph), strings.Join(d.trace(), "\n"))
 			}
 		}
 		d.flight, d.keys = flight, keys
@@ -85,8 +85,8 @@ func (d *dc) begin(res *sched.Result) {
 		d.remember(w)
 	}
 	if len(d.flight) == 0 {
-		// What the policy engine decides by itself is the matter of other tests.
-		w.laws = []law{{"once", lawOnce}, {"role", lawRole}, {"managed", lawManaged}}
+		// Other tests check the scheduler's own decisions, so only basic invariants apply here.
+		w.invariants = []invariant{{"once", checkOnce}, {"role", checkRole}, {"managed", checkManaged}}
 	}
 	d.w = w
 	if os.Getenv("PLAN_SHOW") != "" {
@@ -113,8 +113,8 @@ func (d *dc) begin(res *sched.Result) {
 	d.take(m.Start(0))
 }
 
-// remember takes over what the model knows of resources with running actions: of
-// these the document does not say what they do.
+// remember copies the model's state of the resources that have running actions, because the CIB
+// does not show that state.
 func (d *dc) remember(w *walk) {
 	busy := map[string]bool{}
 	for _, a := range d.flight {
@@ -138,7 +138,7 @@ func (d *dc) remember(w *walk) {
 	w.joined, w.trace = d.w.joined, append(d.w.trace, "-- planned again")
 }
 
-// lost ends what was running on nodes that are gone.
+// lost fails the actions that were running on nodes that have left.
 func (d *dc) lost() {
 	c := unpack(d.t, d.root)
 	for _, id := range d.running() {
@@ -160,7 +160,7 @@ func (d *dc) lost() {
 
 func (d *dc) trace() []string { return d.w.trace }
 
-// take fires actions.
+// take fires the actions that the machine has released.
 func (d *dc) take(out machine.Output) {
 	for _, a := range out.Fire {
 		for _, o := range d.flight {
@@ -177,20 +177,19 @@ func (d *dc) take(out machine.Output) {
 		d.fired = append(d.fired, a.OperationKey+"@"+a.OnNode)
 		begin(d.root, a, key)
 		if r := d.w.resource(a); r != nil && begins(a) {
-			// From now on it may be active here.
+			// From now on, the resource may be active on this node.
 			p := place{historyName(r), a.OnNode}
 			d.w.roles[p], d.w.unsure[p] = max(d.w.roles[p], status.RoleStarted), true
 		}
 	}
 }
 
-// changes reports whether an operation changes or asks for the state of a resource
-// once.
+// changes reports whether an action is a non-recurring operation that changes or probes a resource.
 func changes(a *graph.Action) bool {
 	return a.Kind == graph.RscOp && a.Operation != "notify" && a.Operation != "cancel" && a.Attr("CRM_meta_interval") == ""
 }
 
-// end lets a running action come to its end.
+// end completes a running action, with a failure if bad is set.
 func (d *dc) end(id int, bad bool) {
 	a := d.flight[id]
 	if found, ok := d.ledger.Find(d.keys[id]); !ok || found != id {
@@ -200,7 +199,8 @@ func (d *dc) end(id int, bad bool) {
 	bad = bad && a.Kind == graph.RscOp && a.Attr("CRM_meta_op_target_rc") != "7"
 	d.w.do(a, bad)
 	if r := d.w.resource(a); r != nil && a.Attr("CRM_meta_op_target_rc") == "7" {
-		// The probe did not find what some trouble had started meanwhile: it is gone.
+		// If a random event had started the resource in the meantime, the probe's result overrides
+		// that.
 		delete(d.w.roles, place{historyName(r), a.OnNode})
 	}
 	if d.ledger.Ended(id, bad) {
@@ -213,10 +213,10 @@ func (d *dc) end(id int, bad bool) {
 	d.take(out)
 }
 
-// running lists what runs.
+// running returns the IDs of the running actions.
 func (d *dc) running() []int { return slices.Sorted(maps.Keys(d.flight)) }
 
-// begin writes what a node writes when an operation begins.
+// begin writes the pending history entry that a node records when an operation starts.
 func begin(root *etree.Element, a *graph.Action, key graph.Key) {
 	if a.Kind != graph.RscOp || slices.Contains([]string{"notify", "cancel", "delete", "lrm_delete"}, a.Operation) {
 		return
@@ -265,7 +265,7 @@ func begin(root *etree.Element, a *graph.Action, key graph.Key) {
 		{"op-status", "-1"},
 		{"interval", interval},
 		{"op-digest", opdigest.All(a.Parameters())},
-		{"last-rc-change", strconv.FormatInt(aMoment.Unix(), 10)},
+		{"last-rc-change", strconv.FormatInt(testTime.Unix(), 10)},
 		{"migrate_source", a.Attr("CRM_meta_migrate_source")},
 		{"migrate_target", a.Attr("CRM_meta_migrate_target")},
 	} {
@@ -275,7 +275,7 @@ func begin(root *etree.Element, a *graph.Action, key graph.Key) {
 	}
 }
 
-func TestPlanningAgainKeepsTheLaws(t *testing.T) {
+func TestReplanningKeepsInvariants(t *testing.T) {
 	atLeast(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
@@ -293,7 +293,7 @@ func TestPlanningAgainKeepsTheLaws(t *testing.T) {
 				continue
 			}
 			if one(t, 2, "trouble") {
-				d.w.trace = append(d.w.trace, "-- "+trouble(t, d.root))
+				d.w.trace = append(d.w.trace, "-- "+randomEvent(t, d.root))
 				d.lost()
 			}
 			res := d.ask()
@@ -316,8 +316,8 @@ func TestPlanningAgainKeepsTheLaws(t *testing.T) {
 	})
 }
 
-// active lists what is active, in which roles. Among equal nodes the choice depends on
-// what was placed before, so the nodes are left out.
+// active returns the active resources and their roles. It omits the nodes, because the choice
+// between equal nodes depends on the order of assignment.
 func (d *dc) active() string {
 	var list []string
 	for p, role := range d.w.roles {
@@ -327,26 +327,25 @@ func (d *dc) active() string {
 	return strings.Join(list, ", ")
 }
 
-// TestPlanningAgainForNothingChangesNothing: where nothing happens to a cluster, the
-// same is active in the end however often it plans again on the way. What cannot rest by
-// itself is left out, as in TestAClusterComesToRest.
-func TestPlanningAgainForNothingChangesNothing(t *testing.T) {
+// If no events occur, the same resources must be active in the end no matter how often the DC
+// replans. Clusters that may never become stable are excluded, as in TestClusterBecomesStable.
+func TestReplanningWithoutEventsKeepsOutcome(t *testing.T) {
 	atLeast(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
 		for e := range document.All(root, "rsc_colocation") {
 			if strings.HasPrefix(document.Get(e, "score"), "-") {
-				t.Skip("something must keep apart")
+				t.Skip("the cluster has an anti-colocation")
 			}
 		}
 		setPair(document.At(root, "configuration", "rsc_defaults"), "meta_attributes", "defaults", "resource-stickiness", "1000")
 		text := document.Format(root)
 		straight, often := &dc{t: t, root: root}, &dc{t: t, root: parse(t, string(text))}
-		if !straight.rest(func() bool { return false }) {
-			t.Skip("it does not come to rest")
+		if !straight.settle(func() bool { return false }) {
+			t.Skip("the cluster does not become stable even without replanning")
 		}
-		if !often.rest(func() bool { return one(t, 3, "again") }) {
-			t.Fatalf("does not come to rest when it plans again\n%s\n%s", strings.Join(often.trace(), "\n"), text)
+		if !often.settle(func() bool { return one(t, 3, "again") }) {
+			t.Fatalf("the cluster does not become stable with replanning\n%s\n%s", strings.Join(often.trace(), "\n"), text)
 		}
 		if got, want := often.active(), straight.active(); got != want {
 			t.Fatalf("ends with %s, not %s\n%s\n-- without planning again:\n%s\n%s", got, want,
@@ -355,9 +354,9 @@ func TestPlanningAgainForNothingChangesNothing(t *testing.T) {
 	})
 }
 
-// rest carries out transitions until one has nothing to do, and reports whether that
-// came about. Again is asked after each result whether to plan again.
-func (d *dc) rest(again func() bool) bool {
+// settle executes transitions until one is empty, and reports whether that happened. After each
+// result, it calls again to decide whether to replan.
+func (d *dc) settle(again func() bool) bool {
 	for range 6 {
 		d.compute()
 		if len(d.flight) == 0 {

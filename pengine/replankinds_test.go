@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An edit changes a document, as an operator or a failure does.
+// An edit modifies a CIB in the way that an operator or a failure would.
 type edit func(root *etree.Element)
 
 func meta(rsc, name, value string) edit {
@@ -61,34 +61,34 @@ func dummy(id string) string {
 	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="pacemaker" type="Dummy">%s</primitive>`, id, fmt.Sprintf(monitored, id))
 }
 
-// TestWhatRunsWhenItPlansAgain has an operation of each kind running when a new plan
-// is made. Of a and b, b starts after a; x has nothing to do with them.
-func TestWhatRunsWhenItPlansAgain(t *testing.T) {
+// TestReplanWithEachKindOfRunningAction replans while an operation is running. Resource b is
+// ordered after resource a, and x is unrelated to both.
+func TestReplanWithEachKindOfRunningAction(t *testing.T) {
 	const after = `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`
 	const afterPromotion = `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`
 	usual := dummy("a") + dummy("b") + dummy("x")
 	for name, tc := range map[string]struct {
 		resources, constraints string
-		first                  edit   // once everything runs, leads to the operation
-		running                string // the operation
-		event                  edit   // happens while it runs
-		fires                  string // at once, because of the event
-		waits                  bool   // what the operation is about gets no new plan
+		first                  edit   // applied to the stable cluster to trigger the operation
+		running                string // the operation that is running during the replan
+		event                  edit   // applied while the operation is running
+		fires                  string // actions that the event must trigger immediately
+		waits                  bool   // the operation's resource must be excluded from the new plan
 	}{
-		"a probe":                           {running: "a_monitor_0@node1"},
-		"a start":                           {running: "a_start_0@node1"},
-		"a start, and something else fails": {running: "a_start_0@node1", event: all(parameter("x", "1")), fires: "x_stop_0@node1"},
-		"a start that the new plan wants elsewhere": {running: "a_start_0@node1", event: ban("a", "node1"), waits: true},
-		"a start with other parameters":             {running: "a_start_0@node1", event: parameter("a", "1"), waits: true},
-		"a first monitor":                           {running: "a_monitor_10000@node1"},
-		"a stop":                                    {first: meta("a", "target-role", "Stopped"), running: "a_stop_0@node1"},
-		"a stop that is not wanted any more": {
+		"a probe":                                {running: "a_monitor_0@node1"},
+		"a start":                                {running: "a_start_0@node1"},
+		"a start while another resource changes": {running: "a_start_0@node1", event: all(parameter("x", "1")), fires: "x_stop_0@node1"},
+		"a start on a node that is now banned":   {running: "a_start_0@node1", event: ban("a", "node1"), waits: true},
+		"a start with other parameters":          {running: "a_start_0@node1", event: parameter("a", "1"), waits: true},
+		"a first monitor":                        {running: "a_monitor_10000@node1"},
+		"a stop":                                 {first: meta("a", "target-role", "Stopped"), running: "a_stop_0@node1"},
+		"a stop that is no longer needed": {
 			first: meta("a", "target-role", "Stopped"), running: "a_stop_0@node1", event: meta("a", "target-role", "Started"), waits: true,
 		},
 		"a restart":      {first: parameter("a", "1"), running: "a_stop_0@node1"},
 		"a move":         {first: ban("a", "node1"), running: "a_stop_0@node1"},
-		"a migration":    {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_to_0@node1"},
-		"its other half": {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_from_0@node2"},
+		"a migrate_to":   {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_to_0@node1"},
+		"a migrate_from": {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_from_0@node2"},
 		"a promotion":    {resources: fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"), constraints: afterPromotion, first: promotionScore("node1", "10"), running: "a_promote_0@node1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestWhatRunsWhenItPlansAgain(t *testing.T) {
 				d.end(d.running()[0], false)
 			}
 			if d.again != tc.waits {
-				t.Errorf("asks for another plan: %v", d.again)
+				t.Errorf("requests another plan = %v, want the opposite", d.again)
 			}
 		})
 	}
@@ -125,8 +125,8 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// until goes on until an operation runs alone; where it is due to an edit, after
-// everything else has come to rest.
+// until executes transitions until op is the only running action. If first is not nil, it is
+// applied once the cluster is stable, to trigger op.
 func (d *dc) until(op string, first edit) {
 	for range 5 {
 		d.compute()
@@ -145,9 +145,9 @@ func (d *dc) until(op string, first edit) {
 	d.t.Fatalf("%s never ran\n%s", op, strings.Join(d.trace(), "\n"))
 }
 
-// TestResultsThatComeWhileItPlans: a good one is taken into the plan, a bad one lets
-// what it concerns wait for the next plan, which is due at once.
-func TestResultsThatComeWhileItPlans(t *testing.T) {
+// A successful result that arrives during planning is merged into the plan. After a failure, the
+// affected resource waits for the next plan, which is requested immediately.
+func TestResultsArrivingDuringPlanning(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
 		d.until("a_start_0@node1", nil)
@@ -163,21 +163,21 @@ func TestResultsThatComeWhileItPlans(t *testing.T) {
 	}
 }
 
-// TestANewControllerWaitsForWhatIsPending: who does not know what the former DC had
-// fired only sees pending records. What comes after such an operation still waits.
-func TestANewControllerWaitsForWhatIsPending(t *testing.T) {
+// A new DC does not know which actions the previous DC fired and sees only their pending history
+// entries. Actions that depend on a pending operation must still wait for it.
+func TestNewDCWaitsForPendingOperations(t *testing.T) {
 	for name, tc := range map[string]struct {
 		resources, constraints string
 		first                  edit
 		running                string
 		event                  edit
-		waitsFor               string // the start of b
+		waitsFor               string // the action that the start of b must wait for
 	}{
 		"a start": {
 			resources: dummy("a") + dummy("b"), constraints: `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`,
 			running: "a_start_0@node1", waitsFor: "a_start_0",
 		},
-		"a stop that is not wanted any more": {
+		"a stop that is no longer needed": {
 			resources: dummy("a") + dummy("b"), constraints: `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`,
 			first: meta("a", "target-role", "Stopped"), running: "a_stop_0@node1", event: meta("a", "target-role", "Started"), waitsFor: "a_start_0",
 		},
@@ -203,8 +203,8 @@ func TestANewControllerWaitsForWhatIsPending(t *testing.T) {
 	}
 }
 
-// TestShowLeavesTheDocumentAlone: the DC goes on to use it.
-func TestShowLeavesTheDocumentAlone(t *testing.T) {
+// Show must not modify the CIB, because the DC continues to use it.
+func TestShowDoesNotModifyCIB(t *testing.T) {
 	for _, op := range []string{"a_monitor_0@node1", "a_start_0@node1", "a_monitor_10000@node1"} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b"), "")}
 		d.until(op, nil)
@@ -219,13 +219,13 @@ func TestShowLeavesTheDocumentAlone(t *testing.T) {
 	}
 }
 
-// TestNotificationsFollowWhatRuns: whoever is told that something begins is told of
-// its end, also where the new plan knows nothing of it.
-func TestNotificationsFollowWhatRuns(t *testing.T) {
+// An instance that received a pre-notification must also receive the post-notification, even if the
+// new plan does not contain the action.
+func TestPostNotificationsSurviveReplanning(t *testing.T) {
 	for name, event := range map[string]edit{
-		"nothing happens":             func(*etree.Element) {},
-		"it is not wanted there":      promotionScore("node1", "-INFINITY"),
-		"something else is to change": parameter("b", "1"),
+		"nothing happens":                   func(*etree.Element) {},
+		"the promotion is no longer wanted": promotionScore("node1", "-INFINITY"),
+		"another resource changes":          parameter("b", "1"),
 	} {
 		d := &dc{t: t, root: smallCluster(t, fmt.Sprintf(promotable, true, dummy("a"))+dummy("b"), "")}
 		d.until("a_promote_0@node1", promotionScore("node1", "10"))
@@ -237,14 +237,14 @@ func TestNotificationsFollowWhatRuns(t *testing.T) {
 		}
 		after := strings.Join(d.trace()[before:], "\n")
 		if strings.Count(after, "a_post_notify_promote_0") != 2 {
-			t.Errorf("%s: not both instances are told of the promotion:\n%s", name, after)
+			t.Errorf("%s: want a post-promote notification for both instances:\n%s", name, after)
 		}
 	}
 }
 
-// TestADelayedMonitorIsScheduledOnce: nobody waits for its first run, which may be a day
-// away, and until then its record says that it is pending.
-func TestADelayedMonitorIsScheduledOnce(t *testing.T) {
+// The transition does not wait for the first run of a delayed monitor, which may be a day away.
+// Until that run, the monitor's history entry stays pending.
+func TestDelayedMonitorIsScheduledOnce(t *testing.T) {
 	late := strings.Replace(dummy("a"), `interval="10s"`, `interval="10s" start-delay="1h"`, 1)
 	d := &dc{t: t, root: smallCluster(t, late, "")}
 	for range 4 {
@@ -252,7 +252,7 @@ func TestADelayedMonitorIsScheduledOnce(t *testing.T) {
 		for len(d.flight) > 0 {
 			id := d.running()[0]
 			if d.flight[id].StartsLater() {
-				delete(d.flight, id) // the node repeats it by itself
+				delete(d.flight, id) // the node runs the monitor later without the DC
 				continue
 			}
 			d.end(id, false)
@@ -262,12 +262,12 @@ func TestADelayedMonitorIsScheduledOnce(t *testing.T) {
 		t.Errorf("the monitor was fired %d times\n%s", n, strings.Join(d.trace(), "\n"))
 	}
 	for after, want := range map[time.Duration]bool{time.Hour: true, time.Hour + 2*time.Minute: false} {
-		res, err := sched.Schedule(sched.Input{CIB: d.root, Now: aMoment.Add(after)})
+		res, err := sched.Schedule(sched.Input{CIB: d.root, Now: testTime.Add(after)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if idle(res.Graph) != want {
-			t.Errorf("after %v without a result it is scheduled again: %v", after, want)
+			t.Errorf("after %v without a result: rescheduled = %v, want the opposite", after, want)
 		}
 	}
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// TestScenarios carries out each state of testdata/scenarios; its README tells
-// what is to be seen in the expected text. Set SCENARIO_UPDATE to rewrite the
-// texts, and read them afterwards.
+// TestScenarios simulates each case in testdata/scenarios. The README of a case explains its
+// expected output. Set SCENARIO_UPDATE to rewrite the expected files, and review them afterward.
 func TestScenarios(t *testing.T) {
 	dirs, err := filepath.Glob("testdata/scenarios/*")
 	if err != nil || len(dirs) == 0 {
@@ -25,7 +24,7 @@ func TestScenarios(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			rep, err := simulate.Simulate(parse(t, string(text)), simulate.Options{Now: aMoment, Simulate: true, Sanitized: true})
+			rep, err := simulate.Simulate(parse(t, string(text)), simulate.Options{Now: testTime, Simulate: true, Sanitized: true})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -18,49 +18,48 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A place is a resource, by the name in the history, on a node.
+// A place is a resource, identified by its history ID, on a node.
 type place struct{ rsc, node string }
 
-// A walk carries one graph out, one synapse after the other in any order that
-// the graph allows, against a model of what is active where. The model knows
-// nothing of the scheduler: it takes the first state, and then only what actions
-// do. Before each action it asks the laws.
+// A walk executes a graph one synapse at a time, in any order that the graph allows, and checks the
+// invariants before each action. It maintains a model of where each resource is active. The model
+// is independent of the scheduler: it starts from the input state and is changed only by actions.
 type walk struct {
-	g       *graph.Graph
-	root    *etree.Element  // changed as results would change it
-	c       *status.Cluster // as the scheduler left it
-	before  *status.Cluster // the input
-	choose  func(n int) int // which of n synapses that are ready fires; below 0 ends
-	fails   func(*graph.Action) bool
-	laws    []law
-	plan    *plan
-	roles   map[place]status.Role
-	first   map[place]status.Role // the state at the start
-	unsure  map[place]bool        // an operation failed: it may be active or not
-	gone    map[string]bool       // nodes fenced or shut down
-	done    map[int]bool
-	failed  map[int]bool
-	joined  map[string]bool // remote nodes that were connected, with what the history has of them
-	aborted bool
-	trace   []string
-	byName  map[string]*status.Resource
-	byHist  map[string][]*status.Resource
+	g          *graph.Graph
+	root       *etree.Element  // the CIB, updated with each action's result
+	c          *status.Cluster // the cluster after scheduling
+	before     *status.Cluster // the cluster before scheduling
+	choose     func(n int) int // selects one of n ready synapses; a negative result stops the walk
+	fails      func(*graph.Action) bool
+	invariants []invariant
+	plan       *plan
+	roles      map[place]status.Role
+	first      map[place]status.Role // the initial roles
+	unsure     map[place]bool        // an operation failed, so the resource may or may not be active
+	gone       map[string]bool       // nodes that were fenced or shut down
+	done       map[int]bool
+	failed     map[int]bool
+	joined     map[string]bool // remote nodes that were connected during the walk
+	aborted    bool
+	trace      []string
+	byName     map[string]*status.Resource
+	byHist     map[string][]*status.Resource
 }
 
-// A law is what has to hold before every action of every legal execution.
-type law struct {
+// An invariant must hold before every action in every legal execution.
+type invariant struct {
 	name  string
 	check func(w *walk, a *graph.Action, r *status.Resource) string
 }
 
-// maxSteps bounds a walk.
+// maxSteps limits the length of a walk.
 const maxSteps = 10000
 
 func newWalk(root *etree.Element, before *status.Cluster, res *sched.Result) *walk {
 	w := &walk{
 		g: res.Graph, root: root, c: res.Cluster, before: before, roles: map[place]status.Role{}, first: map[place]status.Role{},
 		unsure: map[place]bool{}, gone: map[string]bool{}, joined: map[string]bool{}, done: map[int]bool{}, failed: map[int]bool{},
-		byName: map[string]*status.Resource{}, byHist: map[string][]*status.Resource{}, laws: laws,
+		byName: map[string]*status.Resource{}, byHist: map[string][]*status.Resource{}, invariants: invariants,
 		choose: func(int) int { return 0 }, fails: func(*graph.Action) bool { return false },
 	}
 	for _, r := range primitives(w.c) {
@@ -70,7 +69,7 @@ func newWalk(root *etree.Element, before *status.Cluster, res *sched.Result) *wa
 	for _, r := range primitives(before) {
 		for _, n := range r.ActiveOn {
 			if !n.Online && !n.Unclean && !n.Remote {
-				continue // gone for good
+				continue // the node was fenced or shut down cleanly
 			}
 			w.roles[place{historyName(r), n.Name}] = r.Role
 			w.first[place{historyName(r), n.Name}] = r.Role
@@ -83,7 +82,7 @@ func newWalk(root *etree.Element, before *status.Cluster, res *sched.Result) *wa
 	return w
 }
 
-// run walks until nothing is ready. It returns the first law that is broken.
+// run executes synapses until none is ready. It returns the first invariant violation.
 func (w *walk) run() error {
 	for range maxSteps {
 		var ready []*graph.Synapse
@@ -107,18 +106,17 @@ func (w *walk) run() error {
 			w.done[a.ID] = true
 		}
 	}
-	return fmt.Errorf("the graph does not end")
+	return fmt.Errorf("the graph did not finish within the step limit")
 }
 
 func (w *walk) finished() error {
 	if w.aborted {
 		return nil
 	}
-	// What is left must wait for something that is not in the graph, as
-	// Pacemaker's graphs do where that cannot run, and not for itself. Loops
-	// through a guest node and through a live migration are left: a configuration
-	// may order a resource before the one that holds the guest it is to run on, and
-	// Pacemaker lets that be.
+	// The remaining synapses may wait for an unrunnable action that is not in the graph, as in
+	// Pacemaker, but they must not wait for each other. Loops through a guest node or a live
+	// migration are tolerated, because Pacemaker lets a configuration order a resource before the
+	// launcher of the guest node that it runs on.
 	left := w.waiting()
 	for more := true; more; {
 		more = false
@@ -146,12 +144,12 @@ func (w *walk) finished() error {
 	}
 	if len(loop) > 0 {
 		slices.Sort(loop)
-		return fmt.Errorf("law liveness: these wait for each other: %s", strings.Join(loop, " "))
+		return fmt.Errorf("invariant liveness: these actions wait for each other: %s", strings.Join(loop, " "))
 	}
 	return nil
 }
 
-// waiting gives the synapses that did not fire, by their actions.
+// waiting returns the synapses that have not fired, by action ID.
 func (w *walk) waiting() map[int]*graph.Synapse {
 	left := map[int]*graph.Synapse{}
 	for _, s := range w.g.Synapses {
@@ -177,7 +175,7 @@ func (w *walk) blocked(s *graph.Synapse) bool {
 	return w.aborted && s.Priority < int(status.Infinity) && slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return a.Kind != graph.PseudoEvent })
 }
 
-// resource finds what an action is about, nil where it is about no resource.
+// resource returns the resource of an action, or nil if it has none.
 func (w *walk) resource(a *graph.Action) *status.Resource {
 	if a.Primitive == nil {
 		return nil
@@ -194,7 +192,7 @@ func (w *walk) resource(a *graph.Action) *status.Resource {
 	return nil
 }
 
-// step checks and does one action.
+// step checks the invariants and then executes one action.
 func (w *walk) step(a *graph.Action) error {
 	if err := w.check(a); err != nil {
 		return err
@@ -203,34 +201,34 @@ func (w *walk) step(a *graph.Action) error {
 	return nil
 }
 
-// check asks the laws before an action.
+// check checks the invariants before an action.
 func (w *walk) check(a *graph.Action) error {
 	w.trace = append(w.trace, strings.TrimSpace(fmt.Sprintf("%s %s %s", a.Kind, a.OperationKey, a.OnNode)))
 	r := w.resource(a)
-	for _, l := range w.laws {
+	for _, l := range w.invariants {
 		if why := l.check(w, a, r); why != "" {
-			return fmt.Errorf("law %s: %s\nsteps:\n%s", l.name, why, strings.Join(w.trace, "\n"))
+			return fmt.Errorf("invariant %s: %s\nsteps:\n%s", l.name, why, strings.Join(w.trace, "\n"))
 		}
 	}
 	return nil
 }
 
-// do carries an action out, well or badly.
+// do executes an action, which fails if bad is set.
 func (w *walk) do(a *graph.Action, bad bool) {
-	run := simulate.Run{CIB: w.root, Cluster: w.c, Now: aMoment, Graph: &graph.Graph{Attributes: w.g.Attributes, Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}}
+	run := simulate.Run{CIB: w.root, Cluster: w.c, Now: testTime, Graph: &graph.Graph{Attributes: w.g.Attributes, Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}}
 	if bad {
 		interval, _ := strconv.ParseUint(a.Attr("CRM_meta_interval"), 10, 32)
 		run.Failures = []string{graph.OpKey(a.Primitive.ID, a.Operation, uint(interval)) + "@" + a.OnNode + "=1"}
 		w.failed[a.ID], w.aborted = true, true
 		w.trace[len(w.trace)-1] += " FAILS"
 	}
-	if a.Operation != "cancel" { // of which a simulation leaves a record, and a node does not
+	if a.Operation != "cancel" { // the simulator would record a cancellation, but a real node does not
 		run.Execute()
 	}
 	w.apply(a, w.resource(a), bad)
 }
 
-// apply changes the model.
+// apply updates the model with the result of an action.
 func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	switch {
 	case a.Operation == "stonith" && a.Kind == graph.CrmEvent:
@@ -238,7 +236,7 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 			w.takeDown(a.OnNode)
 		}
 	case a.Operation == "stonith" && a.Kind == graph.PseudoEvent:
-		// The guest went with what held it, in this graph or before.
+		// The guest went down with its launcher, in this transition or an earlier one.
 		if n := w.c.FindNode(a.OnNode); n.IsGuest() && len(w.where(n.Connection.Launcher)) == 0 {
 			w.emptyNode(a.OnNode)
 		}
@@ -246,21 +244,20 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 		w.clean(a)
 	case a.Operation == "do_shutdown":
 		w.takeDown(a.OnNode)
-		if err := happen(w.root, simulate.Injections{Down: []string{a.OnNode}}); err != nil {
+		if err := injectEvents(w.root, simulate.Injections{Down: []string{a.OnNode}}); err != nil {
 			panic(err)
 		}
 	case a.Kind == graph.RscOp && r != nil && a.Attr("CRM_meta_interval") == "":
 		w.operate(a, r, bad)
 	case a.Kind == graph.RscOp && r != nil:
-		// Pacemaker's graphs monitor what moved away from a guest that restarts.
+		// Pacemaker's graphs can monitor a resource that has moved away from a restarting guest.
 		if _, here := w.roles[place{historyName(r), a.OnNode}]; !here {
 			w.unsure[place{historyName(r), a.OnNode}] = true
 		}
 	}
 }
 
-// clean does what a controller does to the status section, and a simulation does
-// not.
+// clean makes the changes to the status section that a controller makes but the simulator omits.
 func (w *walk) clean(a *graph.Action) {
 	st := document.ChildWith(document.Child(w.root, "status"), "node_state", "uname", a.OnNode)
 	rsc, _, _, err := graph.ParseOpKey(a.OperationKey)
@@ -323,12 +320,12 @@ func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
 			w.joined[p.rsc] = true
 			delete(w.gone, p.rsc)
 		}
-	case "migrate_to": // until the second half, it counts as active on both
+	case "migrate_to": // until migrate_from, the resource may be active on both nodes
 		w.unsure[p] = true
 		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
 	case "migrate_from":
 		delete(w.unsure, p)
-		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until its stop
+		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until the stop on the source
 		w.roles[p] = status.RoleStarted
 		delete(w.roles, place{p.rsc, a.Attr("CRM_meta_migrate_source")})
 	case "promote":
@@ -337,7 +334,7 @@ func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
 		w.roles[p] = status.RoleUnpromoted
 	case "stop":
 		delete(w.roles, p)
-		if !r.Is(status.IsConnection) { // a connection that failed twice is known from both nodes
+		if !r.Is(status.IsConnection) { // a connection that failed twice has a history on both nodes
 			delete(w.unsure, p)
 		}
 		if len(w.where(r)) == 0 {
@@ -346,7 +343,7 @@ func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
 	}
 }
 
-// endInside ends the guest nodes that run in a resource.
+// endInside stops the guest nodes that a resource launches.
 func (w *walk) endInside(r *status.Resource) {
 	for _, n := range w.c.Nodes {
 		if n.IsGuest() && n.Connection.Launcher == r {
@@ -355,7 +352,7 @@ func (w *walk) endInside(r *status.Resource) {
 	}
 }
 
-// takeDown ends a node, and the guests in what runs there.
+// takeDown stops a node and the guest nodes that run on it.
 func (w *walk) takeDown(node string) {
 	for _, p := range w.placesOn(node) {
 		for _, r := range w.byHist[p.rsc] {
@@ -366,8 +363,8 @@ func (w *walk) takeDown(node string) {
 	w.gone[node] = true
 }
 
-// emptyNode forgets all that ran on a node, in the model and in the document, as
-// the controller does for remote nodes.
+// emptyNode removes a node's resources from the model and its history from the CIB, as the
+// controller does for remote nodes.
 func (w *walk) emptyNode(node string) {
 	for _, p := range w.placesOn(node) {
 		delete(w.roles, p)
@@ -391,7 +388,7 @@ func (w *walk) placesOn(node string) []place {
 	return out
 }
 
-// where lists the nodes on which a resource is active in the model.
+// where returns the nodes on which a resource is active in the model.
 func (w *walk) where(r *status.Resource) []string {
 	var out []string
 	for p := range w.roles {
@@ -403,7 +400,7 @@ func (w *walk) where(r *status.Resource) []string {
 	return out
 }
 
-// agrees compares the model with the state that the document shows.
+// agrees compares the model with the state in the CIB.
 func (w *walk) agrees(after *status.Cluster) error {
 	seen := map[place]bool{}
 	for _, r := range primitives(after) {
@@ -411,19 +408,19 @@ func (w *walk) agrees(after *status.Cluster) error {
 			p := place{historyName(r), n.Name}
 			seen[p] = true
 			if w.joined[n.Name] && n.IsRemote() {
-				continue // its history speaks again
+				continue // the node's old history applies again after it reconnects
 			}
 			if _, has := w.roles[p]; !has && !w.unsure[p] && (n.Online || n.Unclean) {
-				return fmt.Errorf("%s is active on %s, the model has it not\nsteps:\n%s", p.rsc, p.node, strings.Join(w.trace, "\n"))
+				return fmt.Errorf("%s is active on %s in the CIB but not in the model\nsteps:\n%s", p.rsc, p.node, strings.Join(w.trace, "\n"))
 			}
 		}
 	}
 	for p := range w.roles {
 		if n := w.c.FindNode(p.node); n.Remote && (n.Connection == nil || len(w.where(n.Connection)) == 0) {
-			continue // nobody can tell
+			continue // the state of a disconnected remote node is unknown
 		}
 		if !seen[p] && !w.unsure[p] {
-			return fmt.Errorf("%s is not active on %s, the model has it there\nsteps:\n%s", p.rsc, p.node, strings.Join(w.trace, "\n"))
+			return fmt.Errorf("%s is active on %s in the model but not in the CIB\nsteps:\n%s", p.rsc, p.node, strings.Join(w.trace, "\n"))
 		}
 	}
 	return nil

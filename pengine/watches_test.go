@@ -18,52 +18,50 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestWhatLooksAtAnAttribute(t *testing.T) {
+func TestWatchesFindsReferencedAttributes(t *testing.T) {
 	root := parse(t, `<cib><configuration><crm_config/><nodes><node id="1" uname="n1"><utilization id="u"><nvpair id="u1" name="cpu" value="1"/></utilization></node></nodes><resources/>`+
 		`<constraints><rsc_location id="l" rsc="a"><rule id="r" score-attribute="weight"><expression id="e" attribute="pingd" operation="gt" value="0"/></rule></rsc_location>`+
 		`<rsc_colocation id="c" rsc="a" with-rsc="b" score="1" node-attribute="rack"/></constraints></configuration><status/></cib>`)
-	looks := status.Watches(root)
+	watched := status.Watches(root)
 	for name, want := range map[string]bool{
 		"pingd": true, "weight": true, "rack": true, "cpu": true, "Pingd": true, "standby": true, "terminate": true, "shutdown": true,
 		"fail-count-a#monitor_10000": true, "master-a": true, "#health-disk": true,
 		"load": false, "ping": false, "pingd2": false, "probe_complete": false,
 	} {
-		if looks(name) != want {
+		if watched(name) != want {
 			t.Errorf("%s: %v", name, !want)
 		}
 	}
 }
 
-// TestWhatNothingLooksAtChangesNothing sets attributes in random clusters: where
-// Watches says that nothing looks, the decision is the same.
-func TestWhatNothingLooksAtChangesNothing(t *testing.T) {
+// Setting an attribute that Watches reports as unwatched must not change the scheduler's result.
+func TestUnwatchedAttributesDoNotAffectResult(t *testing.T) {
 	atLeast(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
 		if one(t, 2, "running") {
 			if err := newWalk(root, unpack(t, root), schedule(t, root)).run(); err != nil {
-				t.Skip("TestEveryLegalExecutionKeepsTheLaws is about that")
+				t.Skip("TestEveryLegalExecutionKeepsInvariants covers this failure")
 			}
 		}
 		state := simulate.NodeState(root, "node1", "")
-		setTransient(state, "else", "1") // so that the node has a state and a set
-		looks := status.Watches(root)
+		setTransient(state, "else", "1") // create the node_state and its attribute set first
+		watched := status.Watches(root)
 		before := outcome(t, root)
 		name := pick(t, "name", "rack", "cpu", "memory", "standby", "maintenance", "shutdown", "terminate", "site-name", "pingd", "x", "probe_complete",
 			"resource-discovery-enabled", "master-r1c", "fail-count-r1#monitor_10000", "#health-disk", "#node-unfenced", "health", "promotion-r1", "r1")
 		setTransient(state, name, pick(t, "value", "a", "b", "0", "1", "true", "INFINITY", "-INFINITY", "red"))
-		if after := outcome(t, root); after != before && !looks(name) {
-			t.Fatalf("%s changes the decision\n%s\n%s", name, before, after)
+		if after := outcome(t, root); after != before && !watched(name) {
+			t.Fatalf("unwatched attribute %s changed the result\n%s\n%s", name, before, after)
 		}
 	})
 }
 
-// TestCorpusDoesNotMissUnwatchedAttributes removes, from each state of the corpus,
-// what Watches says that nothing looks at.
-func TestCorpusDoesNotMissUnwatchedAttributes(t *testing.T) {
+// Removing all unwatched attributes from a corpus case must not change its graph.
+func TestCorpusGraphsIgnoreUnwatchedAttributes(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	if err != nil || len(files) == 0 {
-		t.Skip("no conformance corpus beside the module")
+		t.Skip("the conformance corpus is not available")
 	}
 	removed := 0
 	for _, file := range files {
@@ -73,17 +71,17 @@ func TestCorpusDoesNotMissUnwatchedAttributes(t *testing.T) {
 		}
 		root, err := document.Parse(text)
 		if err != nil {
-			continue // a state that is wrong on purpose
+			continue // the case is intentionally malformed
 		}
 		if root, err = simulate.Prepare(root, func(string) {}); err != nil {
 			continue
 		}
 		before := graph.Marshal(schedule(t, document.Clone(root)).Graph)
-		looks := status.Watches(root)
+		watched := status.Watches(root)
 		var drop []*etree.Element
 		for state := range document.Children(document.Child(root, "status"), "node_state") {
 			for p := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
-				if !looks(document.Get(p, "name")) {
+				if !watched(document.Get(p, "name")) {
 					drop = append(drop, p)
 				}
 			}
@@ -93,10 +91,10 @@ func TestCorpusDoesNotMissUnwatchedAttributes(t *testing.T) {
 			removed++
 		}
 		if len(drop) > 0 && !slices.Equal(graph.Marshal(schedule(t, root).Graph), before) {
-			t.Errorf("%s: something looks at one of %d attributes", filepath.Base(file), len(drop))
+			t.Errorf("%s: removing %d unwatched attributes changed the graph", filepath.Base(file), len(drop))
 		}
 	}
 	if removed == 0 {
-		t.Error("nothing was removed: this test says nothing")
+		t.Error("no attribute was removed, so the test checked nothing")
 	}
 }

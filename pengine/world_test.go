@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A world is a small random cluster while it is made: a few nodes of every kind,
-// a few resources of every variant, and constraints between them.
+// A world generates a small random cluster with nodes of every type, resources of every variant and
+// constraints between them.
 type world struct {
 	t        *rapid.T
-	nodes    []string // full members
+	nodes    []string // cluster nodes
 	inner    []string // names of remote and guest nodes
-	tops     []string // what constraints may name
+	tops     []string // resources that constraints can refer to
 	promoted map[string]bool
 }
 
-// one is true once in n times.
+// one returns true with a probability of 1/n.
 func one(t *rapid.T, n int, label string) bool {
 	return rapid.IntRange(1, n).Draw(t, label) == n
 }
@@ -32,7 +32,7 @@ func pick(t *rapid.T, label string, from ...string) string {
 	return rapid.SampledFrom(from).Draw(t, label)
 }
 
-// drawWorld makes a cluster in which nothing runs yet.
+// drawWorld generates a cluster in which no resource is running yet.
 func drawWorld(t *rapid.T) *etree.Element {
 	w := &world{t: t, promoted: map[string]bool{}}
 	for i := range rapid.IntRange(1, 4).Draw(t, "nodes") {
@@ -56,7 +56,7 @@ func (w *world) quorum() int {
 	return 1
 }
 
-// pairs writes a set of name and value pairs, "" where there are none.
+// pairs returns the XML for a block of name-value pairs, or "" if all values are empty.
 func pairs(tag, id string, kv ...string) string {
 	var b strings.Builder
 	for i := 0; i+1 < len(kv); i += 2 {
@@ -109,7 +109,7 @@ func (w *world) states() string {
 		switch rapid.IntRange(1, 10).Draw(w.t, "state") {
 		case 8: // never seen
 			continue
-		case 9: // gone in good order
+		case 9: // shut down cleanly
 			member, crmd, join = false, "offline", "down"
 		case 10: // lost
 			member = false
@@ -126,7 +126,7 @@ func (w *world) defaults() string {
 	return `<rsc_defaults>` + pairs("meta_attributes", "defaults", "resource-stickiness", pick(w.t, "stickiness", "", "1", "1000")) + `</rsc_defaults>`
 }
 
-// meta draws the meta-attributes that every resource may have.
+// meta generates the meta-attributes that any resource can have.
 func (w *world) meta(id string, more ...string) string {
 	t := w.t
 	return pairs("meta_attributes", id+"-meta", append(more,
@@ -205,7 +205,7 @@ func (w *world) resources() string {
 			fmt.Fprintf(&b, `<primitive id="%s" class="ocf" provider="pacemaker" type="remote">%s<operations><op id="%s-mon" name="monitor" interval="10s"/></operations></primitive>`,
 				id, pairs("instance_attributes", id+"-i", "reconnect_interval", pick(t, "reconnect", "", "60s")), id)
 			w.inner = append(w.inner, id)
-			continue // no constraints on it
+			continue // connections get no constraints
 		}
 		w.tops = append(w.tops, id)
 	}
@@ -282,7 +282,7 @@ func (w *world) constraints() string {
 				id, a, id, w.score(), w.role(a, ` role="Promoted"`), id)
 		case kind == "ticket":
 			fmt.Fprintf(&b, `<rsc_ticket id="%s" rsc="%s" ticket="T" loss-policy="%s"/>`, id, a, pick(t, "loss", "stop", "stop", "freeze", "fence"))
-		case a == z: // nothing with itself
+		case a == z: // do not constrain a resource with itself
 		case kind == "colocation":
 			fmt.Fprintf(&b, `<rsc_colocation id="%s" rsc="%s" with-rsc="%s" score="%s"%s%s%s/>`, id, z, a, w.score(),
 				w.role(a, ` with-rsc-role="Promoted"`), w.role(z, ` rsc-role="Promoted"`), pick(t, "attribute", "", "", "", ` node-attribute="rack"`))
@@ -302,7 +302,7 @@ func (w *world) constraints() string {
 	return b.String()
 }
 
-// role gives a text where the resource has roles, at times.
+// role returns text half of the time if the resource is promotable, and "" otherwise.
 func (w *world) role(rsc, text string) string {
 	if w.promoted[rsc] && one(w.t, 2, "role") {
 		return text

@@ -24,41 +24,41 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// Series is the kind of an input.
+// Series is a sequence of numbered input files.
 type Series string
 
-// The series.
+// The series in which inputs are archived.
 const (
-	Input Series = "pe-input" // nothing remarkable
-	Warn  Series = "pe-warn"  // something is wrong in the cluster
-	Error Series = "pe-error" // something is wrong in the configuration
+	Input Series = "pe-input" // no warnings or errors
+	Warn  Series = "pe-warn"  // there is a problem in the cluster, such as a failure
+	Error Series = "pe-error" // there is an error in the configuration
 )
 
 const (
-	// Most bounds a series for which the configuration has no bound (below 0).
-	// Pacemaker keeps such inputs until the disk is full.
+	// Most is the maximum number of files in a series whose configured limit is negative
+	// (unlimited). Pacemaker keeps such inputs until the disk is full.
 	Most = 5000
 
-	queueSize = 16 // inputs that wait to be written
-	// rest is how long the writer rests after an input, as a multiple of what that
-	// took: compressing never takes more than a quarter of a processor.
-	rest = 3
-	// quiet is the time between two complaints of one kind.
-	quiet = time.Minute
+	queueSize = 16 // maximum number of inputs waiting to be written
+	// pauseFactor is how long the writer pauses after an input, as a multiple of the time that the
+	// input took. It limits compression to a quarter of one CPU.
+	pauseFactor = 3
+	// warnInterval is the minimum time between two warnings about dropped inputs.
+	warnInterval = time.Minute
 )
 
-// An Item is one input that may be kept.
+// An Item is a scheduler input to archive.
 type Item struct {
 	Series Series
-	Most   int       // of the series; 0 keeps nothing, below 0 is [Most]
-	CIB    []byte    // XML text, not to be changed afterwards
-	Graph  []byte    // what was decided
-	At     time.Time // for which it was decided
-	// Idle marks an input that led to no action. It gives way when inputs come
-	// faster than they can be written.
+	Most   int       // maximum files in the series; 0 disables it, negative means [Most]
+	CIB    []byte    // XML text; must not be modified afterward
+	Graph  []byte    // the resulting transition graph
+	At     time.Time // the time that the scheduler used
+	// Idle marks an input that resulted in no actions. Such inputs are dropped first if inputs
+	// arrive faster than they can be written.
 	Idle bool
-	// Private: the input is for the daemons and root alone, as the CIB itself, and so
-	// are all that were kept before. Else the operators' group may read it.
+	// Private restricts this input and all earlier ones to root and the daemons, like the CIB
+	// itself. Otherwise, the operators' group can read the input.
 	Private bool
 }
 
@@ -68,7 +68,7 @@ type job struct {
 	next int
 }
 
-// An Archive keeps inputs in a folder.
+// An Archive stores scheduler inputs in a directory.
 type Archive struct {
 	dir     string
 	clock   clock.Clock
@@ -78,17 +78,17 @@ type Archive struct {
 	done    chan struct{}
 	free    func(dir string) (free, size uint64, err error)
 
-	mu      sync.Mutex
-	next    map[Series]int    // guarded by mu
-	last    [sha256.Size]byte // of the input kept last; guarded by mu
-	path    string            // of that input; guarded by mu
-	closed  bool              // guarded by mu
-	dropped int               // inputs not kept since the last complaint; guarded by mu
-	told    time.Duration     // when that was, 0 for never; guarded by mu
-	private bool              // of the last item; guarded by mu
+	mu       sync.Mutex
+	next     map[Series]int    // guarded by mu
+	last     [sha256.Size]byte // fingerprint of the last saved input; guarded by mu
+	path     string            // file of the last saved input; guarded by mu
+	closed   bool              // guarded by mu
+	dropped  int               // inputs dropped since the last warning; guarded by mu
+	warnedAt time.Duration     // time of the last warning, or 0; guarded by mu
+	private  bool              // Private of the last item; guarded by mu
 }
 
-// New returns the archive in a folder, which is made where it is not there.
+// New returns an archive that uses the given directory. It creates the directory if necessary.
 func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
@@ -101,11 +101,10 @@ func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 	return a, nil
 }
 
-// volatile are the attributes of the first tag that change without a change of the
-// cluster.
+// volatile matches the root element's attributes that change even if the cluster does not.
 var volatile = lazy.Regexp(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
 
-// fingerprint is the same for the same state with the same outcome.
+// fingerprint returns a hash of XML documents that ignores their volatile attributes.
 func fingerprint(texts ...[]byte) [sha256.Size]byte {
 	h := sha256.New()
 	for _, text := range texts {
@@ -116,9 +115,8 @@ func fingerprint(texts ...[]byte) [sha256.Size]byte {
 	return [sha256.Size]byte(h.Sum(nil))
 }
 
-// Save keeps an input and returns the file's name, "" where it is not kept. The
-// file is written later. An input that says the same as the last one, and led to
-// the same graph, is not kept again.
+// Save queues an input for writing and returns the path of its file, or "" if the input is dropped.
+// If the input and its graph are the same as the last ones, Save returns the existing file.
 func (a *Archive) Save(in Item) string {
 	a.guard(in.Private)
 	if in.Most == 0 {
@@ -142,20 +140,19 @@ func (a *Archive) Save(in Item) string {
 	}
 	if len(a.jobs) >= queueSize || in.Idle && len(a.jobs) >= queueSize/2 {
 		a.dropped++
-		if now := a.clock.Now(); a.told == 0 || now >= a.told+quiet {
-			a.log.Warn("inputs not kept: they come faster than they may be compressed", "inputs", a.dropped, "folder", a.dir)
-			a.dropped, a.told = 0, max(now, 1)
+		if now := a.clock.Now(); a.warnedAt == 0 || now >= a.warnedAt+warnInterval {
+			a.log.Warn("dropping scheduler inputs because they arrive faster than they can be compressed", "inputs", a.dropped, "folder", a.dir)
+			a.dropped, a.warnedAt = 0, max(now, 1)
 		}
 		return ""
 	}
 	j := job{Item: in, path: filepath.Join(a.dir, string(in.Series)+"-"+strconv.Itoa(n)+".bz2"), next: n + 1}
-	a.jobs <- j // has room: only this method sends, under the mutex
+	a.jobs <- j // never blocks: only Save sends, and it checked for space while holding mu
 	a.next[in.Series], a.last, a.path = n+1, sum, j.path
 	return j.path
 }
 
-// guard takes the inputs that are there from the operators' group when they become
-// private.
+// guard removes group access from the existing files when inputs become private.
 func (a *Archive) guard(private bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -163,14 +160,14 @@ func (a *Archive) guard(private bool) {
 		kept, _ := filepath.Glob(filepath.Join(a.dir, "pe-*-*.bz2")) // fails only for a bad pattern
 		for _, path := range kept {
 			if err := os.Chmod(path, 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				a.log.Warn("input stays open to the operators' group", "file", path, "error", err)
+				a.log.Warn("cannot restrict access to a scheduler input; the operators' group can still read it", "file", path, "error", err)
 			}
 		}
 	}
 	a.private = private
 }
 
-// mode is the mode of new inputs.
+// mode returns the file mode for new inputs.
 func (a *Archive) mode() fs.FileMode {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -182,12 +179,12 @@ func (a *Archive) mode() fs.FileMode {
 
 func (a *Archive) lastFile(s Series) string { return filepath.Join(a.dir, string(s)+".last") }
 
-// readNext is the number that the series goes on with.
+// readNext returns the next sequence number of a series from its .last file.
 func (a *Archive) readNext(s Series) int {
 	text, err := os.ReadFile(a.lastFile(s))
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			a.log.Warn("sequence not read", "series", string(s), "error", err)
+			a.log.Warn("cannot read the sequence number of the input series; starting at 0", "series", string(s), "error", err)
 		}
 		return 0
 	}
@@ -198,16 +195,16 @@ func (a *Archive) readNext(s Series) int {
 	return n
 }
 
-// write is the goroutine that writes.
+// write is the goroutine that writes the queued inputs.
 func (a *Archive) write() {
 	defer close(a.done)
 	for j := range a.jobs {
 		began := a.clock.Now()
 		a.makeRoom()
 		if err := a.writeOne(j); err != nil {
-			a.log.Error("input not kept", "file", j.path, "error", err)
+			a.log.Error("cannot save scheduler input", "file", j.path, "error", err)
 		}
-		pause := a.clock.NewTimer(rest * (a.clock.Now() - began))
+		pause := a.clock.NewTimer(pauseFactor * (a.clock.Now() - began))
 		select {
 		case <-pause.C():
 		case <-a.closing:
@@ -228,7 +225,7 @@ func (a *Archive) writeOne(j job) error {
 	return atomicfile.WriteFile(a.lastFile(j.Series), []byte(strconv.Itoa(j.next)+"\n"), 0o640)
 }
 
-// Close waits until everything is written.
+// Close waits until all queued inputs have been written.
 func (a *Archive) Close() error {
 	a.mu.Lock()
 	if !a.closed {

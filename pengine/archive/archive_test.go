@@ -53,7 +53,7 @@ func TestInputsAreNumberedAcrossRestarts(t *testing.T) {
 	}
 }
 
-func TestTheSameStateWithTheSameOutcomeIsKeptOnce(t *testing.T) {
+func TestIdenticalInputIsSavedOnce(t *testing.T) {
 	a := open(t, t.TempDir())
 	defer a.Close()
 	save := func(cib, graph string) string {
@@ -72,14 +72,14 @@ func TestTheSameStateWithTheSameOutcomeIsKeptOnce(t *testing.T) {
 	}
 }
 
-func TestSeriesBeginsAgainAfterItsMaximum(t *testing.T) {
+func TestSeriesWrapsAroundAtMaximum(t *testing.T) {
 	a := open(t, t.TempDir())
 	var names []string
 	for i := range 4 {
 		names = append(names, filepath.Base(a.Save(Item{Series: Warn, Most: 3, CIB: cib(i)})))
 	}
 	if path := a.Save(Item{Series: Error, Most: 0, CIB: cib(9)}); path != "" {
-		t.Errorf("an input of a series of none went to %s", path)
+		t.Errorf("an input of a disabled series was saved as %s", path)
 	}
 	if err := a.Close(); err != nil {
 		t.Fatal(err)
@@ -89,8 +89,8 @@ func TestSeriesBeginsAgainAfterItsMaximum(t *testing.T) {
 	}
 }
 
-// Pacemaker keeps inputs with errors until the disk is full.
-func TestASeriesWithoutABoundHasOne(t *testing.T) {
+// Pacemaker keeps inputs with errors until the disk is full, but the archive must not.
+func TestUnlimitedSeriesIsCapped(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "pe-error.last"), []byte(strconv.Itoa(Most)), 0o600); err != nil {
 		t.Fatal(err)
@@ -98,16 +98,15 @@ func TestASeriesWithoutABoundHasOne(t *testing.T) {
 	a := open(t, dir)
 	defer a.Close()
 	if got := filepath.Base(a.Save(Item{Series: Error, Most: -1, CIB: cib(1)})); got != "pe-error-0.bz2" {
-		t.Errorf("after the last one came %s", got)
+		t.Errorf("got %s, want the series to wrap around", got)
 	}
 }
 
-// A flood of inputs takes a quarter of a processor at most. What led to nothing
-// gives way first.
-func TestAFloodOfInputsIsThinnedOut(t *testing.T) {
+// If inputs arrive too fast, some are dropped, starting with those that resulted in no actions.
+func TestIdleInputsAreDroppedFirstUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := open(t, t.TempDir())
-		over := make(chan struct{}) // the flood comes while the first input is written
+		over := make(chan struct{}) // blocks the first write until all inputs have arrived
 		a.free = func(dir string) (uint64, uint64, error) { <-over; return freeSpace(dir) }
 		kept := map[bool]int{}
 		for i := range 100 {
@@ -126,7 +125,7 @@ func TestAFloodOfInputsIsThinnedOut(t *testing.T) {
 	})
 }
 
-func TestOldInputsMakeRoomOnAFullDisk(t *testing.T) {
+func TestOldInputsAreDeletedWhenDiskIsFull(t *testing.T) {
 	dir := t.TempDir()
 	for i := range spared + 10 {
 		name := filepath.Join(dir, "pe-input-"+strconv.Itoa(i)+".bz2")
@@ -152,11 +151,11 @@ func TestOldInputsMakeRoomOnAFullDisk(t *testing.T) {
 		t.Errorf("%d inputs are left on a full disk", len(left))
 	}
 	if _, err := os.Stat(filepath.Join(dir, "pe-input-"+strconv.Itoa(spared+9)+".bz2")); err != nil {
-		t.Errorf("the newest is gone: %v", err)
+		t.Errorf("the newest input was deleted: %v", err)
 	}
 }
 
-func TestPrivateInputsAreNotForTheGroup(t *testing.T) {
+func TestPrivateInputsAreNotGroupReadable(t *testing.T) {
 	dir := t.TempDir()
 	modes := func() string {
 		list, err := filepath.Glob(filepath.Join(dir, "pe-*.bz2"))

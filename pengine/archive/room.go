@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// reserve is what the archive leaves free on its disk, or a twentieth of a
-	// small one: the CIB is on the same disk, and must be writable.
+	// reserve is the disk space that the archive leaves free, because the CIB is on the same disk
+	// and must remain writable. On a small disk, the reserve is 5% of the size instead.
 	reserve = 64 << 20
-	// spared are the newest inputs, which are never removed to make room.
+	// spared is the number of recent inputs that are never deleted to free space.
 	spared = 20
 )
 
@@ -25,11 +25,11 @@ func freeSpace(dir string) (free, size uint64, err error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, err
 	}
-	unit := uint64(st.Bsize) //nolint:gosec // a size
+	unit := uint64(st.Bsize) //nolint:gosec // a block size is never negative
 	return st.Bavail * unit, st.Blocks * unit, nil
 }
 
-// makeRoom removes the oldest inputs while the disk is nearly full.
+// makeRoom deletes the oldest inputs for as long as the disk is nearly full.
 func (a *Archive) makeRoom() {
 	scarce := func() bool {
 		free, size, err := a.free(a.dir)
@@ -44,17 +44,17 @@ func (a *Archive) makeRoom() {
 			break
 		}
 		if err := os.Remove(path); err != nil {
-			a.log.Error("input not removed", "file", path, "error", err)
+			a.log.Error("cannot delete old scheduler input", "file", path, "error", err)
 			return
 		}
 		removed++
 	}
 	if removed > 0 {
-		a.log.Warn("old inputs removed: the disk is nearly full", "inputs", removed, "folder", a.dir)
+		a.log.Warn("deleted old scheduler inputs because the disk is nearly full", "inputs", removed, "folder", a.dir)
 	}
 }
 
-// oldest lists the inputs that may be removed, the oldest first.
+// oldest returns the paths of the inputs that may be deleted, oldest first.
 func (a *Archive) oldest() []string {
 	files, err := os.ReadDir(a.dir)
 	if err != nil {

@@ -25,8 +25,7 @@ type Client struct {
 
 var _ pengine.Engine = (*Client)(nil)
 
-// Dial returns a client for the daemon behind the socket; it does not wait for
-// the daemon.
+// Dial returns a client for the daemon's socket. It does not wait for the daemon to be available.
 func Dial(path string) (*Client, error) {
 	conn, err := ipc.Dial(path)
 	if err != nil {
@@ -51,5 +50,5 @@ func (c *Client) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 	return out, nil
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *Client) Close() error { return c.conn.Close() }

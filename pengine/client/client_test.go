@@ -33,7 +33,7 @@ const cib = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="1" admin_
   </status>
 </cib>`
 
-// engines gives the engine in process and over a socket.
+// engines returns an in-process engine and a client that calls it over a socket.
 func engines(t *testing.T) map[string]pengine.Engine {
 	t.Helper()
 	dir := t.TempDir()
@@ -64,7 +64,7 @@ func engines(t *testing.T) map[string]pengine.Engine {
 	return map[string]pengine.Engine{"in process": local, "over the socket": remote}
 }
 
-func TestAnEngineComputesAGraph(t *testing.T) {
+func TestEngineComputesGraph(t *testing.T) {
 	for name, e := range engines(t) {
 		r, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(cib), Now: time.Unix(1_700_000_000, 0), Reference: name})
 		if err != nil {
@@ -89,11 +89,11 @@ func TestAnEngineComputesAGraph(t *testing.T) {
 	}
 }
 
-func TestAnEngineRefusesWhatIsNoCIB(t *testing.T) {
+func TestEngineRejectsInvalidCIB(t *testing.T) {
 	for name, e := range engines(t) {
 		for _, text := range []string{"", "<cib", "<other/>"} {
 			if _, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(text)}); !errors.Is(err, pengine.ErrBadInput) {
-				t.Errorf("%s: %q gives %v", name, text, err)
+				t.Errorf("%s: Compute(%q) = %v, want ErrBadInput", name, text, err)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package client reaches a policy engine over its socket.
+// Package client implements pengine.Engine by calling the policy engine daemon over its socket.
 package client

@@ -24,12 +24,12 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A Config is what an engine needs.
+// Config configures an Engine.
 type Config struct {
-	Dir     string // where inputs are kept; "" keeps none
+	Dir     string // directory for archived inputs; empty disables the archive
 	Clock   clock.Clock
 	Log     *slog.Logger
-	Metrics prometheus.Registerer // nil counts nothing
+	Metrics prometheus.Registerer // may be nil
 }
 
 // An Engine implements [pengine.Engine].
@@ -37,13 +37,13 @@ type Engine struct {
 	cfg     Config
 	archive *archive.Archive
 	metrics *metrics
-	last    atomic.Int64 // transition
+	last    atomic.Int64 // ID of the last transition
 	decide  func(sched.Input) (*sched.Result, error)
 }
 
 var _ pengine.Engine = (*Engine)(nil)
 
-// New returns an engine.
+// New creates an engine.
 func New(cfg Config) (*Engine, error) {
 	e := &Engine{cfg: cfg, metrics: newMetrics(cfg.Metrics), decide: sched.Schedule}
 	if cfg.Dir != "" {
@@ -56,8 +56,7 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// Compute implements [pengine.Engine]. It ends between two stages of the decision
-// when its context does.
+// Compute implements [pengine.Engine]. It checks ctx for cancellation between scheduler stages.
 func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Reply, error) {
 	begin := e.cfg.Clock.Now()
 	root, err := document.Parse(req.CIB)
@@ -73,7 +72,7 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 	}
 	res, err := e.schedule(sched.Input{CIB: current, Now: req.Now, TransitionID: int(id), Canceled: ctx.Err}, req.Reference)
 	if ctx.Err() != nil {
-		e.cfg.Log.Debug("computation given up", "reference", req.Reference, "elapsed", e.cfg.Clock.Now()-begin)
+		e.cfg.Log.Debug("computation canceled", "reference", req.Reference, "elapsed", e.cfg.Clock.Now()-begin)
 		return pengine.Reply{}, fmt.Errorf("compute %s: %w", req.Reference, ctx.Err())
 	}
 	if err != nil {
@@ -96,31 +95,31 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 	return reply, nil
 }
 
-// upgrade gives the CIB in the schema that decisions are made in.
+// upgrade returns the CIB upgraded to the newest schema, which the scheduler requires.
 func (e *Engine) upgrade(root *etree.Element, reference string) (*etree.Element, error) {
 	up, err := schema.Upgrade(root, schema.Newest())
 	if err != nil {
 		return nil, err
 	}
 	for _, note := range up.Notes {
-		e.cfg.Log.Warn("configuration is of an older schema", "reference", reference, "schema", up.From, "note", note)
+		e.cfg.Log.Warn("configuration uses an older schema", "reference", reference, "schema", up.From, "note", note)
 	}
 	return up.CIB, nil
 }
 
-// schedule contains a fault of the scheduler, so that one state that it cannot
-// handle is an error with its stack in the log and not the end of the daemon.
+// schedule runs the scheduler and recovers from panics. An input that the scheduler cannot handle
+// then causes an error and a stack trace in the log instead of crashing the daemon.
 func (e *Engine) schedule(in sched.Input, reference string) (res *sched.Result, err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			e.cfg.Log.Error("scheduler fault", "reference", reference, "fault", fmt.Sprint(fault), "stack", string(debug.Stack()))
-			res, err = nil, fmt.Errorf("fault of the scheduler, see the log of pengined: %v", fault)
+			e.cfg.Log.Error("scheduler panicked", "reference", reference, "fault", fmt.Sprint(fault), "stack", string(debug.Stack()))
+			res, err = nil, fmt.Errorf("internal fault in the scheduler (see the pengined log for a stack trace): %v", fault)
 		}
 	}()
 	return e.decide(in)
 }
 
-// seriesOf is the series that an input belongs to.
+// seriesOf returns the archive series for a scheduler result.
 func seriesOf(res *sched.Result) archive.Series {
 	switch {
 	case len(res.Errors) > 0:
@@ -131,13 +130,14 @@ func seriesOf(res *sched.Result) archive.Series {
 	return archive.Input
 }
 
-// limits are the options that say how many inputs of a series are kept.
+// limits maps each series to the cluster option that limits its number of files.
 var limits = map[archive.Series]string{
 	archive.Input: "pe-input-series-max", archive.Warn: "pe-warn-series-max", archive.Error: "pe-error-series-max",
 }
 
-// keep archives the input with the time that it was scheduled at. One that led to no
-// action, in a cluster without faults, explains nothing: most writes make such.
+// keep archives the input with the time that the scheduler used. It skips inputs that resulted in
+// no actions, warnings or errors. Most CIB writes produce such inputs, and they are useless for
+// troubleshooting.
 func (e *Engine) keep(req pengine.Request, s archive.Series, res *sched.Result, g []byte, private bool) string {
 	if e.archive == nil || req.Trial {
 		return ""
@@ -152,7 +152,7 @@ func (e *Engine) keep(req pengine.Request, s archive.Series, res *sched.Result, 
 	return e.archive.Save(archive.Item{Series: s, Most: most, CIB: req.CIB, Graph: g, At: req.Now, Idle: idle, Private: private})
 }
 
-// Close implements [pengine.Engine]. It waits until all inputs are written.
+// Close implements [pengine.Engine]. It waits until all inputs have been written.
 func (e *Engine) Close() error {
 	if e.archive == nil {
 		return nil

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// empty is a cluster without anything.
+// empty is a CIB without nodes or resources.
 const empty = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>` +
 	`<crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>`
 
@@ -34,21 +34,21 @@ func start(t *testing.T, dir string) (*Engine, *bytes.Buffer) {
 	return e, &log
 }
 
-func TestAnInputIsDecidedAndKept(t *testing.T) {
+func TestComputeArchivesInput(t *testing.T) {
 	dir := t.TempDir()
 	e, _ := start(t, dir)
 	if trial, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(empty), Trial: true}); err != nil || trial.InputFile != "" {
-		t.Errorf("a trial is kept as %q: %v", trial.InputFile, err)
+		t.Errorf("a what-if input was archived as %q: %v", trial.InputFile, err)
 	}
 	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(empty), Reference: "first"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := e.Close(); err != nil { // inputs are written behind the answer
+	if err := e.Close(); err != nil { // inputs are written asynchronously
 		t.Fatal(err)
 	}
 	if filepath.Dir(reply.InputFile) != dir {
-		t.Errorf("input kept as %q, want a file of %s", reply.InputFile, dir)
+		t.Errorf("input archived as %q, want a file in %s", reply.InputFile, dir)
 	}
 	if st, err := os.Stat(reply.InputFile); err != nil || st.Size() == 0 {
 		t.Errorf("input file: %v", err)
@@ -58,7 +58,7 @@ func TestAnInputIsDecidedAndKept(t *testing.T) {
 	}
 }
 
-func TestAnInputThatLedToNothingIsNotKept(t *testing.T) {
+func TestInputWithoutActionsIsNotArchived(t *testing.T) {
 	dir := t.TempDir()
 	e, _ := start(t, dir)
 	healthy := strings.Replace(empty, "<crm_config/>", `<crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`, 1)
@@ -71,14 +71,14 @@ func TestAnInputThatLedToNothingIsNotKept(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoCIBIsBadInput(t *testing.T) {
+func TestInvalidCIBReturnsErrBadInput(t *testing.T) {
 	e, _ := start(t, "")
 	if _, err := e.Compute(t.Context(), pengine.Request{CIB: []byte("<cib")}); !errors.Is(err, pengine.ErrBadInput) {
 		t.Errorf("error is %v", err)
 	}
 }
 
-func TestAComputationEndsWithItsContext(t *testing.T) {
+func TestComputeStopsWhenContextIsCanceled(t *testing.T) {
 	dir := t.TempDir()
 	e, _ := start(t, dir)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -106,7 +106,7 @@ func TestAComputationEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestAFaultOfTheSchedulerIsAnErrorAndNotTheEnd(t *testing.T) {
+func TestSchedulerPanicBecomesError(t *testing.T) {
 	e, log := start(t, "")
 	e.decide = func(sched.Input) (*sched.Result, error) { panic("index out of range") }
 	_, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(empty), Reference: "broken"})
@@ -118,7 +118,7 @@ func TestAFaultOfTheSchedulerIsAnErrorAndNotTheEnd(t *testing.T) {
 	}
 }
 
-func TestAnOlderConfigurationIsUpgradedBeforeItIsDecidedOn(t *testing.T) {
+func TestOldSchemaIsUpgradedBeforeScheduling(t *testing.T) {
 	e, log := start(t, "")
 	var seen sched.Input
 	decide := e.decide
@@ -133,10 +133,10 @@ func TestAnOlderConfigurationIsUpgradedBeforeItIsDecidedOn(t *testing.T) {
 	}
 	text := string(document.Format(seen.CIB))
 	if !strings.Contains(text, `validate-with="pacemaker-4.0"`) || strings.Contains(text, "<master") || strings.Contains(text, "upstart") {
-		t.Errorf("decided on\n%s", text)
+		t.Errorf("the scheduler did not get an upgraded CIB:\n%s", text)
 	}
 	if !strings.Contains(log.String(), "Dropping resource b") {
-		t.Errorf("the log does not tell what is lost: %s", log)
+		t.Errorf("the log does not mention the dropped resource: %s", log)
 	}
 	wrong := strings.Replace(empty, "<constraints/>", "<constraints/><nonsense/>", 1)
 	if _, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(wrong)}); !errors.Is(err, pengine.ErrBadInput) {
@@ -144,8 +144,8 @@ func TestAnOlderConfigurationIsUpgradedBeforeItIsDecidedOn(t *testing.T) {
 	}
 }
 
-// Whoever finds a node fenced looks into the log for the reason.
-func TestTheReasonOfAFencingIsAWarning(t *testing.T) {
+// Administrators look in the log to find out why a node was fenced.
+func TestFencingReasonIsReportedAsWarning(t *testing.T) {
 	const cib = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="1"><configuration>
 <crm_config/><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
 <resources><primitive id="fence" class="stonith" type="fence_sim"/></resources><constraints/></configuration><status>

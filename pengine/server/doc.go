@@ -1,5 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package server serves a policy engine over gRPC.
+// Package server exposes a policy engine as a gRPC service.
 package server

@@ -17,13 +17,13 @@ import (
 	penginev1 "github.com/quorate/quorate/proto/pengine/v1"
 )
 
-// Methods says who may call what. The CIB may hold secrets; computing it costs
-// time.
+// Methods returns the access level that each method requires. Compute requires write access because
+// a CIB may contain secrets and computing a transition is expensive.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{penginev1.Engine_Compute_FullMethodName: ipc.AccessWrite}
 }
 
-// Errors gives the errors that cross the socket by name.
+// Errors returns the table of errors that keep their identity across the socket.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: pengine.ErrBadInput, Code: codes.InvalidArgument, Reason: "BAD_INPUT"},
@@ -45,8 +45,8 @@ type service struct {
 	administers func(ctx context.Context) bool
 }
 
-// Compute implements the service. What operators ask is their own affair: the inputs
-// that are kept are the cluster's.
+// Compute implements the gRPC method. Requests from operators are treated as what-if runs, so that
+// the archive contains only the cluster's own inputs.
 func (s *service) Compute(ctx context.Context, req *penginev1.ComputeRequest) (*penginev1.ComputeResponse, error) {
 	r, err := s.e.Compute(ctx, pengine.Request{
 		CIB: req.GetCib(), Now: timeOf(req.GetNow()), Reference: req.GetReference(), Trial: !s.administers(ctx),
@@ -64,8 +64,8 @@ func (s *service) Compute(ctx context.Context, req *penginev1.ComputeRequest) (*
 	return out, nil
 }
 
-// timeOf is the time of the caller in this machine's zone, since rules of the
-// CIB mean local time.
+// timeOf converts the caller's time to the local time zone, because rules in the CIB use local
+// time.
 func timeOf(t *timestamppb.Timestamp) time.Time {
 	if t == nil {
 		return time.Unix(0, 0)

@@ -12,22 +12,22 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// histories finds what a run changes in the status section, whose size would
-// make searching it for each operation slow.
+// histories indexes the operation histories in the status section, which is too large to search for
+// each simulated operation.
 type histories struct {
 	cib   *etree.Element
-	nodes map[string]*nodeHistory // by name
+	nodes map[string]*nodeHistory // by node name
 }
 
-// A nodeHistory is the state of a node with its resource histories by id. Where
-// several have an id, what is recorded goes into the first one.
+// A nodeHistory is a node_state element with its resource histories indexed by ID. If several
+// histories have the same ID, results are recorded in the first.
 type nodeHistory struct {
-	state *etree.Element
-	of    map[string]*etree.Element
-	twins map[string]bool // ids that several have
+	state      *etree.Element
+	of         map[string]*etree.Element
+	duplicates map[string]bool // IDs that occur more than once
 }
 
-// node gives a node's state, making it where there is none.
+// node returns the history of a node, creating its node_state if necessary.
 func (h *histories) node(name, uuid string) *nodeHistory {
 	if n := h.nodes[name]; n != nil {
 		return n
@@ -41,21 +41,21 @@ func (h *histories) node(name, uuid string) *nodeHistory {
 }
 
 func newNodeHistory(state *etree.Element) *nodeHistory {
-	n := &nodeHistory{state: state, of: map[string]*etree.Element{}, twins: map[string]bool{}}
+	n := &nodeHistory{state: state, of: map[string]*etree.Element{}, duplicates: map[string]bool{}}
 	for e := range document.All(state, "lrm_resource") {
 		id := document.ID(e)
 		if n.of[id] == nil {
 			n.of[id] = e
 		} else {
-			n.twins[id] = true
+			n.duplicates[id] = true
 		}
 	}
 	return n
 }
 
-// mergeTwins copies operations into the first history with the same id, as the
-// CIB does when it takes a state in which several have one.
-func mergeTwins(state *etree.Element) {
+// mergeDuplicates copies the operations of histories with duplicate IDs into the first such
+// history, as the CIB manager does when it receives that state.
+func mergeDuplicates(state *etree.Element) {
 	first := map[string]*etree.Element{}
 	for e := range document.All(state, "lrm_resource") {
 		id := document.ID(e)
@@ -79,23 +79,23 @@ func merge(into, from *etree.Element) {
 	}
 }
 
-// drop forgets all histories of the node.
+// drop deletes all histories of the node.
 func (n *nodeHistory) drop(cib *etree.Element) {
 	dropHistory(cib, n.state)
 	clear(n.of)
-	clear(n.twins)
+	clear(n.duplicates)
 }
 
-// resource gives the history of a resource, making it where there is none, and
-// the number of the next call in it.
+// resource returns the history of a resource and its next call ID. It creates the history if
+// necessary.
 func (n *nodeHistory) resource(name string, p *graph.Primitive) (history *etree.Element, call int) {
 	for _, id := range []string{name, p.ID} {
-		if e := n.of[id]; e != nil && !n.twins[id] {
+		if e := n.of[id]; e != nil && !n.duplicates[id] {
 			return e, nextCall(e)
 		}
 	}
 	if e := n.of[p.ID]; e != nil {
-		return e, 1 // as if it were new
+		return e, 1 // call IDs restart at 1 for a duplicated history
 	}
 	lrm := document.Child(n.state, "lrm")
 	if lrm == nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestHistoriesAreFoundByEitherNameWhereItIsUnique(t *testing.T) {
+func TestHistoryLookupHandlesDuplicateIDs(t *testing.T) {
 	cib, err := document.Parse([]byte(`<cib><status><node_state id="1" uname="a"><lrm id="1"><lrm_resources>
 		<lrm_resource id="one" type="t1"><lrm_rsc_op id="o" call-id="7"/></lrm_resource>
 		<lrm_resource id="two" type="t2"><lrm_rsc_op id="a" call-id="3" op-status="0"/></lrm_resource>
@@ -33,7 +33,7 @@ func TestHistoriesAreFoundByEitherNameWhereItIsUnique(t *testing.T) {
 		{"one", "none", "t1", 8},
 		{"none", "one", "t1", 8},
 		{"two", "one", "t1", 8},
-		{"two", "two", "t2", 1}, // the first of several, as if it were new
+		{"two", "two", "t2", 1}, // the first duplicate is used, and call IDs restart
 		{"fresh", "fresh", "new", 1},
 	} {
 		if got, call := find(c.name, c.id); got != c.want || call != c.call {
@@ -46,17 +46,17 @@ func TestHistoriesAreFoundByEitherNameWhereItIsUnique(t *testing.T) {
 		got += document.ID(op.Parent()) + "." + document.ID(op) + "=" + document.Get(op, "call-id") + document.Get(op, "op-status") + " "
 	}
 	if want := "one.o=7 two.a=50 two.b=4 two.a=5 two.b=4 "; got != want {
-		t.Errorf("histories of one id come to %s, want %s", got, want)
+		t.Errorf("merged histories are %s, want %s", got, want)
 	}
 	count := func() int { return len(slices.Collect(document.Children(list, "lrm_resource"))) }
 	if typ, _ := find("fresh", "fresh"); typ != "new" || count() != 4 {
-		t.Errorf("%d histories, want 4: one is new", count())
+		t.Errorf("%d histories, want 4 including the new one", count())
 	}
 	n.drop(cib)
 	if typ, _ := find("one", "one"); typ != "new" {
-		t.Error("a history outlived its node")
+		t.Error("a history still exists after its node's histories were dropped")
 	}
 	if h.node("a", "1") != n || h.node("b", "2").state == n.state {
-		t.Error("nodes are mixed up")
+		t.Error("the lookup returned the wrong node")
 	}
 }

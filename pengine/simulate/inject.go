@@ -16,43 +16,43 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Injections are changes to try out.
+// Injections are the events to apply to the CIB before scheduling.
 type Injections struct {
-	// Quorum is only looked at together with another change, as the classic tool
-	// does; "" leaves it, and Watchdog too.
+	// Quorum and Watchdog set have-quorum and have-watchdog unless they are empty. As in
+	// Pacemaker's crm_simulate, Quorum takes effect only together with another injection.
 	Quorum, Watchdog                       string
 	Up, Down, Fail                         []string
 	Grant, Revoke, TicketStandby, TicketOn []string
-	Ops                                    []string // RSC_OP_INTERVAL@NODE=RC
+	Ops                                    []string // operation results in the form RSC_OP_INTERVAL@NODE=RC
 }
 
-// ErrNoNode is the answer to an event on a node that the cluster does not have.
+// ErrNoNode is returned for an event on a node that is not in the cluster.
 var ErrNoNode = errors.New("simulate: there is no such node")
 
-// Any tells whether anything but quorum is to be changed.
+// Any reports whether there is any injection other than Quorum.
 func (i *Injections) Any() bool {
 	return i.Watchdog != "" || len(i.Up)+len(i.Down)+len(i.Fail)+len(i.Grant)+len(i.Revoke)+len(i.TicketStandby)+len(i.TicketOn)+len(i.Ops) > 0
 }
 
-// an injector makes changes to a CIB and tells them.
+// An injector applies injections to a CIB and reports each of them.
 type injector struct {
 	cib *etree.Element
 	c   *status.Cluster
 	now time.Time
-	// newNodes lets unknown nodes come into being.
-	newNodes bool
-	tell     func(Item)
-	complain func(string)
+	// newNodes allows unknown nodes to be added to the configuration.
+	newNodes    bool
+	report      func(Item)
+	reportError func(string)
 }
 
-// apply makes the changes.
+// apply applies the injections.
 func (j *injector) apply(i *Injections) error {
 	if i.Quorum != "" {
-		j.tell(setting{"quorum", i.Quorum})
+		j.report(setting{"quorum", i.Quorum})
 		update(j.cib, j.cib, "have-quorum", i.Quorum)
 	}
 	if i.Watchdog != "" {
-		j.tell(setting{"watchdog", i.Watchdog})
+		j.report(setting{"watchdog", i.Watchdog})
 		setOption(j.cib, "have-watchdog", i.Watchdog)
 	}
 	if err := j.nodes(i); err != nil {
@@ -68,7 +68,7 @@ func (j *injector) apply(i *Injections) error {
 		{i.TicketOn, "Activating", "standby", "false"},
 	} {
 		for _, id := range t.list {
-			j.tell(ticketChange{t.action, id})
+			j.report(ticketChange{t.action, id})
 			update(j.cib, ticketState(j.cib, id), t.attr, t.value)
 		}
 	}
@@ -80,7 +80,7 @@ func (j *injector) apply(i *Injections) error {
 	return nil
 }
 
-// nodes lets nodes come, go and fail.
+// nodes brings nodes up, takes them down or makes them fail.
 func (j *injector) nodes(i *Injections) error {
 	for _, t := range []struct {
 		list   []string
@@ -88,7 +88,7 @@ func (j *injector) nodes(i *Injections) error {
 		up     bool
 	}{{i.Up, "Online", true}, {i.Down, "Offline", false}, {i.Fail, "Failing", true}} {
 		for _, name := range t.list {
-			j.tell(nodeChange{t.action, name})
+			j.report(nodeChange{t.action, name})
 			e, err := j.state(name)
 			if err != nil {
 				return err
@@ -106,10 +106,10 @@ func (j *injector) nodes(i *Injections) error {
 	return nil
 }
 
-// state gives the state element of a node that the cluster has.
+// state returns the node_state element of a node, creating it if necessary.
 func (j *injector) state(name string) (*etree.Element, error) {
 	if n := j.c.FindNode(name); n != nil {
-		name = n.Name // as it is written there, whatever its case here
+		name = n.Name // use the configured capitalization
 	}
 	if j.newNodes {
 		nodes := document.Section(j.cib, "nodes")
@@ -166,8 +166,8 @@ func ticketState(cib *etree.Element, id string) *etree.Element {
 	return document.Add(list, "ticket_state", "id", id)
 }
 
-// splitSpec takes a spec RSC_OP_INTERVAL@NODE=RC apart; fields is how many of
-// the three were found.
+// splitSpec parses a specification of the form RSC_OP_INTERVAL@NODE=RC. It also returns how many of
+// the three fields it found.
 func splitSpec(spec string) (key, node string, rc, fields int) {
 	key, rest, ok := strings.Cut(spec, "@")
 	if key == "" {
@@ -186,23 +186,22 @@ func splitSpec(spec string) (key, node string, rc, fields int) {
 	return key, node, rc, 3
 }
 
-// op makes up one operation's result. What is wrong with the spec is told, and
-// the simulation goes on without.
+// op injects the result of one operation. An invalid specification is reported and skipped.
 func (j *injector) op(spec string) error {
-	j.tell(opSpec(spec))
+	j.report(opSpec(spec))
 	key, node, rc, fields := splitSpec(spec)
 	if fields != 3 {
-		j.complain(fmt.Sprintf("Invalid operation spec: %s.  Only found %d fields", spec, fields))
+		j.reportError(fmt.Sprintf("Invalid operation spec: %s.  Only found %d fields", spec, fields))
 		return nil
 	}
 	rsc, task, interval, err := graph.ParseOpKey(key)
 	if err != nil {
-		j.complain(fmt.Sprintf("Invalid operation key in %s: expected RSC_OP_INTERVAL", spec))
-		return nil //nolint:nilerr // told, and no reason to stop
+		j.reportError(fmt.Sprintf("Invalid operation key in %s: expected RSC_OP_INTERVAL", spec))
+		return nil //nolint:nilerr // the error was reported, and the simulation continues
 	}
 	r := j.c.FindResource(rsc, status.MatchHistory)
 	if r == nil {
-		j.complain("Invalid resource name: " + rsc)
+		j.reportError("Invalid resource name: " + rsc)
 		return nil
 	}
 	n, err := j.state(node)
@@ -220,13 +219,13 @@ func (j *injector) op(spec string) error {
 	return nil
 }
 
-// failure counts a failure as the node attributes do.
+// failure updates a node's fail-count and last-failure attributes for a failed operation.
 func (j *injector) failure(n *etree.Element, rsc, task string, interval uint, rc int, fatal bool) {
 	if rc == 0 || rc == 7 && interval == 0 {
 		return
 	}
 	for _, a := range failureAttrs(n, rsc, task, interval, fatal, j.now) {
 		setAttr(n, a.name, a.value)
-		j.tell(a)
+		j.report(a)
 	}
 }

@@ -15,15 +15,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// setting is a change of the cluster's own state: quorum or watchdog.
+// setting reports a change to the cluster's quorum or watchdog state.
 type setting struct{ name, value string }
 
 func (s setting) Text() string { return "Setting " + s.name + ": " + s.value }
 
-// XML is not used: settings are attributes of the list.
+// XML is not used, because settings are written as attributes of the enclosing list.
 func (s setting) XML() *etree.Element { return document.New("setting", s.name, s.value) }
 
-// nodeChange is a node that comes, goes or fails.
+// nodeChange reports that a node is brought up, taken down or failed.
 type nodeChange struct{ action, node string }
 
 func (n nodeChange) Text() string {
@@ -40,7 +40,7 @@ func (n nodeChange) XML() *etree.Element {
 	return document.New("modify_node", "action", n.action, "node", n.node)
 }
 
-// ticketChange is a ticket that is granted, revoked, …
+// ticketChange reports that a ticket is granted, revoked, put in standby or activated.
 type ticketChange struct{ action, ticket string }
 
 func (t ticketChange) Text() string {
@@ -54,18 +54,17 @@ func (t ticketChange) XML() *etree.Element {
 	return document.New("modify_ticket", "action", t.action, "ticket", t.ticket)
 }
 
-// opSpec is a result that the user makes up.
+// opSpec reports an operation result that the user injects.
 type opSpec string
 
 func (s opSpec) Text() string { return "Injecting " + string(s) + " into the configuration" }
 
 func (s opSpec) XML() *etree.Element { return document.New("inject_spec", "spec", string(s)) }
 
-// attrChange is a node attribute that is set.
+// attrChange reports that a node attribute is set.
 type attrChange struct{ name, value, node string }
 
-// statePath is where the attribute is set, as the state element of a node is
-// found by itself.
+// statePath is the path that is shown for injected attributes. It is relative to the node_state.
 const statePath = "/node_state"
 
 func (a attrChange) Text() string {
@@ -76,7 +75,7 @@ func (a attrChange) XML() *etree.Element {
 	return document.New("inject_attr", "name", a.name, "value", a.value, "node_path", statePath, "cib_node", a.node)
 }
 
-// pseudoAction is a step of the transition at which nothing is done.
+// pseudoAction reports the execution of a pseudo action.
 type pseudoAction struct{ task, node string }
 
 func (p pseudoAction) Text() string {
@@ -95,7 +94,7 @@ func (p pseudoAction) XML() *etree.Element {
 	return e
 }
 
-// clusterAction is something that the cluster does itself.
+// clusterAction reports the execution of an action that the controller performs itself.
 type clusterAction struct{ task, resource, node string }
 
 func (c clusterAction) Text() string {
@@ -113,7 +112,7 @@ func (c clusterAction) XML() *etree.Element {
 	return e
 }
 
-// fencing is a node that is fenced.
+// fencing reports that a node is fenced.
 type fencing struct{ target, op string }
 
 func (f fencing) Text() string { return fmt.Sprintf("Fencing %s (%s)", f.target, f.op) }
@@ -122,7 +121,7 @@ func (f fencing) XML() *etree.Element {
 	return document.New("fencing_action", "target", f.target, "op", f.op)
 }
 
-// agentAction is an operation of an agent.
+// agentAction reports the execution of a resource action.
 type agentAction struct {
 	resource, task, node string
 	intervalMS           uint
@@ -143,19 +142,20 @@ func (a agentAction) XML() *etree.Element {
 	return e
 }
 
-// pretence is an operation that is let fail; it is a remark rather than an item.
-type pretence struct{ action, rc int }
+// injectedFailure reports that an action is made to fail. It is printed as a message and not as a
+// list item.
+type injectedFailure struct{ action, rc int }
 
-func (p pretence) Text() string {
+func (p injectedFailure) Text() string {
 	return fmt.Sprintf("Pretending action %d failed with rc=%d", p.action, p.rc)
 }
 
-// XML is not used: remarks are for people only.
-func (p pretence) XML() *etree.Element {
+// XML is not used, because messages appear only in text output.
+func (p injectedFailure) XML() *etree.Element {
 	return document.New("pretence", "action", strconv.Itoa(p.action), "rc", strconv.Itoa(p.rc))
 }
 
-// Timing is how long the scheduling of a file took.
+// Timing is the time that it took to schedule one input file.
 type Timing struct {
 	File    string
 	Seconds float64
@@ -169,7 +169,7 @@ func (t Timing) XML() *etree.Element {
 	return document.New("timing", "file", t.File, "duration", strconv.FormatFloat(t.Seconds, 'f', 6, 64))
 }
 
-// scoreLine is one line of scores or capacities.
+// scoreLine is one line of score or utilization output.
 type scoreLine struct {
 	sched.Line
 
@@ -222,7 +222,7 @@ func (l scoreLine) withValues(e *etree.Element) *etree.Element {
 	return e
 }
 
-// changeXML is a line of the summary, nil where there is nothing to tell.
+// changeXML returns the XML for a line of the transition summary, or nil if the line is omitted.
 func changeXML(c sched.Change) *etree.Element {
 	if c.Node != "" {
 		if c.Reason == "" {
@@ -243,8 +243,8 @@ func changeXML(c sched.Change) *etree.Element {
 	return e
 }
 
-// placeXML is where and in which role a resource is and comes to be, as names
-// and values.
+// placeXML returns the XML attributes for the nodes and roles of a resource before and after a
+// change.
 func placeXML(c sched.Change) [][2]string {
 	roles := c.Role > status.RoleStarted || c.Next > status.RoleUnpromoted
 	sameHost, sameRole := c.From == c.To, c.Role == c.Next

@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An order lists kinds of utilization as the classic tool does: in the order of
-// the hash table that it keeps them in. Programs read the lines as they are.
-type order map[string]int // when a name first came up in the document
+// An order sorts utilization attributes in the same way as Pacemaker's crm_simulate, which prints
+// them in the iteration order of a hash table. Programs parse that output, so the order matters.
+type order map[string]int // position of each name's first occurrence in the CIB
 
-// newOrder finds when names came up.
+// newOrder records the order in which utilization attributes first occur in a CIB.
 func newOrder(cib *etree.Element) order {
 	o := order{}
 	for set := range document.All(document.Child(cib, "configuration"), "utilization") {
@@ -28,29 +28,28 @@ func newOrder(cib *etree.Element) order {
 	return o
 }
 
-// The table has a power of two of places, at least minPlaces; a name's first
-// place is its hash modulo the largest prime below.
-const minPlaces = 8
+// The table size is a power of two and at least minSlots. The first slot that is tried for a name
+// is its hash modulo the largest prime below the table size.
+const minSlots = 8
 
 var primes = map[int]uint32{8: 7, 16: 13, 32: 31, 64: 61, 128: 127, 256: 251, 512: 509, 1024: 1021, 2048: 2039, 4096: 4093}
 
-// maxPlaces bounds the table; more names are listed in the order of the
-// document.
-const maxPlaces = 4096
+// maxSlots limits the table size. If there are too many names, they are listed in document order.
+const maxSlots = 4096
 
-// keys gives the names in the table's order.
+// keys returns the keys of values in the iteration order of the hash table.
 func (o order) keys(values map[string]string) []string {
 	names := sortedKeys(values)
 	slices.SortStableFunc(names, func(a, b string) int { return o[a] - o[b] })
-	if len(names) >= maxPlaces/2 {
+	if len(names) >= maxSlots/2 {
 		return names
 	}
-	table := make([]string, minPlaces)
+	table := make([]string, minSlots)
 	used := 0
 	for _, name := range names {
 		put(table, name)
 		if used++; used+used/16 >= len(table) {
-			bigger := make([]string, placesFor(used*4/3))
+			bigger := make([]string, slotsFor(used*4/3))
 			for _, old := range table {
 				if old != "" {
 					put(bigger, old)
@@ -62,19 +61,19 @@ func (o order) keys(values map[string]string) []string {
 	return slices.DeleteFunc(table, func(name string) bool { return name == "" })
 }
 
-func placesFor(n int) int {
-	places := minPlaces
-	for places <= n {
-		places *= 2
+func slotsFor(n int) int {
+	slots := minSlots
+	for slots <= n {
+		slots *= 2
 	}
-	return places
+	return slots
 }
 
-// put looks for a free place, each step one further than the last.
+// put inserts a name into the table, using quadratic probing to find a free slot.
 func put(table []string, name string) {
 	hash := uint32(0)
 	for i := range len(name) {
-		hash = hash*31 + uint32(int32(int8(name[i]))) //nolint:gosec // bytes are signed there
+		hash = hash*31 + uint32(int32(int8(name[i]))) //nolint:gosec // Pacemaker hashes signed bytes
 	}
 	at := int(hash * 11 % primes[len(table)])
 	for step := 1; table[at] != ""; step++ {

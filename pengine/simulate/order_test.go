@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestUtilizationIsListedAsByTheClassicTool has what that tool prints.
-func TestUtilizationIsListedAsByTheClassicTool(t *testing.T) {
+// The expected orders are the output of Pacemaker's crm_simulate.
+func TestUtilizationOrderMatchesPacemaker(t *testing.T) {
 	for _, want := range [][]string{
 		{"cpu", "disk", "zeta", "hv_memory", "memory"},
 		{"vds-ok-pool-1-usage", "cpu-decipct", "vds-ok-pool-0-usage", "ram-hugepages-mb"},
@@ -30,7 +30,7 @@ func TestUtilizationIsListedAsByTheClassicTool(t *testing.T) {
 	}
 }
 
-func TestEveryKindOfUtilizationIsListed(t *testing.T) {
+func TestAllUtilizationAttributesAreListed(t *testing.T) {
 	for n := range 300 {
 		values := map[string]string{}
 		for i := range n {
@@ -39,7 +39,7 @@ func TestEveryKindOfUtilizationIsListed(t *testing.T) {
 		got := order{}.keys(values)
 		slices.Sort(got)
 		if !slices.Equal(got, sortedKeys(values)) {
-			t.Fatalf("of %d kinds %v are listed", n, got)
+			t.Fatalf("with %d attributes, got %v", n, got)
 		}
 	}
 }

@@ -15,34 +15,34 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// An Output takes what a simulation tells, in the order in which it happens.
+// An Output receives the output of a simulation as it is produced.
 type Output interface {
-	// Info is a remark for people, Error a complaint.
+	// Info prints an informational message, and Error prints an error message.
 	Info(line string)
 	Error(line string)
-	// Space asks for an empty line between two parts.
+	// Space prints an empty line between two sections.
 	Space()
-	// Begin and End enclose a list, with Items between them.
+	// Begin starts a section, Item adds an item to it, and End ends it.
 	Begin(p Part)
 	Item(i Item)
 	End()
-	// Status tells the state of the cluster, Maintenance that nothing is managed.
+	// Status prints the state of the cluster. Maintenance prints the maintenance mode banner.
 	Status(p Part, c *status.Cluster, o show.Options)
 	Maintenance()
-	// Summary tells what a decision changes.
+	// Summary prints the transition summary.
 	Summary(changes []sched.Change)
 }
 
-// An Item is one thing that is told in a list.
+// An Item is one entry in a section of the output.
 type Item interface {
 	Text() string
 	XML() *etree.Element
 }
 
-// A Part is one list of what a simulation tells.
+// A Part is a section of the output, with its text title and its XML tag.
 type Part struct{ Title, Tag string }
 
-// The parts, in their order.
+// The sections, in the order in which they are printed.
 var (
 	partCurrent       = Part{"Current cluster status", "cluster_status"}
 	partModifications = Part{"Performing Requested Modifications", "modifications"}
@@ -52,11 +52,11 @@ var (
 	partSummary       = Part{"Transition Summary", "actions"}
 	partTransition    = Part{"Executing Cluster Transition", "transition"}
 	partRevised       = Part{"Revised Cluster Status", "revised_cluster_status"}
-	// PartTimings is what profiling tells.
+	// PartTimings is the section for profiling results.
 	PartTimings = Part{"Timings", "timings"}
 )
 
-// A TextOutput writes for people. Errors go to a text of their own.
+// A TextOutput formats the output as text. Error messages are collected separately in Errors.
 type TextOutput struct {
 	show.Text
 
@@ -96,7 +96,7 @@ func (t *TextOutput) Summary(changes []sched.Change) {
 	t.End()
 }
 
-// An XMLOutput gathers elements for programs: the body of <pacemaker-result>.
+// An XMLOutput collects the output as the child elements of <pacemaker-result>.
 type XMLOutput struct {
 	Body   []*etree.Element
 	Errors []string
@@ -104,7 +104,7 @@ type XMLOutput struct {
 	list *etree.Element
 }
 
-// Info implements [Output]: remarks are for people only.
+// Info implements [Output]. XML output omits informational messages.
 func (*XMLOutput) Info(string) {}
 
 // Error implements [Output].
@@ -133,7 +133,7 @@ func (x *XMLOutput) End() {
 	if x.list.Tag != partModifications.Tag {
 		return
 	}
-	// The schema wants them by kind.
+	// The schema requires the modifications to be grouped by type.
 	kinds := []string{"modify_node", "modify_ticket", "inject_spec", "inject_attr"}
 	slices.SortStableFunc(x.list.Child, func(a, b etree.Token) int {
 		return kindOf(kinds, a) - kindOf(kinds, b)
@@ -158,7 +158,8 @@ func (x *XMLOutput) Status(p Part, c *status.Cluster, o show.Options) {
 	x.End()
 }
 
-// Maintenance implements [Output]: the state of each resource tells it.
+// Maintenance implements [Output]. It does nothing, because each resource element already shows
+// maintenance mode.
 func (*XMLOutput) Maintenance() {}
 
 // Summary implements [Output].

@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// ErrSchema is the answer to a configuration that no schema allows.
+// ErrSchema is returned for a configuration that does not validate against any schema.
 var ErrSchema = errors.New("simulate: the configuration is not valid")
 
-// noSchema warns of a document that nothing checks.
+// noSchema is the warning for a CIB that has schema validation disabled.
 const noSchema = `Schema validation of configuration is disabled (support for validate-with set to "none" is deprecated and will be removed in a future release)`
 
-// Prepare brings a CIB into the form that is decided on: with a status section,
-// of the newest schema. What is lost or wrong is told. The document may be
-// changed; the one to go on with is given back.
+// Prepare readies a CIB for scheduling: it adds a missing status section and upgrades the CIB to
+// the newest schema. It calls warn for each validation error and for each setting that the upgrade
+// drops. The argument may be modified, and the caller must continue with the returned document.
 func Prepare(cib *etree.Element, warn func(string)) (*etree.Element, error) {
 	if cib.Tag == "cib" && document.Child(cib, "status") == nil {
 		document.Add(cib, "status")
@@ -50,7 +50,7 @@ func Prepare(cib *etree.Element, warn func(string)) (*etree.Element, error) {
 		warn(noSchema)
 		return up.CIB, nil
 	case with != schema.Newest():
-		return up.CIB, nil // found valid on the way
+		return up.CIB, nil // the upgrade has already validated the CIB
 	}
 	faults := schema.Validate(up.CIB, nil)
 	for _, f := range faults {

@@ -15,19 +15,19 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// featureSet is that of the graph and of history entries that are made up.
+// featureSet is the feature set that is written to graphs and simulated history entries.
 const featureSet = "3.20.5"
 
 const fakeEngine = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 
-// NodeState gives the state element of a node, making it where there is none.
+// NodeState returns the node_state element of a node, creating it if necessary.
 func NodeState(cib *etree.Element, name, uuid string) *etree.Element {
 	st := document.Child(cib, "status")
 	if st == nil {
 		st = document.Add(cib, "status")
 	}
 	if n := document.ChildWith(st, "node_state", "uname", name); n != nil {
-		mergeTwins(n)
+		mergeDuplicates(n)
 		return n
 	}
 	if uuid == "" {
@@ -44,19 +44,19 @@ func NodeState(cib *etree.Element, name, uuid string) *etree.Element {
 	return document.Add(st, "node_state", "id", uuid, "uname", name)
 }
 
-// updated counts a change of the state in the version of the CIB, as cibd does.
+// updated increments num_updates, as cibd does for a status change.
 func updated(cib *etree.Element) {
 	admin, epoch, updates := document.Versions(cib)
 	document.SetVersions(cib, admin, epoch, updates+1)
 }
 
-// reconfigured counts a change of the configuration.
+// reconfigured increments the epoch, as cibd does for a configuration change.
 func reconfigured(cib *etree.Element) {
 	admin, epoch, _ := document.Versions(cib)
 	document.SetVersions(cib, admin, epoch+1, 0)
 }
 
-// update sets attributes and counts it as one change where any is new.
+// update sets attributes and increments num_updates once if any of them changed.
 func update(cib, e *etree.Element, pairs ...string) {
 	changed := false
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -68,7 +68,7 @@ func update(cib, e *etree.Element, pairs ...string) {
 	}
 }
 
-// stateOf gives the attributes of a node that is a member, or is gone.
+// stateOf returns the node_state attributes of a node that is up or down.
 func stateOf(up bool, origin string) []string {
 	if up {
 		return []string{"in_ccm", "true", "crmd", "online", "join", "member", "expected", "member", "crm-debug-origin", origin}
@@ -76,19 +76,19 @@ func stateOf(up bool, origin string) []string {
 	return []string{"in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down", "crm-debug-origin", origin}
 }
 
-// An Op is a result to record.
+// An Op is the result of a simulated operation.
 type Op struct {
 	Resource, Task string
 	IntervalMS     uint
 	RC, TargetRC   int
 	CallID         int
 	Node           string
-	Params         map[string]string // nil where they are not known
+	Params         map[string]string // nil if the parameters are unknown
 	At             time.Time
 	Reason         string
 }
 
-// Record writes a result into a resource's history.
+// Record adds the result of an operation to a resource's history.
 func Record(h *etree.Element, op Op) {
 	task := op.Task
 	if task == "reload" || task == "reload-agent" {
@@ -124,7 +124,7 @@ func Record(h *etree.Element, op Op) {
 	}
 }
 
-// opAttrs is how many attributes a history entry mostly has.
+// opAttrs is the typical number of attributes in a history entry.
 const opAttrs = 17
 
 func writeOp(e *etree.Element, op Op, task, key, reason string) {

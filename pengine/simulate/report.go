@@ -25,50 +25,50 @@ func sortedKeys(m map[string]string) []string {
 	return keys
 }
 
-// Options are what crm_simulate is asked for.
+// Options correspond to the command-line options of crm_simulate.
 type Options struct {
 	Now         time.Time
-	Clock       time.Time // of results that are made up; Now where it is zero
-	Date        string    // that Now stands for, as given by the user, "" for none
-	Quiet       bool      // no status, no summary; scores are told nevertheless
-	Process     bool      // schedule
-	Simulate    bool      // and carry out
+	Clock       time.Time // timestamp for simulated results; defaults to Now
+	Date        string    // the text from which Now was parsed, if the user set the time
+	Quiet       bool      // omit the status and the summary, but not the scores
+	Process     bool      // run the scheduler
+	Simulate    bool      // run the scheduler and simulate the transition
 	Scores      bool
 	Utilization bool
 	Pending     bool
 	Sanitized   bool
-	// Attributes and FailCounts add these to the status.
+	// Attributes and FailCounts add node attributes and fail counts to the status output.
 	Attributes, FailCounts bool
 	Inject                 Injections
 	Failures               []string
-	// Out takes what is told; where it is nil, Report.Text keeps all of it.
+	// Out receives the output. If it is nil, the output is returned in Report.Text.
 	Out Output
-	// OnInput and OnResult are called as soon as the input and the decision are
-	// known; an error of theirs ends the simulation.
+	// OnInput is called with the scheduler's input and OnResult with its result. If either returns
+	// an error, the simulation stops.
 	OnInput  func(cib *etree.Element) error
 	OnResult func(*sched.Result) error
 }
 
-// A Report is all that a simulation brings forth.
+// A Report is the result of a simulation.
 type Report struct {
-	Text   string         // where Options.Out was nil: all that was told
-	Output *etree.Element // after the transition
-	Result *sched.Result  // nil where nothing was scheduled
-	// Complete is false where the transition could not be carried out.
+	Text   string         // the text output, if Options.Out was nil
+	Output *etree.Element // the CIB after the transition
+	Result *sched.Result  // nil if the scheduler did not run
+	// Complete is false if the transition could not be executed completely.
 	Complete bool
 }
 
-// A simulation is one under way.
+// A simulation holds the state of one call to Simulate or Profile.
 type simulation struct {
 	Options
 
 	cib     *etree.Element
 	out     Output
 	now     time.Time
-	printed bool // something that an empty line has to part from what follows
+	printed bool // the next section needs an empty line before it
 }
 
-// Simulate does what crm_simulate does. The document is changed.
+// Simulate implements crm_simulate. It modifies the CIB in place.
 func Simulate(cib *etree.Element, o Options) (*Report, error) {
 	s := &simulation{Options: o, cib: cib, out: o.Out}
 	if s.Clock.IsZero() {
@@ -88,10 +88,10 @@ func Simulate(cib *etree.Element, o Options) (*Report, error) {
 	return rep, err
 }
 
-// Profile only schedules, and tells the scores that are asked for.
+// Profile runs only the scheduler and prints the scores if they were requested.
 func Profile(cib *etree.Element, o Options) error {
 	s := &simulation{Options: o, cib: cib, out: o.Out}
-	s.Quiet = o.Quiet || o.Date == "" // the time in the document is not told
+	s.Quiet = o.Quiet || o.Date == "" // do not print the CIB's execution date
 	s.effective()
 	res, err := s.decide()
 	if err != nil {
@@ -101,8 +101,8 @@ func Profile(cib *etree.Element, o Options) error {
 	return nil
 }
 
-// run goes through the steps: current state, events, decision, transition,
-// state after it.
+// run prints the current state, applies the injections, runs the scheduler, simulates the
+// transition and prints the resulting state.
 func (s *simulation) run(rep *Report) error {
 	c, err := s.unpack()
 	if err != nil {
@@ -129,7 +129,7 @@ func (s *simulation) run(rep *Report) error {
 	if !s.Simulate {
 		return nil
 	}
-	rep.Complete = s.carryOut(rep.Result)
+	rep.Complete = s.execute(rep.Result)
 	if s.Quiet {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (s *simulation) run(rep *Report) error {
 	return nil
 }
 
-// unpack reads the state at the time that counts.
+// unpack unpacks the CIB at the effective time.
 func (s *simulation) unpack() (*status.Cluster, error) {
 	s.effective()
 	c, err := status.Unpack(s.cib, status.Settings{Now: s.now, Sanitized: s.Sanitized})
@@ -151,15 +151,15 @@ func (s *simulation) unpack() (*status.Cluster, error) {
 	return c, err
 }
 
-// notes tells what reading the state brought up.
+// notes prints the notes that were produced while unpacking the CIB.
 func (s *simulation) notes(list []string) {
 	for _, n := range list {
 		s.info(n)
 	}
 }
 
-// effective finds the time that counts: the user's, else the one in the
-// document.
+// effective determines the effective time: the time that the user set, or else the CIB's execution
+// date.
 func (s *simulation) effective() {
 	s.now = s.Now
 	if s.Date != "" {
@@ -180,7 +180,7 @@ func (s *simulation) info(line string) {
 	}
 }
 
-// space parts what follows from what was told before.
+// space prints an empty line if anything has been printed before.
 func (s *simulation) space() {
 	if s.printed {
 		s.out.Space()
@@ -208,7 +208,7 @@ func (s *simulation) current(c *status.Cluster) {
 
 func (s *simulation) inject(c *status.Cluster) error {
 	s.space()
-	j := injector{cib: s.cib, c: c, now: s.Clock, newNodes: len(s.Inject.Up) > 0, tell: s.tell, complain: s.out.Error}
+	j := injector{cib: s.cib, c: c, now: s.Clock, newNodes: len(s.Inject.Up) > 0, report: s.report, reportError: s.out.Error}
 	if !s.Quiet {
 		s.out.Begin(partModifications)
 	}
@@ -222,9 +222,9 @@ func (s *simulation) inject(c *status.Cluster) error {
 	return err
 }
 
-func (s *simulation) tell(i Item) {
+func (s *simulation) report(i Item) {
 	switch p := i.(type) {
-	case pretence:
+	case injectedFailure:
 		s.info(p.Text())
 	default:
 		if !s.Quiet {
@@ -239,7 +239,7 @@ func (s *simulation) schedule(rep *Report) error {
 		return err
 	}
 	rep.Result = res
-	if s.Inject.Any() { // else they have been told
+	if s.Inject.Any() { // without injections, unpack has already printed the same notes
 		s.notes(res.Notes)
 	}
 	if s.Scores || s.Utilization {
@@ -289,9 +289,8 @@ func (s *simulation) items(lines []sched.Line) {
 	}
 }
 
-// carryOut does what was decided. It is false where the decision could not be
-// carried out.
-func (s *simulation) carryOut(res *sched.Result) bool {
+// execute simulates the transition and reports whether it completed.
+func (s *simulation) execute(res *sched.Result) bool {
 	s.space()
 	if !s.Quiet {
 		s.out.Begin(partTransition)
@@ -299,7 +298,7 @@ func (s *simulation) carryOut(res *sched.Result) bool {
 	}
 	run := Run{
 		CIB: s.cib, Graph: res.Graph, Cluster: res.Cluster, Now: s.Clock, Failures: s.Failures,
-		Tell: s.tell, Complain: s.out.Error,
+		Tell: s.report, Complain: s.out.Error,
 	}
 	if run.Execute() {
 		return true

@@ -19,17 +19,17 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A Run carries one graph out.
+// A Run simulates the execution of one transition graph.
 type Run struct {
-	CIB     *etree.Element // is changed
+	CIB     *etree.Element // modified in place
 	Graph   *graph.Graph
-	Cluster *status.Cluster // that the graph was made of
+	Cluster *status.Cluster // the cluster for which the graph was computed
 	Now     time.Time
-	// Failures are operations that fail: RSC_OP_INTERVAL@NODE=RC.
+	// Failures lists the operations that should fail, in the form RSC_OP_INTERVAL@NODE=RC.
 	Failures []string
 
-	// Tell is called for each thing that is done, Complain for what is wrong
-	// with the failures asked for; both may be nil.
+	// Tell is called for each simulated action, and Complain for each invalid entry in Failures.
+	// Both may be nil.
 	Tell     func(Item)
 	Complain func(string)
 
@@ -39,7 +39,7 @@ type Run struct {
 	history   histories
 }
 
-// Execute carries the graph out. It is false where actions could never run.
+// Execute simulates the graph. It returns false if some actions could never run.
 func (r *Run) Execute() (complete bool) {
 	r.confirmed, r.failed = make(map[int]bool, len(r.Graph.Synapses)), map[int]bool{}
 	r.history = histories{cib: r.CIB}
@@ -60,7 +60,7 @@ func (r *Run) Execute() (complete bool) {
 			}
 			progress = true
 			for _, a := range s.Actions {
-				r.carryOut(a)
+				r.execute(a)
 				r.confirmed[a.ID] = true
 			}
 		}
@@ -69,8 +69,8 @@ func (r *Run) Execute() (complete bool) {
 	return len(left) == 0 || skipped || r.abort > 0
 }
 
-// ready tells whether the inputs of a synapse are done; one of INFINITY takes
-// failed ones too.
+// ready reports whether all inputs of a synapse have completed. A synapse with priority INFINITY
+// also accepts failed inputs.
 func (r *Run) ready(s *graph.Synapse) bool {
 	for _, in := range s.Inputs {
 		if !r.confirmed[in.ActionID] || r.failed[in.ActionID] && s.Priority < int(status.Infinity) {
@@ -89,31 +89,31 @@ func (r *Run) blocked(s *graph.Synapse) bool {
 	return false
 }
 
-func (r *Run) tell(i Item) {
+func (r *Run) report(i Item) {
 	if r.Tell != nil {
 		r.Tell(i)
 	}
 }
 
-func (r *Run) carryOut(a *graph.Action) {
+func (r *Run) execute(a *graph.Action) {
 	switch {
 	case a.Kind == graph.PseudoEvent:
-		r.tell(pseudoAction{a.OperationKey, a.OnNode})
+		r.report(pseudoAction{a.OperationKey, a.OnNode})
 	case a.Kind == graph.CrmEvent && a.Operation == "stonith":
 		r.fence(a)
 	case a.Kind == graph.CrmEvent && a.Primitive != nil:
-		r.tell(clusterAction{a.Operation, a.Primitive.ID, a.OnNode})
+		r.report(clusterAction{a.Operation, a.Primitive.ID, a.OnNode})
 	case a.Kind == graph.CrmEvent:
-		r.tell(clusterAction{a.Operation, "", a.OnNode})
+		r.report(clusterAction{a.Operation, "", a.OnNode})
 	case a.Primitive != nil:
 		r.operate(a)
 	}
 }
 
-// fence takes a node down.
+// fence simulates the fencing of a node.
 func (r *Run) fence(a *graph.Action) {
 	op := a.Attr("CRM_meta_stonith_action")
-	r.tell(fencing{a.OnNode, op})
+	r.report(fencing{a.OnNode, op})
 	if op == "on" {
 		return
 	}
@@ -133,7 +133,7 @@ func dropHistory(cib, n *etree.Element) {
 	}
 }
 
-// operate runs an agent's operation.
+// operate simulates a resource action.
 func (r *Run) operate(a *graph.Action) {
 	p := a.Primitive
 	name := p.ID
@@ -141,7 +141,7 @@ func (r *Run) operate(a *graph.Action) {
 		name = p.LongID
 	}
 	if a.Operation == "delete" || a.Operation == "meta-data" {
-		r.tell(agentAction{name, a.Operation, a.OnNode, 0})
+		r.report(agentAction{name, a.Operation, a.OnNode, 0})
 		return
 	}
 	uuid := a.OnNodeUUID
@@ -152,15 +152,15 @@ func (r *Run) operate(a *graph.Action) {
 	interval, _ := strconv.ParseUint(a.Attr("CRM_meta_interval"), 10, 32)
 	n := r.history.node(a.OnNode, uuid)
 	h, call := n.resource(name, p)
-	r.tell(agentAction{name, a.Operation, a.OnNode, uint(interval)})
+	r.report(agentAction{name, a.Operation, a.OnNode, uint(interval)})
 	rc := target
 	if code, who, ok := r.failure(a, name, uint(interval)); ok {
 		rc = code
-		r.tell(pretence{a.ID, rc})
+		r.report(injectedFailure{a.ID, rc})
 		r.failed[a.ID] = true
 		r.abort = int(status.Infinity)
 		fatal := a.Operation == "stop" || a.Operation == "start" && r.Graph.Attr("failed-start-offset") != "1"
-		j := injector{now: r.Now, tell: r.tell}
+		j := injector{now: r.Now, report: r.report}
 		j.failure(n.state, who, a.Operation, uint(interval), rc, fatal)
 	}
 	Record(h, Op{
@@ -170,8 +170,8 @@ func (r *Run) operate(a *graph.Action) {
 	updated(r.CIB)
 }
 
-// parameters are the attributes of an action of which its record is made: of
-// the meta-attributes only a few.
+// parameters returns the attributes of an action that go into its history entry: all parameters,
+// and the meta-attributes in recordedMeta.
 func parameters(a *graph.Action) map[string]string {
 	params := map[string]string{}
 	for _, list := range [][]graph.Attr{a.Attributes, a.Params} {
@@ -184,12 +184,12 @@ func parameters(a *graph.Action) map[string]string {
 	return params
 }
 
-// recordedMeta are the meta-attributes that show in a record.
+// recordedMeta are the meta-attributes that affect a history entry.
 var recordedMeta = map[string]bool{
 	"interval": true, "timeout": true, "notify_type": true, "notify_operation": true, "migrate_source": true, "migrate_target": true,
 }
 
-// failure finds whether an operation is to fail.
+// failure looks up whether a failure was injected for an action and, if so, returns its exit code.
 func (r *Run) failure(a *graph.Action, name string, interval uint) (rc int, who string, ok bool) {
 	for _, spec := range r.Failures {
 		for _, rsc := range []string{name, a.Primitive.ID} {
@@ -208,7 +208,7 @@ func (r *Run) failure(a *graph.Action, name string, interval uint) (rc int, who 
 	return 0, "", false
 }
 
-// failureAttrs are the node attributes that count a failure.
+// failureAttrs returns the fail-count and last-failure attributes that record a failure.
 func failureAttrs(n *etree.Element, rsc, task string, interval uint, fatal bool, at time.Time) []attrChange {
 	suffix := rsc + "#" + task + "_" + strconv.FormatUint(uint64(interval), 10)
 	value := "INFINITY"

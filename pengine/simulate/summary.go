@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Summary words what a decision changes, one line each.
+// Summary formats the transition summary, with one line for each change.
 func Summary(changes []sched.Change) []string {
 	var out []string
 	id, detail := 5, 5
@@ -45,7 +45,7 @@ func Summary(changes []sched.Change) []string {
 	return out
 }
 
-// details words from where and which role to where and which.
+// details formats the nodes and roles of a resource before and after a change.
 func details(c sched.Change) string {
 	roles := c.Role > status.RoleStarted || c.Next > status.RoleUnpromoted
 	sameHost, sameRole := c.From == c.To, c.Role == c.Next
@@ -72,7 +72,7 @@ func details(c sched.Change) string {
 	return c.Role.String() + " " + c.From + " -> " + c.Next.String() + " " + c.To
 }
 
-// Dot draws a decision in the language of Graphviz.
+// Dot formats a transition as a Graphviz graph.
 func Dot(nodes []sched.DotNode) string {
 	var b strings.Builder
 	b.WriteString(" digraph \"g\" {\n")

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package terse makes CIBs of a few words, for tests. Each line is one thing; what
-// a group, clone or bundle holds is indented below it:
+// Package terse builds CIBs for tests from a compact notation. Each line describes one object. The
+// children of a group, clone or bundle are indented below it:
 //
 //	quorum 0
 //	option placement-strategy=balanced
@@ -19,9 +19,7 @@
 //	ran n1 p monitor rc=1 interval=10s
 //	xml constraints <rsc_location …/>
 //
-// A node is offline (gone in good order), lost (unclean), pending, unseen or, by
-// default, online. A primitive is ocf:pacemaker:Dummy unless a word with colons
-// says otherwise. An operation that ran
-// went as expected, without parameters, unless rc, target, status or op-digest say
-// otherwise.
+// A node is online unless it is marked offline (shut down cleanly), lost (unclean), pending or
+// unseen. A primitive uses ocf:pacemaker:Dummy unless its line names another agent. A "ran" line
+// records a successful operation without parameters, unless rc, target, status or op-digest is set.
 package terse

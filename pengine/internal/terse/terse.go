@@ -16,18 +16,18 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// ErrWord is the answer to a line that makes no sense.
-var ErrWord = errors.New("terse: cannot understand")
+// ErrWord is returned for a line that cannot be parsed.
+var ErrWord = errors.New("terse: cannot parse line")
 
-// A writer makes the document.
+// A writer builds the CIB.
 type writer struct {
 	root, config, nodes, resources, constraints, status *etree.Element
-	stack                                               []*etree.Element // open groups and clones, by depth
+	stack                                               []*etree.Element // the enclosing groups and clones, by indentation depth
 	calls                                               map[string]int
 	members                                             int
 }
 
-// CIB makes a document of lines.
+// CIB builds a CIB from text in the terse notation.
 func CIB(text string) (*etree.Element, error) {
 	w := &writer{calls: map[string]int{}}
 	w.root = document.New("cib", "crm_feature_set", "3.20.5", "validate-with", "pacemaker-4.0", "epoch", "1", "num_updates", "0", "admin_epoch", "0", "have-quorum", "1", "dc-uuid", "1")
@@ -94,7 +94,7 @@ func (w *writer) line(depth int, words []string, line string) error {
 	return nil
 }
 
-// constraint makes one of two or three names and a score.
+// constraint adds a constraint from its positional arguments and name=value attributes.
 func (w *writer) constraint(verb string, args []string) error {
 	names, ok := map[string][]string{
 		"location": {"id", "rsc", "node", "score"}, "colocation": {"id", "rsc", "with-rsc", "score"},
@@ -135,8 +135,9 @@ func (w *writer) pairs(e *etree.Element, tag, id string, words []string) {
 	}
 }
 
-// sorted splits words by their prefix before a point: attr.x=1 is x=1 of attr.
-func sorted(words []string) (by map[string][]string, rest []string) {
+// byPrefix groups words by the prefix before the first dot. For example, "attr.x=1" is stored as
+// "x=1" under "attr".
+func byPrefix(words []string) (by map[string][]string, rest []string) {
 	by = map[string][]string{}
 	for _, x := range words {
 		name, _, _ := strings.Cut(x, "=")
@@ -153,7 +154,7 @@ func sorted(words []string) (by map[string][]string, rest []string) {
 func (w *writer) node(args []string) error {
 	w.members++
 	id, name := strconv.Itoa(w.members), args[0]
-	by, rest := sorted(args[1:])
+	by, rest := byPrefix(args[1:])
 	e := document.Add(w.nodes, "node", "id", id, "uname", name)
 	w.pairs(e, "instance_attributes", name+"-attrs", by["attr"])
 	w.pairs(e, "utilization", name+"-util", by["util"])
@@ -187,7 +188,7 @@ func (w *writer) transient(st *etree.Element, words []string) {
 
 func (w *writer) resource(depth int, kind string, args []string) error {
 	id := args[0]
-	by, rest := sorted(args[1:])
+	by, rest := byPrefix(args[1:])
 	parent := w.resources
 	if depth > 0 {
 		if depth > len(w.stack) {
@@ -237,7 +238,7 @@ func (w *writer) resource(depth int, kind string, args []string) error {
 	return nil
 }
 
-// ran writes one entry of a history: NODE RESOURCE TASK name=value…
+// ran adds a history entry. Its arguments are NODE RESOURCE TASK [name=value ...].
 func (w *writer) ran(args []string) error {
 	if len(args) < 3 {
 		return ErrWord
@@ -310,7 +311,7 @@ func (w *writer) ran(args []string) error {
 	return nil
 }
 
-// history finds or makes the history of a resource on a node.
+// history finds or creates the history of a resource on a node.
 func (w *writer) history(node, rsc string) *etree.Element {
 	st := document.ChildWith(w.status, "node_state", "uname", node)
 	if st == nil {

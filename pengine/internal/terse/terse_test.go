@@ -29,7 +29,7 @@ func TestCIB(t *testing.T) {
 	}
 }
 
-func TestNonsense(t *testing.T) {
+func TestInvalidLinesAreRejected(t *testing.T) {
 	for _, line := range []string{"nonsense", "location a b", "ran n p", "node n1 dancing", "    primitive p", "xml nowhere <a/>"} {
 		if _, err := CIB(line); !errors.Is(err, ErrWord) {
 			t.Errorf("%q: %v", line, err)

@@ -13,37 +13,37 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// laws hold before each action of each legal execution of a graph.
-var laws = []law{
-	{"managed", lawManaged},
-	{"node", lawNode},
-	{"ban", lawBan},
-	{"once", lawOnce},
-	{"limit", lawLimit},
-	{"role", lawRole},
-	{"order", lawOrder},
-	{"colocation", lawColocation},
-	{"apart", lawApart},
-	{"ticket", lawTicket},
-	{"quorum", lawQuorum},
-	{"capacity", lawCapacity},
+// invariants must hold before each action in every legal execution of a graph.
+var invariants = []invariant{
+	{"managed", checkManaged},
+	{"node", checkNode},
+	{"ban", checkBan},
+	{"once", checkOnce},
+	{"limit", checkLimit},
+	{"role", checkRole},
+	{"order", checkOrder},
+	{"colocation", checkColocation},
+	{"apart", checkAntiColocation},
+	{"ticket", checkTicket},
+	{"quorum", checkQuorum},
+	{"capacity", checkCapacity},
 }
 
-// strange tells of a remote or guest node of which there is no state yet. It has
-// no name to compare in colocations, so that all such nodes look alike, and what
-// must be together lands on several of them. Pacemaker has it so; controllers
-// write a state before they connect a node.
-func (w *walk) strange(node string) bool {
+// stateless reports whether a node is a remote or guest node that has no node_state yet. Such nodes
+// have no #uname attribute, so colocations cannot tell them apart and colocated resources can end
+// up on different ones. Pacemaker behaves the same way. In a real cluster, the controller writes
+// the node_state before it connects a node.
+func (w *walk) stateless(node string) bool {
 	n := w.c.FindNode(node)
 	return n != nil && n.Attrs["#uname"] == ""
 }
 
-// begins tells whether an action makes something active on its node.
+// begins reports whether an action makes a resource active on its node.
 func begins(a *graph.Action) bool {
 	return a.Kind == graph.RscOp && (a.Operation == "start" || a.Operation == "migrate_from")
 }
 
-func lawManaged(w *walk, a *graph.Action, r *status.Resource) string {
+func checkManaged(w *walk, a *graph.Action, r *status.Resource) string {
 	if a.Kind != graph.RscOp || r == nil {
 		return ""
 	}
@@ -56,13 +56,14 @@ func lawManaged(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// lawNode: nothing begins on a node that cannot run anything, least of all on
-// one that still awaits its fencing, or on a guest whose machine is not there.
-// Four things are as with Pacemaker: live migrations to a guest do not wait for
-// it, what requires nothing does not wait for a remote node, a guest that is on
-// standby for a failure gets its resource back, and a remote node whose host is
-// lost, with nothing to fence it, counts as connected.
-func lawNode(w *walk, a *graph.Action, r *status.Resource) string {
+// checkNode checks that no resource starts on a node that cannot run resources, in particular one
+// that is waiting to be fenced or a guest whose launcher is not active. As in Pacemaker, there are
+// four exceptions:
+//   - A live migration to a guest does not wait for the guest.
+//   - A resource with requires=nothing does not wait for a remote node.
+//   - A guest that is in standby because of a failure gets its resource back.
+//   - Without fencing, a remote node whose connection host is lost is considered connected.
+func checkNode(w *walk, a *graph.Action, r *status.Resource) string {
 	if !begins(a) && (a.Kind != graph.RscOp || a.Operation != "promote") {
 		return ""
 	}
@@ -77,29 +78,29 @@ func lawNode(w *walk, a *graph.Action, r *status.Resource) string {
 	case !n.Remote && !n.Online:
 		return a.OnNode + " is offline"
 	case n.Standby && !(n.StandbyOnFail && n.Remote) || n.Maintenance || n.Shutdown && !n.Remote:
-		return a.OnNode + " is on standby, in maintenance or about to leave"
+		return a.OnNode + " is in standby, in maintenance mode or shutting down"
 	}
 	if !n.Remote || a.Operation == "migrate_from" || !r.Any(status.NeedsQuorum|status.NeedsFencing) {
 		return ""
 	}
 	lost := n.Connection != nil && slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !h.Online })
 	if n.Connection == nil || n.Connection.Is(status.Managed) && !lost && len(w.where(n.Connection)) == 0 {
-		return "nothing connects " + a.OnNode
+		return a.OnNode + " has no active connection"
 	}
 	if n.IsGuest() && len(w.where(n.Connection.Launcher)) == 0 {
-		return "what holds " + a.OnNode + " is not active"
+		return "the launcher of " + a.OnNode + " is not active"
 	}
 	return ""
 }
 
-// lawBan: nothing begins where a mandatory ban holds.
-func lawBan(w *walk, a *graph.Action, r *status.Resource) string {
-	if !begins(a) || r == nil || w.strange(a.OnNode) {
+// checkBan checks that no resource starts on a node that it is banned from.
+func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
+	if !begins(a) || r == nil || w.stateless(a.OnNode) {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
-		// A ban of what is cloned, instead of the clone, is one of its first
-		// instance alone. One of a bundle is one of its containers.
+		// A ban that names the cloned resource instead of the clone applies only to the first
+		// instance. A ban of a bundle applies only to its containers.
 		if w.plan.bans[x.ID][a.OnNode] && x.Variant != status.BundleVariant {
 			return r.ID + " is banned from " + a.OnNode
 		}
@@ -107,14 +108,14 @@ func lawBan(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// lawOnce: no primitive, and no instance of a unique clone, begins where it is
-// active already, or while it is active on another node.
-func lawOnce(w *walk, a *graph.Action, r *status.Resource) string {
+// checkOnce checks that a resource does not start on a node on which it is already active, and that
+// a primitive or unique clone instance does not start while it is active on another node.
+func checkOnce(w *walk, a *graph.Action, r *status.Resource) string {
 	if !begins(a) || r == nil {
 		return ""
 	}
 	me := historyName(r)
-	if _, here := w.roles[place{me, a.OnNode}]; here && !w.unsure[place{me, a.OnNode}] && a.Operation == "start" && !w.strange(a.OnNode) {
+	if _, here := w.roles[place{me, a.OnNode}]; here && !w.unsure[place{me, a.OnNode}] && a.Operation == "start" && !w.stateless(a.OnNode) {
 		return r.ID + " is active on " + a.OnNode + " already"
 	}
 	if !r.Is(status.Unique) {
@@ -125,17 +126,17 @@ func lawOnce(w *walk, a *graph.Action, r *status.Resource) string {
 			continue
 		}
 		if !r.Is(status.NeedsFencing) && (!w.before.FindNode(n).Online || w.c.FindNode(n).Unclean) {
-			continue // it asked not to wait for the fencing
+			continue // the resource does not require fencing
 		}
-		return fmt.Sprintf("%s begins on %s while active on %s", r.ID, a.OnNode, n)
+		return fmt.Sprintf("%s starts on %s while active on %s", r.ID, a.OnNode, n)
 	}
 	return ""
 }
 
-// lawLimit: a clone has no more instances, or promoted ones, than it may have.
-// Instances that are to stop do not count: stops and starts of different
-// instances have no order, here as with Pacemaker.
-func lawLimit(w *walk, a *graph.Action, r *status.Resource) string {
+// checkLimit checks that a clone does not exceed clone-max or promoted-max. Instances that are
+// about to stop are ignored because, as in Pacemaker, the stops and starts of different instances
+// are not ordered.
+func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || r.Top(false).Variant != status.Clone || r.Is(status.Removed) {
 		return ""
 	}
@@ -143,7 +144,7 @@ func lawLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	on := map[string]int{}
 	for p := range w.first {
 		if on[p.rsc]++; on[p.rsc] > 1 && top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID() {
-			return "" // one instance is active twice, which is another matter
+			return "" // an instance that is active twice is a different problem
 		}
 	}
 	count := func(roles map[place]status.Role, least status.Role) int {
@@ -159,26 +160,26 @@ func lawLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	}
 	switch {
 	case begins(a) && count(w.roles, status.RoleStarted) >= max(top.CloneMax, count(w.first, status.RoleStarted)):
-		return fmt.Sprintf("%s begins although %d instances are active", r.ID, count(w.roles, status.RoleStarted))
+		return fmt.Sprintf("%s starts although %d instances are active", r.ID, count(w.roles, status.RoleStarted))
 	case a.Operation == "promote" && w.roles[place{historyName(r), a.OnNode}] != status.RolePromoted &&
 		count(w.roles, status.RolePromoted) >= max(top.PromotedMax, count(w.first, status.RolePromoted)):
-		return fmt.Sprintf("%s is promoted although %d instances are", r.ID, count(w.roles, status.RolePromoted))
+		return fmt.Sprintf("%s is promoted although %d instances are already promoted", r.ID, count(w.roles, status.RolePromoted))
 	}
 	return ""
 }
 
-// lawRole: only what is active is promoted.
-func lawRole(w *walk, a *graph.Action, r *status.Resource) string {
+// checkRole checks that only active instances are promoted.
+func checkRole(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || a.Operation != "promote" {
 		return ""
 	}
 	if _, active := w.roles[place{historyName(r), a.OnNode}]; !active {
-		return r.ID + " is promoted where it is not active"
+		return r.ID + " is promoted without being active"
 	}
 	return ""
 }
 
-// members are the primitives of a resource.
+// members returns the primitives that a resource consists of.
 func (w *walk) members(id string) []*status.Resource {
 	r := w.c.FindResource(id, status.MatchExact)
 	if r == nil {
@@ -195,8 +196,8 @@ func (w *walk) members(id string) []*status.Resource {
 	return out
 }
 
-// up tells whether a resource does what an order asks for. Of a clone or bundle
-// one instance is enough.
+// up reports whether a resource has reached the state that an ordering requires. For a clone or
+// bundle, one instance is enough.
 func (w *walk) up(id, task, node string) bool {
 	r := w.c.FindResource(id, status.MatchExact)
 	least := status.RoleStarted
@@ -231,19 +232,20 @@ func (w *walk) below(r *status.Resource, id string) bool {
 	return false
 }
 
-// lawOrder: what comes after a mandatory order begins once what comes before is
-// there, and what comes before ends once what comes after has ended. Four things
-// are as with Pacemaker: it does not wait for live migrations of clones; a bundle
-// that cannot start holds nothing up; nor does anything hold up a clone by an
-// order that is not symmetrical; and an order is void where what comes first is to
-// run inside what comes after.
-func lawOrder(w *walk, a *graph.Action, r *status.Resource) string {
+// checkOrder checks mandatory orderings: the "then" resource starts only after the "first"
+// resource, and the "first" resource stops only after the "then" resource. As in Pacemaker, there
+// are four exceptions:
+//   - A stop does not wait for the live migration of a clone instance.
+//   - A bundle that cannot start does not block other resources.
+//   - An asymmetric ordering does not block a clone.
+//   - An ordering has no effect if "first" is assigned to a guest node that "then" launches.
+func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp {
 		return ""
 	}
 	for _, o := range w.plan.orders {
 		first := w.c.FindResource(o.a, status.MatchExact)
-		if first == nil || o.sameNode && w.strange(a.OnNode) || w.c.FindResource(o.b, status.MatchExact) == nil {
+		if first == nil || o.sameNode && w.stateless(a.OnNode) || w.c.FindResource(o.b, status.MatchExact) == nil {
 			continue
 		}
 		if then := w.c.FindResource(o.b, status.MatchExact); o.oneWay && then.Variant == status.Clone {
@@ -262,7 +264,7 @@ func lawOrder(w *walk, a *graph.Action, r *status.Resource) string {
 			continue
 		}
 		if _, here := w.roles[place{historyName(r), a.OnNode}]; !here {
-			continue // it only cleans up
+			continue // this stop only cleans up after a failure
 		}
 		for _, m := range w.members(o.b) {
 			for _, n := range w.where(m) {
@@ -271,7 +273,7 @@ func lawOrder(w *walk, a *graph.Action, r *status.Resource) string {
 					continue
 				}
 				if m.Is(status.Managed) && !m.Is(status.Blocked) && on.Online && !on.Unclean && !w.c.FindNode(n).Unclean && !w.unsure[place{historyName(m), n}] {
-					return fmt.Sprintf("%s ends before %s (%s)", r.ID, m.ID, o.id)
+					return fmt.Sprintf("%s stops before %s (%s)", r.ID, m.ID, o.id)
 				}
 			}
 		}
@@ -279,7 +281,7 @@ func lawOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// inside tells whether a is to run on a guest node that b holds.
+// inside reports whether resource a runs or will run on a guest node that resource b launches.
 func (w *walk) inside(a, b string) bool {
 	for _, m := range w.members(a) {
 		for _, node := range append(w.where(m), w.plan.landing[historyName(m)]...) {
@@ -291,7 +293,7 @@ func (w *walk) inside(a, b string) bool {
 	return false
 }
 
-// value is what a colocation compares of a node.
+// value returns the value of the node attribute that a colocation compares.
 func (w *walk) value(node, attr string) string {
 	if attr == "" || attr == "#uname" {
 		return node
@@ -307,18 +309,18 @@ func (w *walk) holdsBundle(id string) bool {
 	return r == nil || r.Variant == status.BundleVariant || r.InBundle()
 }
 
-// lawColocation: what must run with another begins only where that one is, or
-// is to be.
-func lawColocation(w *walk, a *graph.Action, r *status.Resource) string {
+// checkColocation checks that a resource with a mandatory colocation starts only on a node on which
+// its primary runs or will run.
+func checkColocation(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp {
 		return ""
 	}
 	for _, c := range w.plan.together {
 		switch {
-		case w.holdsBundle(c.a) || w.holdsBundle(c.b) || !w.below(r, c.a) || w.strange(a.OnNode):
+		case w.holdsBundle(c.a) || w.holdsBundle(c.b) || !w.below(r, c.a) || w.stateless(a.OnNode):
 			continue
 		case c.attr != "" && (c.aRole != "" || c.bRole != ""):
-			continue // goes by scores alone
+			continue // such a colocation only affects scores
 		case c.aRole == "Promoted" && a.Operation != "promote", c.aRole == "" && !begins(a):
 			continue
 		}
@@ -336,16 +338,15 @@ func lawColocation(w *walk, a *graph.Action, r *status.Resource) string {
 			}
 		}
 		if !ok {
-			return fmt.Sprintf("%s begins on %s without %s (%s)", r.ID, a.OnNode, c.b, c.id)
+			return fmt.Sprintf("%s starts on %s without %s (%s)", r.ID, a.OnNode, c.b, c.id)
 		}
 	}
 	return ""
 }
 
-// lawApart: what must not run together never does. Live migrations have no such
-// order, and clones of groups do not see each other's instances, here as with
-// Pacemaker.
-func lawApart(w *walk, a *graph.Action, r *status.Resource) string {
+// checkAntiColocation checks that resources with a mandatory anti-colocation never run on the same
+// node. As in Pacemaker, live migrations and pairs of clones are exempt.
+func checkAntiColocation(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || a.Operation != "start" {
 		return ""
 	}
@@ -366,44 +367,43 @@ func lawApart(w *walk, a *graph.Action, r *status.Resource) string {
 		}
 		for _, m := range w.members(other) {
 			places := append(w.where(m), w.plan.landing[historyName(m)]...)
-			if slices.Contains(w.where(m), a.OnNode) && m.Is(status.Managed) && !slices.ContainsFunc(places, w.strange) {
-				return fmt.Sprintf("%s begins on %s, where %s is (%s)", r.ID, a.OnNode, m.ID, c.id)
+			if slices.Contains(w.where(m), a.OnNode) && m.Is(status.Managed) && !slices.ContainsFunc(places, w.stateless) {
+				return fmt.Sprintf("%s starts on %s while %s is active there (%s)", r.ID, a.OnNode, m.ID, c.id)
 			}
 		}
 	}
 	return ""
 }
 
-// lawTicket: nothing begins without the tickets it needs.
-func lawTicket(w *walk, a *graph.Action, r *status.Resource) string {
+// checkTicket checks that no resource starts without the tickets that it depends on.
+func checkTicket(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !begins(a) {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
 		for _, id := range w.plan.tickets[x.ID] {
 			if t := w.before.Tickets[id]; t == nil || !t.Granted {
-				return r.ID + " begins without its ticket " + id
+				return r.ID + " starts without its ticket " + id
 			}
 		}
 	}
 	return ""
 }
 
-// lawQuorum: nothing that needs quorum begins without.
-func lawQuorum(w *walk, a *graph.Action, r *status.Resource) string {
+// checkQuorum checks that no resource that requires quorum starts without it.
+func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !begins(a) || w.c.Quorate || w.c.Options.NoQuorum != status.NoQuorumStop {
 		return ""
 	}
 	if r.Any(status.NeedsQuorum | status.NeedsFencing | status.NeedsUnfencing) {
-		return r.ID + " begins without quorum"
+		return r.ID + " starts without quorum"
 	}
 	return ""
 }
 
-// lawCapacity: nothing begins on a node that it would overload. What the cluster
-// does not manage takes room only from what is placed after it, here as with
-// Pacemaker, so it does not count.
-func lawCapacity(w *walk, a *graph.Action, r *status.Resource) string {
+// checkCapacity checks that no start exceeds a node's capacity. Unmanaged resources are ignored
+// because, as in Pacemaker, they reduce the capacity only for resources that are assigned later.
+func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !begins(a) || w.c.Options.Placement == "default" {
 		return ""
 	}
@@ -429,21 +429,21 @@ func lawCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// atRest checks what has to hold once a graph was carried out in full.
+// atRest checks the invariants that must hold after a graph has been executed completely.
 func (w *walk) atRest() string {
 	if w.aborted || len(w.waiting()) > 0 || slices.ContainsFunc(primitives(w.c), func(r *status.Resource) bool { return r.Is(status.Blocked) || !managed(r) }) {
-		return "" // what is blocked or not managed holds up others
+		return "" // a blocked or unmanaged resource can block others
 	}
 	for _, r := range primitives(w.c) {
 		free := managed(r) && !r.Is(status.Removed)
 		for x := r; x != nil; x = x.Parent {
 			for node := range w.plan.bans[x.ID] {
-				if _, here := w.roles[place{historyName(r), node}]; here && free && w.orderly(node) && x.Variant != status.BundleVariant {
+				if _, here := w.roles[place{historyName(r), node}]; here && free && w.controllable(node) && x.Variant != status.BundleVariant {
 					return fmt.Sprintf("ban at rest: %s is active on %s", r.ID, node)
 				}
 			}
 		}
-		if on := slices.DeleteFunc(w.where(r), func(n string) bool { return !w.orderly(n) }); len(on) > 1 && free && r.Is(status.Unique) {
+		if on := slices.DeleteFunc(w.where(r), func(n string) bool { return !w.controllable(n) }); len(on) > 1 && free && r.Is(status.Unique) {
 			return fmt.Sprintf("once at rest: %s is active on %s", r.ID, strings.Join(on, " "))
 		}
 	}
@@ -453,9 +453,9 @@ func (w *walk) atRest() string {
 		}
 		for _, a := range w.members(c.a) {
 			for _, n := range w.where(a) {
-				ok := !managed(a) || a.Is(status.Removed) || !w.orderly(n)
+				ok := !managed(a) || a.Is(status.Removed) || !w.controllable(n)
 				for _, b := range w.members(c.b) {
-					ok = ok || !managed(b) || slices.ContainsFunc(w.where(b), func(o string) bool { return w.value(o, c.attr) == w.value(n, c.attr) || w.strange(o) })
+					ok = ok || !managed(b) || slices.ContainsFunc(w.where(b), func(o string) bool { return w.value(o, c.attr) == w.value(n, c.attr) || w.stateless(o) })
 				}
 				if !ok {
 					return fmt.Sprintf("colocation at rest: %s is on %s without %s (%s)", a.ID, n, c.b, c.id)
@@ -466,7 +466,7 @@ func (w *walk) atRest() string {
 	return ""
 }
 
-// managed tells whether the cluster manages a resource and all that it is part of.
+// managed reports whether the resource and all of its ancestors are managed.
 func managed(r *status.Resource) bool {
 	for ; r != nil; r = r.Parent {
 		if !r.Is(status.Managed) {
@@ -476,11 +476,11 @@ func managed(r *status.Resource) bool {
 	return true
 }
 
-// orderly tells of a node on which the cluster can do what it wants.
-func (w *walk) orderly(node string) bool {
+// controllable reports whether the cluster can run actions on the node without restrictions.
+func (w *walk) controllable(node string) bool {
 	n := w.c.FindNode(node)
-	if n == nil || !n.Online || n.Unclean || n.Maintenance || n.Pending || w.strange(node) {
+	if n == nil || !n.Online || n.Unclean || n.Maintenance || n.Pending || w.stateless(node) {
 		return false
 	}
-	return n.Connection == nil || n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !w.orderly(h.Name) })
+	return n.Connection == nil || n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !w.controllable(h.Name) })
 }

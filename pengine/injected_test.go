@@ -13,15 +13,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// planted describes one fault that a graph is given, and the law that has to
-// notice it.
-type planted struct {
-	law                                     string
+// injectedBug describes a bug that is injected into a graph, and the invariant that must detect it.
+type injectedBug struct {
+	invariant                               string
 	options, resources, constraints, states string
 	fault                                   func(g *graph.Graph)
 }
 
-// running writes the history of what is active.
+// running returns the XML history for pairs of a resource and its last successful task.
 func running(pairs ...string) string {
 	var b strings.Builder
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -31,7 +30,7 @@ func running(pairs ...string) string {
 	return b.String()
 }
 
-// first lets an action run at once.
+// first removes the inputs of an action so that it runs before all others.
 func first(key string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		for i, s := range g.Synapses {
@@ -45,7 +44,7 @@ func first(key string) func(g *graph.Graph) {
 	}
 }
 
-// extra adds an operation of a resource on a node, before all others.
+// extra adds a resource action that runs before all others.
 func extra(rsc, task, node string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		g.Synapses = slices.Insert(g.Synapses, 0, &graph.Synapse{ID: 1000, Actions: []*graph.Action{{
@@ -61,50 +60,50 @@ const (
 	bAfter = `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`
 )
 
-// TestLawsNoticeFaults: each law is broken by a graph with a fault of its kind.
-func TestLawsNoticeFaults(t *testing.T) {
-	for name, p := range map[string]planted{
+// TestInvariantsDetectInjectedBugs checks that each invariant fails for a graph that violates it.
+func TestInvariantsDetectInjectedBugs(t *testing.T) {
+	for name, p := range map[string]injectedBug{
 		"an unmanaged resource is stopped": {
-			law: "managed", resources: strings.Replace(plainA, "/>", `><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive>`, 1),
+			invariant: "managed", resources: strings.Replace(plainA, "/>", `><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive>`, 1),
 			states: running("a", "start"), fault: extra("a", "stop", "node1"),
 		},
-		"something starts on a standby node":             {law: "node", resources: plainA, fault: extra("a", "start", "node3")},
-		"something starts on a node that awaits fencing": {law: "node", resources: plainA, fault: extra("a", "start", "node4")},
-		"something starts where it is banned": {
-			law: "ban", resources: plainA,
+		"a resource starts on a standby node":             {invariant: "node", resources: plainA, fault: extra("a", "start", "node3")},
+		"a resource starts on a node that awaits fencing": {invariant: "node", resources: plainA, fault: extra("a", "start", "node4")},
+		"a resource starts on a banned node": {
+			invariant: "ban", resources: plainA,
 			constraints: `<rsc_location id="l" rsc="a" node="node2" score="-INFINITY"/>`, fault: extra("a", "start", "node2"),
 		},
 		"a start does not wait for the stop elsewhere": {
-			law: "once", resources: plainA, states: running("a", "start"),
+			invariant: "once", resources: plainA, states: running("a", "start"),
 			constraints: `<rsc_location id="l" rsc="a" node="node1" score="-INFINITY"/>`, fault: first("a_start_0"),
 		},
-		"something starts a second time": {law: "once", resources: plainA, states: running("a", "start"), fault: extra("a", "start", "node1")},
+		"a resource starts a second time": {invariant: "once", resources: plainA, states: running("a", "start"), fault: extra("a", "start", "node1")},
 		"a clone has too many instances": {
-			law: "limit", states: running("a", "start"), fault: extra("a", "start", "node2"),
+			invariant: "limit", states: running("a", "start"), fault: extra("a", "start", "node2"),
 			resources: `<clone id="c"><meta_attributes id="m"><nvpair id="m1" name="clone-max" value="1"/></meta_attributes>` + plainA + `</clone>`,
 		},
-		"something is promoted that is not active": {
-			law: "role", fault: extra("a", "promote", "node1"),
+		"an inactive instance is promoted": {
+			invariant: "role", fault: extra("a", "promote", "node1"),
 			resources: `<clone id="c"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>` + plainA + `</clone>`,
 		},
-		"what comes after starts first":    {law: "order", resources: plainA + plainB, constraints: bAfter, fault: first("b_start_0")},
-		"what comes before stops first":    {law: "order", options: `<nvpair id="o2" name="stop-all-resources" value="true"/>`, resources: plainA + plainB, constraints: bAfter, states: running("a", "start", "b", "start"), fault: first("a_stop_0")},
-		"a member of a group starts first": {law: "order", resources: `<group id="g">` + plainA + plainB + `</group>`, fault: first("b_start_0")},
-		"something starts without what it must be with": {
-			law: "colocation", resources: plainA + plainB, constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="INFINITY"/><rsc_location id="l2" rsc="a" node="node1" score="100"/>`,
+		"an ordered start runs too early":  {invariant: "order", resources: plainA + plainB, constraints: bAfter, fault: first("b_start_0")},
+		"an ordered stop runs too early":   {invariant: "order", options: `<nvpair id="o2" name="stop-all-resources" value="true"/>`, resources: plainA + plainB, constraints: bAfter, states: running("a", "start", "b", "start"), fault: first("a_stop_0")},
+		"a member of a group starts first": {invariant: "order", resources: `<group id="g">` + plainA + plainB + `</group>`, fault: first("b_start_0")},
+		"a resource starts without its colocation primary": {
+			invariant: "colocation", resources: plainA + plainB, constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="INFINITY"/><rsc_location id="l2" rsc="a" node="node1" score="100"/>`,
 			fault: extra("b", "start", "node2"),
 		},
-		"something starts where it must not be with": {
-			law: "apart", resources: plainA + plainB, states: running("a", "start"),
+		"a resource starts despite an anti-colocation": {
+			invariant: "apart", resources: plainA + plainB, states: running("a", "start"),
 			constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="-INFINITY"/>`, fault: extra("b", "start", "node1"),
 		},
-		"something starts without its ticket": {law: "ticket", resources: plainA, constraints: `<rsc_ticket id="t" rsc="a" ticket="T"/>`, fault: extra("a", "start", "node1")},
-		"something starts without quorum":     {law: "quorum", resources: plainA, options: `<nvpair id="q" name="no-quorum-policy" value="stop"/>`, fault: extra("a", "start", "node1")},
+		"a resource starts without its ticket": {invariant: "ticket", resources: plainA, constraints: `<rsc_ticket id="t" rsc="a" ticket="T"/>`, fault: extra("a", "start", "node1")},
+		"a resource starts without quorum":     {invariant: "quorum", resources: plainA, options: `<nvpair id="q" name="no-quorum-policy" value="stop"/>`, fault: extra("a", "start", "node1")},
 		"a node is overloaded": {
-			law: "capacity", options: `<nvpair id="p" name="placement-strategy" value="utilization"/>`, fault: extra("a", "start", "node2"),
+			invariant: "capacity", options: `<nvpair id="p" name="placement-strategy" value="utilization"/>`, fault: extra("a", "start", "node2"),
 			resources: strings.Replace(plainA, "/>", `><utilization id="u"><nvpair id="u1" name="cpu" value="9"/></utilization></primitive>`, 1),
 		},
-		"two actions wait for each other": {law: "liveness", resources: plainA + plainB, fault: func(g *graph.Graph) {
+		"two actions wait for each other": {invariant: "liveness", resources: plainA + plainB, fault: func(g *graph.Graph) {
 			s := g.Synapses
 			s[0].Inputs = append(s[0].Inputs, graph.Input{ActionID: s[1].Actions[0].ID})
 			s[1].Inputs = append(s[1].Inputs, graph.Input{ActionID: s[0].Actions[0].ID})
@@ -112,7 +111,7 @@ func TestLawsNoticeFaults(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			quorum := 1
-			if p.law == "quorum" {
+			if p.invariant == "quorum" {
 				quorum = 0
 			}
 			var nodes, states strings.Builder
@@ -133,21 +132,21 @@ func TestLawsNoticeFaults(t *testing.T) {
 				quorum, p.options, nodes.String(), p.resources, p.constraints, states.String()))
 			res := schedule(t, document.Clone(root))
 			if err := newWalk(document.Clone(root), unpack(t, root), res).run(); err != nil {
-				t.Fatalf("the graph without a fault: %v", err)
+				t.Fatalf("the graph fails even without the injected bug: %v", err)
 			}
 			res = schedule(t, document.Clone(root))
 			p.fault(res.Graph)
 			err := newWalk(root, unpack(t, root), res).run()
-			if err == nil || !strings.HasPrefix(err.Error(), "law "+p.law+":") {
-				t.Fatalf("law %s does not notice: %v", p.law, err)
+			if err == nil || !strings.HasPrefix(err.Error(), "invariant "+p.invariant+":") {
+				t.Fatalf("invariant %s did not detect the bug: %v", p.invariant, err)
 			}
 		})
 	}
 }
 
-// TestTheModelNoticesALie: what the document shows and the model does not have is
-// an error, and so is the reverse.
-func TestTheModelNoticesALie(t *testing.T) {
+// The comparison must fail if the CIB shows an active resource that the model lacks, and vice
+// versa.
+func TestModelDetectsMismatchWithCIB(t *testing.T) {
 	const text = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>` +
 		`<nodes><node id="1" uname="node1"/></nodes><resources>` + plainA + `</resources></configuration>` +
 		`<status><node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
@@ -160,10 +159,10 @@ func TestTheModelNoticesALie(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := w.agrees(unpack(t, parse(t, text))); err == nil {
-		t.Error("the model has a resource that the document has not")
+		t.Error("no error for a resource that is active only in the model")
 	}
 	delete(w.roles, place{"a", "node1"})
 	if err := w.agrees(unpack(t, root)); err == nil {
-		t.Error("the document has a resource that the model has not")
+		t.Error("no error for a resource that is active only in the CIB")
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestTimesOfOperationsInAnyWords spells a monitor's interval and timeout as
-// people do; the graph must have them in milliseconds.
-func TestTimesOfOperationsInAnyWords(t *testing.T) {
+// A monitor's interval and timeout can be written with various units. The graph must contain them
+// in milliseconds.
+func TestOperationDurationsAcceptUnits(t *testing.T) {
 	const cib = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="f" name="stonith-enabled" value="OFF"/></cluster_property_set></crm_config>
 		<nodes><node id="1" uname="alpha"/></nodes>
 		<resources><primitive id="shop" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="m" name="monitor" interval="%s" timeout="%s"/></operations></primitive></resources>
@@ -33,7 +33,7 @@ func TestTimesOfOperationsInAnyWords(t *testing.T) {
 				if a.Operation == "monitor" && a.Attr("CRM_meta_interval") != "" && a.Attr("CRM_meta_interval") != "0" {
 					found = true
 					if ms, timeout := a.Attr("CRM_meta_interval"), a.Attr("CRM_meta_timeout"); ms != c.ms || timeout != c.timeoutMS {
-						t.Errorf("interval %q, timeout %q: each %s ms for %s ms; want %s and %s", c.interval, c.timeout, ms, timeout, c.ms, c.timeoutMS)
+						t.Errorf("interval %q, timeout %q: got %s ms and %s ms, want %s and %s", c.interval, c.timeout, ms, timeout, c.ms, c.timeoutMS)
 					}
 				}
 			}

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// trouble changes a cluster as operators and bad luck do.
-func trouble(t *rapid.T, root *etree.Element) string {
-	c, err := status.Unpack(root, status.Settings{Now: aMoment})
+// randomEvent applies a random failure or operator action to a cluster and describes it.
+func randomEvent(t *rapid.T, root *etree.Element) string {
+	c, err := status.Unpack(root, status.Settings{Now: testTime})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func trouble(t *rapid.T, root *etree.Element) string {
 	}
 	node := rapid.SampledFrom(members).Draw(t, "node")
 	inject := func(in simulate.Injections) {
-		if err := happen(root, in); err != nil {
+		if err := injectEvents(root, in); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -88,13 +88,13 @@ func trouble(t *rapid.T, root *etree.Element) string {
 	return kind + " " + node
 }
 
-// happen changes a document by events.
-func happen(root *etree.Element, in simulate.Injections) error {
-	_, err := simulate.Simulate(root, simulate.Options{Now: aMoment, Inject: in})
+// injectEvents applies simulated events to a CIB.
+func injectEvents(root *etree.Element, in simulate.Injections) error {
+	_, err := simulate.Simulate(root, simulate.Options{Now: testTime, Inject: in})
 	return err
 }
 
-// failOperation makes a monitor of something active fail.
+// failOperation injects a monitor failure for a random active resource.
 func failOperation(t *rapid.T, c *status.Cluster, inject func(simulate.Injections)) {
 	var specs []string
 	for _, r := range primitives(c) {
@@ -109,7 +109,7 @@ func failOperation(t *rapid.T, c *status.Cluster, inject func(simulate.Injection
 	}
 }
 
-// startTwice lets a probe find something active on one more node.
+// startTwice injects a probe result that shows a random resource as active on an additional node.
 func startTwice(t *rapid.T, c *status.Cluster, root *etree.Element) {
 	list := primitives(c)
 	if len(list) == 0 {
@@ -127,10 +127,10 @@ func startTwice(t *rapid.T, c *status.Cluster, root *etree.Element) {
 	}
 	n := rapid.SampledFrom(online).Draw(t, "second node")
 	if c.FindResource(historyName(r), status.MatchHistory) == nil {
-		return // the instance of a clone that is nowhere yet
+		return // a clone instance that has no history yet
 	}
 	in := simulate.Injections{Ops: []string{historyName(r) + "_monitor_0@" + n.Name + "=0"}}
-	if err := happen(root, in); err != nil {
+	if err := injectEvents(root, in); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -146,7 +146,7 @@ func somePrimitive(t *rapid.T, root *etree.Element) *etree.Element {
 	return rapid.SampledFrom(all).Draw(t, "primitive")
 }
 
-// setPair sets a name and value in the first block of a kind.
+// setPair sets a name-value pair in the first child block that has the given tag.
 func setPair(e *etree.Element, tag, id, name, value string) {
 	set := document.Child(e, tag)
 	if set == nil {
@@ -168,7 +168,7 @@ func setTransient(state *etree.Element, name, value string) {
 	setPair(t, "instance_attributes", "status-"+document.ID(state), name, value)
 }
 
-// primitives lists all primitives of a cluster, instances one by one.
+// primitives returns all primitives of a cluster, including each clone instance.
 func primitives(c *status.Cluster) []*status.Resource {
 	var out []*status.Resource
 	var walk func(*status.Resource)
@@ -186,7 +186,7 @@ func primitives(c *status.Cluster) []*status.Resource {
 	return out
 }
 
-// historyName is the name under which a node's history has a resource.
+// historyName returns the ID that a resource has in the operation history.
 func historyName(r *status.Resource) string {
 	if r.Is(status.Unique) {
 		return r.ID
