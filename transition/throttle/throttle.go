@@ -1,15 +1,20 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package throttle decides how much of a transition loaded nodes may carry out at
-// once. It is pure: each node works out its [Level] from its own load and tells the
-// DC, which makes limits of the levels.
+// Package throttle computes how many actions a node may run at once from its CPU load.
+//
+// Deprecated: Quorate does not throttle by load and does not use this package, which remains only
+// for compatibility. Use transition.Options.NodeLimit or NodeLimits to limit the actions on a node.
 package throttle
 
-// A Level is how busy a node is.
+// A Level describes how heavily a node is loaded.
+//
+// Deprecated: Quorate does not throttle by load.
 type Level int
 
-// The levels, with Pacemaker's names.
+// The load levels, which have the same names as in Pacemaker.
+//
+// Deprecated: Quorate does not throttle by load.
 const (
 	Negligible Level = iota
 	Low
@@ -19,15 +24,17 @@ const (
 
 var names = [...]string{"negligible", "low", "medium", "high"}
 
-// String returns the level's name.
+// String returns the name of the level.
 func (l Level) String() string { return names[min(max(l, Negligible), High)] }
 
-// singleCore is what the only core of a machine counts for: with a load of one it is
-// busy already.
+// singleCore is the effective number of cores of a single-core machine, which is already overloaded
+// at a load average of 1.
 const singleCore = 0.6
 
-// Of returns the level for a load average over one minute. The threshold is the
-// cluster option load-threshold, 0.8 for 80 %; 0 or less turns throttling off.
+// Of returns the level for a one-minute load average. The threshold is the load-threshold cluster
+// option as a fraction, such as 0.8 for 80%. A threshold of 0 or less disables throttling.
+//
+// Deprecated: Quorate does not throttle by load.
 func Of(load float64, cores int, threshold float64) Level {
 	full := float64(cores)
 	if cores <= 1 {
@@ -44,8 +51,8 @@ func Of(load float64, cores int, threshold float64) Level {
 	return High
 }
 
-// NodeLimit is how many actions a node may have in flight, of most; 0 is no limit and
-// stays so on a node that is not loaded.
+// NodeLimit returns how many actions a node at this level may have in flight, given the configured
+// limit most. A limit of 0 means unlimited and is returned unchanged if the load is negligible.
 func (l Level) NodeLimit(most, cores int) int {
 	if l <= Negligible {
 		return most

@@ -5,7 +5,7 @@ package throttle
 
 import "testing"
 
-func TestLevelsFollowTheLoadOfACore(t *testing.T) {
+func TestLevelDependsOnLoadPerCore(t *testing.T) {
 	for _, tc := range []struct {
 		load      float64
 		cores     int
@@ -27,7 +27,7 @@ func TestLevelsFollowTheLoadOfACore(t *testing.T) {
 	}
 }
 
-func TestABusyNodeGetsLess(t *testing.T) {
+func TestNodeLimitDecreasesWithLoad(t *testing.T) {
 	for _, tc := range []struct {
 		l                 Level
 		most, cores, want int
