@@ -7,12 +7,12 @@ import "errors"
 
 // Errors of the transition engine.
 var (
-	// ErrClosed: the engine or the run was closed, or the daemon went away. What
-	// was fired and not confirmed is for the caller to await.
+	// ErrClosed is returned if the engine or the run has been closed, or if the daemon has gone
+	// away. The caller remains responsible for actions that were fired but not confirmed.
 	ErrClosed = errors.New("transition: closed")
-	// ErrInvalid: the graph or an argument is not well formed.
+	// ErrInvalid is returned for a malformed graph or argument.
 	ErrInvalid = errors.New("transition: invalid argument")
 )
 
-// Infinity is Pacemaker's INFINITY, the highest priority.
+// Infinity is the highest priority. It has the same value as Pacemaker's INFINITY.
 const Infinity = 1000000

@@ -10,67 +10,66 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An Engine carries transition graphs out, one at a time.
+// An Engine executes transition graphs, one at a time.
 type Engine interface {
-	// Begin starts a graph. A run that is still under way is aborted first.
+	// Begin starts executing a graph. If a run is still in progress, it is aborted first.
 	Begin(ctx context.Context, g *graph.Graph, opts Options) (Run, error)
 	Close() error
 }
 
-// Options bound a run.
+// Options set the limits of a run.
 type Options struct {
-	BatchLimit int // actions in flight at once, 0 is no limit
-	// NodeLimit bounds the actions in flight on one node, 0 is no limit.
+	BatchLimit int // maximum number of actions in flight; 0 means no limit
+	// NodeLimit is the maximum number of actions in flight on one node. Zero means no limit.
 	NodeLimit int
-	// NodeLimits has the nodes with a limit of their own, by name; see package
-	// transition/throttle.
+	// NodeLimits overrides NodeLimit for individual nodes, by node name.
 	NodeLimits     map[string]int
-	MigrationLimit int // −1 is no limit
-	// Running are the actions of the graph that are under way already, because
-	// the run that this one replaces fired them.
+	MigrationLimit int // maximum number of migrations per node; -1 means no limit
+	// Running lists the actions of the graph that are already in progress because the previous run
+	// fired them.
 	Running []Running
 }
 
-// Running is an action that was fired before its run began. It is not fired
-// again; its result is confirmed like any other.
+// Running is an action that was fired before the run began. It is not fired again, and the caller
+// confirms its result as usual.
 type Running struct {
 	ActionID int
-	// For is how long it has been under way. It counts against the action's time.
+	// For is how long the action has been running. It is deducted from the action's timeout.
 	For time.Duration
 }
 
-// A Run is one graph being carried out.
+// A Run is the execution of one graph.
 type Run interface {
-	// Next blocks for the next thing to do: *Fire for an action to carry out,
-	// *Timeout for one that did not answer in time, and at last *Done.
+	// Next blocks until the next step is available. It returns *Fire for an action to execute,
+	// *Timeout for an action whose result did not arrive in time, and finally *Done.
 	Next(ctx context.Context) (Step, error)
-	// Confirm reports that an action was carried out.
+	// Confirm reports the result of an action.
 	Confirm(ctx context.Context, c Confirm) error
-	// Abort ends the run: nothing new starts, what runs is awaited, Done follows.
-	// Of several aborts the one of the highest priority decides.
+	// Abort ends the run early. No new actions start, and Done follows once the running actions
+	// have finished. If there are several aborts, the one with the highest priority wins.
 	Abort(ctx context.Context, a Abort) error
 }
 
-// A Step is what Next gives.
+// A Step is an event that [Run.Next] returns: *Fire, *Timeout or *Done.
 type Step interface{ step() }
 
-// Fire asks for one action to be carried out.
+// Fire asks the caller to execute an action.
 type Fire struct{ Action *graph.Action }
 
-// Timeout tells that an action did not answer within its time.
+// Timeout reports that the result of an action did not arrive in time.
 type Timeout struct{ Action *graph.Action }
 
-// Done ends a run.
+// Done is the last step of a run.
 type Done struct {
-	Complete bool // every action was carried out
+	Complete bool // every action was executed
 	Aborted  bool
-	// Status is the word of Pacemaker's log for it: Complete, Stopped (some were
-	// skipped after an abort) or Terminated (some could not run).
+	// Status is the outcome in the words of Pacemaker's log: "Complete", "Stopped" (actions were
+	// skipped after an abort) or "Terminated" (some actions could not run).
 	Status string
-	// Follow is what to do next (see Completion), and Why the reason of the abort.
+	// Follow is what the caller should do next, and Why is the reason for the abort, if any.
 	Follow Completion
 	Why    string
-	// Counts of actions.
+	// The number of actions in each state.
 	Completed, Pending, Fired, Skipped, Incomplete int
 }
 
@@ -82,17 +81,17 @@ func (*Done) step()    {}
 type Confirm struct {
 	ActionID int
 	Failed   bool
-	// CanFail marks a failure that the graph allows (on-fail ignore, can_fail).
+	// CanFail marks a failure that the graph tolerates (on-fail=ignore or can_fail).
 	CanFail bool
-	// Quiet marks a failure that holds back what depends on the action and does
-	// not abort the rest: fencing that will be tried again after a pause.
+	// Quiet marks a failure that blocks the dependent actions but does not abort the run. It is
+	// used for fencing that will be retried after a delay.
 	Quiet bool
 }
 
-// Completion is what follows a run, in rising order of strength.
+// Completion is what the caller should do after a run. Higher values take precedence.
 type Completion int
 
-// The completions of Pacemaker's pcmk__graph_next.
+// The completion actions. They correspond to Pacemaker's pcmk__graph_next.
 const (
 	FollowDone Completion = iota
 	FollowWait
@@ -102,7 +101,7 @@ const (
 
 // An Abort ends a run early.
 type Abort struct {
-	Priority int // as in Pacemaker: 1000000 is INFINITY
+	Priority int // only synapses with at least this priority may still fire
 	Follow   Completion
 	Why      string
 }

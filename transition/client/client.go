@@ -24,7 +24,7 @@ type Client struct {
 	errs ipc.ErrorTable
 }
 
-// Dial prepares a connection to the daemon's socket; it connects when used.
+// Dial returns a client for the daemon's socket. The client connects on first use.
 func Dial(path string) (*Client, error) {
 	conn, err := ipc.Dial(path)
 	if err != nil {
@@ -33,7 +33,7 @@ func Dial(path string) (*Client, error) {
 	return &Client{conn: conn, svc: transitionv1.NewEngineClient(conn), errs: wire.Errors()}, nil
 }
 
-// Close ends the connection and the run that uses it.
+// Close closes the connection, which also ends any run in progress.
 func (c *Client) Close() error { return c.conn.Close() }
 
 // Begin implements [transition.Engine].
@@ -45,10 +45,10 @@ func (c *Client) Begin(ctx context.Context, g *graph.Graph, opts transition.Opti
 	}
 	var first *transitionv1.RunResponse
 	if err == nil || st != nil {
-		first, err = st.Recv() // carries the reason where Send failed
+		first, err = st.Recv() // if Send failed, Recv returns the reason
 	}
 	if err == nil && !first.GetBegun() {
-		err = fmt.Errorf("%w: transitiond answered a begin with a step", transition.ErrClosed)
+		err = fmt.Errorf("%w: transitiond sent a step before it acknowledged the start of the run", transition.ErrClosed)
 	}
 	if err != nil {
 		cancel()
@@ -57,7 +57,7 @@ func (c *Client) Begin(ctx context.Context, g *graph.Graph, opts transition.Opti
 	r := &run{c: c, st: st, cancel: cancel, actions: map[int32]*graph.Action{}, steps: make(chan step, 1), done: ctx.Done()}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			r.actions[int32(a.ID)] = a //nolint:gosec // an id of the graph, bounded
+			r.actions[int32(a.ID)] = a //nolint:gosec // action IDs fit in 32 bits
 		}
 	}
 	go r.receive()
@@ -72,7 +72,7 @@ type run struct {
 	actions map[int32]*graph.Action
 	steps   chan step
 
-	mu sync.Mutex // guards sending
+	mu sync.Mutex // serializes calls to Send
 }
 
 type step struct {
@@ -80,22 +80,21 @@ type step struct {
 	err error
 }
 
-// receive reads the stream until it ends. It is stopped by the context that the
-// run was begun with.
+// receive reads steps from the stream until it ends or the context passed to Begin is canceled.
 func (r *run) receive() {
 	defer close(r.steps)
 	defer r.cancel()
 	for {
 		resp, err := r.st.Recv()
 		if err != nil {
-			r.hand(step{err: fmt.Errorf("%w: %w", transition.ErrClosed, r.c.errs.FromStatus(err))})
+			r.deliver(step{err: fmt.Errorf("%w: %w", transition.ErrClosed, r.c.errs.FromStatus(err))})
 			return
 		}
 		s := r.read(resp)
 		if s == nil {
 			continue
 		}
-		if !r.hand(step{s: s}) {
+		if !r.deliver(step{s: s}) {
 			return
 		}
 		if _, last := s.(*transition.Done); last {
@@ -104,7 +103,7 @@ func (r *run) receive() {
 	}
 }
 
-func (r *run) hand(s step) bool {
+func (r *run) deliver(s step) bool {
 	select {
 	case r.steps <- s:
 		return true

@@ -56,7 +56,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestARunEndsWithTheDaemon(t *testing.T) {
+func TestRunEndsWhenDaemonStops(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	stop := serve(t, path)
 	c := dial(t, path)

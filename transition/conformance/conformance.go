@@ -1,9 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package conformance checks that an implementation of [transition.Engine]
-// keeps the interface's promises. It runs on the engine in process and over
-// gRPC.
+// Package conformance is a test suite for implementations of [transition.Engine]. It is run against
+// both the in-process engine and the gRPC client.
 package conformance
 
 import (
@@ -16,24 +15,24 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Run runs the suite; open gives a fresh engine for each test.
+// Run runs the suite. It calls open to create a new engine for each test.
 func Run(t *testing.T, open func(t *testing.T) transition.Engine) {
 	t.Helper()
 	for name, test := range map[string]func(*testing.T, transition.Engine){
-		"a run goes to its end":              toTheEnd,
-		"an abort ends a run":                abort,
-		"a bad graph is refused":             refused,
-		"a second run ends the first":        second,
-		"a failure is reported with its why": failure,
-		"Next ends with its context":         canceled,
-		"what is under way is not repeated":  running,
-		"a busy node gets less to do":        busy,
+		"a run completes":                           completes,
+		"an abort ends a run":                       abort,
+		"an invalid graph is rejected":              refused,
+		"a second run ends the first":               second,
+		"a failure is reported with its reason":     failure,
+		"Next returns when its context is canceled": canceled,
+		"a running action is not fired again":       running,
+		"a per-node limit is enforced":              busy,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, open(t)) })
 	}
 }
 
-// chain is a start and a monitor after it.
+// chain returns a graph with a start followed by a monitor.
 func chain() *graph.Graph {
 	start := &graph.Action{
 		ID: 1, Kind: graph.RscOp, Operation: "start", OperationKey: "a_start_0", OnNode: "n1", OnNodeUUID: "1",
@@ -72,7 +71,7 @@ func fired(t *testing.T, r transition.Run) *graph.Action {
 	}
 	f, ok := s.(*transition.Fire)
 	if !ok {
-		t.Fatalf("got %T, want a fire", s)
+		t.Fatalf("got %T, want *transition.Fire", s)
 	}
 	return f.Action
 }
@@ -85,7 +84,7 @@ func done(t *testing.T, r transition.Run) *transition.Done {
 	}
 	d, ok := s.(*transition.Done)
 	if !ok {
-		t.Fatalf("got %T, want done", s)
+		t.Fatalf("got %T, want *transition.Done", s)
 	}
 	return d
 }
@@ -97,11 +96,11 @@ func confirm(t *testing.T, r transition.Run, c transition.Confirm) {
 	}
 }
 
-func toTheEnd(t *testing.T, e transition.Engine) {
+func completes(t *testing.T, e transition.Engine) {
 	g := chain()
 	r := begin(t, e, g)
 	if a := fired(t, r); a != g.Synapses[0].Actions[0] {
-		t.Fatalf("fired %+v, not the action of the graph given", a)
+		t.Fatalf("fired %+v, want the first action of the graph", a)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 1})
 	if a := fired(t, r); a.ID != 2 {
@@ -112,7 +111,7 @@ func toTheEnd(t *testing.T, e transition.Engine) {
 		t.Errorf("%+v", *d)
 	}
 	if _, err := r.Next(t.Context()); !errors.Is(err, transition.ErrClosed) {
-		t.Errorf("after the end: %v", err)
+		t.Errorf("Next after Done returned %v, want ErrClosed", err)
 	}
 }
 
@@ -142,7 +141,7 @@ func second(t *testing.T, e transition.Engine) {
 	fired(t, one)
 	two := begin(t, e, chain())
 	if _, err := one.Next(t.Context()); !errors.Is(err, transition.ErrClosed) {
-		t.Errorf("the first run goes on: %v", err)
+		t.Errorf("Next on the first run returned %v, want ErrClosed", err)
 	}
 	if a := fired(t, two); a.ID != 1 {
 		t.Errorf("the second run fired %d", a.ID)
@@ -171,7 +170,7 @@ func running(t *testing.T, e transition.Engine) {
 	}
 	opts.Running[0].ActionID = 77
 	if _, err := e.Begin(t.Context(), chain(), opts); !errors.Is(err, transition.ErrInvalid) {
-		t.Errorf("an unknown action is under way: %v", err)
+		t.Errorf("Begin with an unknown running action returned %v, want ErrInvalid", err)
 	}
 }
 
@@ -185,7 +184,7 @@ func busy(t *testing.T, e transition.Engine) {
 	fired(t, r)
 	confirm(t, r, transition.Confirm{ActionID: 1, Failed: true})
 	if d := done(t, r); d.Completed != 1 {
-		t.Errorf("both were fired at once: %+v", *d)
+		t.Errorf("both actions were fired despite the node limit: %+v", *d)
 	}
 }
 

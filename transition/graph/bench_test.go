@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// large is a graph like that of the first start of many resources: a probe on
-// each node, then a start.
+// large returns a graph for the first start of many resources, with a probe on each node followed
+// by a start.
 func large(resources, nodes int) *Graph {
 	g := &Graph{Attributes: []Attr{{"cluster-delay", "60s"}, {"transition_id", "1"}}}
 	id := 0

@@ -5,56 +5,56 @@ package graph
 
 import "strconv"
 
-// Kind is the element name of an action.
+// Kind is the type of an action. It is also the action's XML element name.
 type Kind string
 
-// The kinds of action.
+// The types of action.
 const (
-	RscOp       Kind = "rsc_op"       // an operation of an agent on a node
-	CrmEvent    Kind = "crm_event"    // fencing, clearing failures, cleaning history, maintenance
-	PseudoEvent Kind = "pseudo_event" // a mere point in the order
+	RscOp       Kind = "rsc_op"       // an agent operation on a node
+	CrmEvent    Kind = "crm_event"    // a controller action, such as fencing or clearing a failure
+	PseudoEvent Kind = "pseudo_event" // an ordering point that executes nothing
 )
 
-// An Attr is one name and value; their order is kept for output.
+// An Attr is a name-value pair. Attributes are kept in slices to preserve their order.
 type Attr struct{ Name, Value string }
 
-// A Primitive is the agent and the resource of an RscOp.
+// A Primitive identifies the resource and agent of an RscOp.
 type Primitive struct {
 	ID, LongID            string
 	Class, Provider, Type string
 }
 
-// A Downed element lists a node that the action takes down.
+// Downed identifies a node that an action takes down.
 type Downed struct{ Node string }
 
 // An Action is one step of a transition.
 type Action struct {
 	Kind         Kind
-	ID           int // unique in the graph
+	ID           int // unique within the graph
 	Operation    string
 	OperationKey string
-	InternalKey  string // internal_operation_key, "" where absent
+	InternalKey  string // internal_operation_key, if present
 	OnNode       string
 	OnNodeUUID   string
 	RouterNode   string
 	Primitive    *Primitive
 	Attributes   []Attr // in output order
-	Params       []Attr // attributes whose names are no XML names
+	Params       []Attr // parameters whose names are not valid XML names
 	Downed       []Downed
-	Maintenance  []string // maintenance node ids of a CrmEvent
-	// MaintenanceNodes tells which remote nodes enter or leave maintenance.
+	Maintenance  []string // node IDs of MaintenanceNodes
+	// MaintenanceNodes lists the remote nodes that enter or leave maintenance mode.
 	MaintenanceNodes []MaintenanceNode
-	Mode             string // "cib" where only the CIB is concerned
-	ShutdownLock     string // seconds, where the resource is locked to the node
+	Mode             string // "cib" if the action affects only the CIB
+	ShutdownLock     string // Unix time of the resource's shutdown lock, if any
 }
 
-// A MaintenanceNode is a remote node whose maintenance changes.
+// A MaintenanceNode is a remote node that enters or leaves maintenance mode.
 type MaintenanceNode struct {
 	Node          string
 	InMaintenance bool
 }
 
-// Attr gives the value of an attribute, "" where absent.
+// Attr returns the value of an action attribute, or "" if it is not set.
 func (a *Action) Attr(name string) string {
 	for _, at := range a.Attributes {
 		if at.Name == name {
@@ -64,21 +64,21 @@ func (a *Action) Attr(name string) string {
 	return ""
 }
 
-// OfConnection reports whether the action's resource connects a remote node, whose name
-// it has.
+// OfConnection reports whether the action's resource is a remote node connection. Such a resource
+// has the same name as its node.
 func (a *Action) OfConnection() bool {
 	p := a.Primitive
 	return p != nil && p.Class == "ocf" && p.Provider == "pacemaker" && p.Type == "remote"
 }
 
-// StartsExclusive reports whether the action starts something that may run only once in the
-// cluster. Fence devices and connections hold no data.
+// StartsExclusive reports whether the action starts a resource that must not run on more than one
+// node. Fence devices and connections are exempt because they hold no data.
 func (a *Action) StartsExclusive() bool {
 	return a.Operation == "start" && a.exclusive()
 }
 
-// NeedsCertificate reports whether the action must prove that it is safe: a promotion, or the
-// start or migration of something that may run only once in the cluster.
+// NeedsCertificate reports whether the action requires proof that it is safe. That applies to
+// promotions, and to starts and migrations of resources that must not run on more than one node.
 func (a *Action) NeedsCertificate() bool {
 	switch a.Operation {
 	case "start", "migrate_to", "migrate_from":
@@ -96,7 +96,7 @@ func (a *Action) exclusive() bool {
 	return a.Attr("CRM_meta_clone") == "" && a.Primitive.LongID == "" || a.Attr("CRM_meta_globally_unique") == "true"
 }
 
-// Parameters returns what the agent gets: all attributes by name.
+// Parameters returns all parameters and attributes that are passed to the agent.
 func (a *Action) Parameters() map[string]string {
 	m := make(map[string]string, len(a.Attributes)+len(a.Params))
 	for _, at := range a.Attributes {
@@ -108,9 +108,9 @@ func (a *Action) Parameters() map[string]string {
 	return m
 }
 
-// StartsLater reports whether the action is a recurring operation with a start
-// delay. It counts as done as soon as it is fired: its first run may be a day away
-// (interval-origin), and nothing else in the cluster may have to wait for that.
+// StartsLater reports whether the action is a recurring operation with a start delay. Such an
+// action is considered complete as soon as it is fired, because its first run may be a day away
+// (interval-origin) and the cluster must not wait for it.
 func (a *Action) StartsLater() bool {
 	return positive(a.Attr("CRM_meta_interval")) && positive(a.Attr("CRM_meta_start_delay"))
 }
@@ -120,8 +120,8 @@ func positive(ms string) bool {
 	return err == nil && n > 0
 }
 
-// An Input is an action that must be done before a synapse may fire. The other
-// fields repeat the action's, as the XML form has them.
+// An Input is an action that must complete before a synapse can fire. ActionID identifies the
+// action. The other fields are copies that the XML format requires.
 type Input struct {
 	ActionID     int
 	Kind         Kind
@@ -133,7 +133,7 @@ type Input struct {
 	RouterNode   string
 }
 
-// A Synapse fires its actions once all its inputs are done.
+// A Synapse fires its actions once all of its inputs have completed.
 type Synapse struct {
 	ID       int
 	Priority int
@@ -141,15 +141,15 @@ type Synapse struct {
 	Inputs   []Input
 }
 
-// A Graph is one transition: what is to be done and in which partial order.
+// A Graph is one transition: a set of actions and the orderings between them.
 type Graph struct {
-	// Attributes of <transition_graph> in output order: cluster-delay,
-	// stonith-timeout, failed-stop-offset, failed-start-offset, transition_id, …
+	// Attributes are the attributes of <transition_graph> in output order, such as cluster-delay
+	// and transition_id.
 	Attributes []Attr
 	Synapses   []*Synapse
 }
 
-// Attr gives the value of a graph attribute, "" where absent.
+// Attr returns the value of a graph attribute, or "" if it is not set.
 func (g *Graph) Attr(name string) string {
 	for _, at := range g.Attributes {
 		if at.Name == name {

@@ -11,32 +11,30 @@ import (
 	"unicode/utf8"
 )
 
-// ErrBadKey is the answer to a text that is no transition key, magic or
-// operation key.
+// ErrBadKey is returned for a malformed transition key, transition magic or operation key.
 var ErrBadKey = errors.New("graph: malformed key")
 
-// A Key tells which action of which transition an operation belongs to, and
-// which exit code is expected of it. Its text is the transition-key of the
-// resource history.
+// A Key identifies the transition and action that an operation belongs to, and the expected exit
+// code. It is stored as transition-key in the operation history.
 type Key struct {
 	ActionID     int
 	TransitionID int
 	TargetRC     int
-	UUID         string // of the engine that made the transition
+	UUID         string // identifies the DC that ran the transition
 }
 
 // keyUUIDWidth is the width to which the UUID of a key is padded.
 const keyUUIDWidth = 36
 
-// String gives the key as Pacemaker writes it.
+// String formats the key in the same way as Pacemaker.
 func (k Key) String() string {
-	return string(k.append(make([]byte, 0, keyRoom)))
+	return string(k.append(make([]byte, 0, keyBufSize)))
 }
 
-// keyRoom is enough for most keys.
-const keyRoom = keyUUIDWidth + 24
+// keyBufSize is a buffer size that is large enough for most keys.
+const keyBufSize = keyUUIDWidth + 24
 
-// append writes the key behind b.
+// append appends the formatted key to b.
 func (k Key) append(b []byte) []byte {
 	for _, n := range [3]int{k.ActionID, k.TransitionID, k.TargetRC} {
 		b = append(strconv.AppendInt(b, int64(n), 10), ':')
@@ -48,7 +46,7 @@ func (k Key) append(b []byte) []byte {
 	return b
 }
 
-// ParseKey reads a transition-key.
+// ParseKey parses a transition-key.
 func ParseKey(s string) (Key, error) {
 	var n [3]int
 	rest := s
@@ -70,22 +68,22 @@ func ParseKey(s string) (Key, error) {
 	return Key{ActionID: n[0], TransitionID: n[1], TargetRC: n[2], UUID: uuid}, nil
 }
 
-// A Magic is a key with the result that the operation had. Its text is the
-// transition-magic of the resource history.
+// A Magic is a Key together with the operation's result. It is stored as transition-magic in the
+// operation history.
 type Magic struct {
 	OpStatus int
 	RC       int
 	Key      Key
 }
 
-// String gives the magic as Pacemaker writes it.
+// String formats the magic in the same way as Pacemaker.
 func (m Magic) String() string {
-	b := strconv.AppendInt(make([]byte, 0, keyRoom), int64(m.OpStatus), 10)
+	b := strconv.AppendInt(make([]byte, 0, keyBufSize), int64(m.OpStatus), 10)
 	b = strconv.AppendInt(append(b, ':'), int64(m.RC), 10)
 	return string(m.Key.append(append(b, ';')))
 }
 
-// ParseMagic reads a transition-magic.
+// ParseMagic parses a transition-magic.
 func ParseMagic(s string) (Magic, error) {
 	head, key, ok := strings.Cut(s, ";")
 	status, rc, ok2 := strings.Cut(head, ":")
@@ -101,24 +99,26 @@ func ParseMagic(s string) (Magic, error) {
 	return Magic{OpStatus: st, RC: code, Key: k}, nil
 }
 
-// OpKey names an operation of a resource: resource, action and interval in
+// OpKey returns an operation key in the form RESOURCE_ACTION_INTERVAL, with the interval in
 // milliseconds.
 func OpKey(rsc, action string, intervalMS uint) string {
 	return rsc + "_" + action + "_" + strconv.FormatUint(uint64(intervalMS), 10)
 }
 
-// NotifyKey names a notification: typ is pre or post, action what it is about.
+// NotifyKey returns the operation key of a notification about an action. The typ is "pre" or
+// "post".
 func NotifyKey(rsc, typ, action string) string {
 	return rsc + "_" + typ + "_notify_" + action + "_0"
 }
 
-// actions whose names have an underscore, and the prefixes of notifications.
+// Action names that contain an underscore and the prefixes of notifications need special handling
+// when an operation key is split.
 var (
 	underscored    = []string{"_migrate_from", "_migrate_to"}
 	notifyPrefixes = []string{"_pre_notify", "_post_notify", "_confirmed-pre_notify", "_confirmed-post_notify"}
 )
 
-// ParseOpKey splits an operation key.
+// ParseOpKey splits an operation key into its resource, action and interval.
 func ParseOpKey(key string) (rsc, action string, intervalMS uint, err error) {
 	last := strings.LastIndexByte(key, '_')
 	if last <= 2 {

@@ -13,17 +13,17 @@ import (
 	"unicode/utf8"
 )
 
-// ErrBadGraph is the answer to a text that is no transition graph.
+// ErrBadGraph is returned for input that is not a valid transition graph.
 var ErrBadGraph = errors.New("graph: not a transition graph")
 
-// Bounds of a graph's text.
+// Limits on the graphs that Parse accepts.
 const (
 	MaxSize    = 256 << 20 // bytes
-	MaxActions = 1 << 20   // synapses, actions and inputs together
+	MaxActions = 1 << 20   // total number of XML elements
 	maxDepth   = 16
 )
 
-// Marshal writes the graph as XML, in Pacemaker's form.
+// Marshal returns the graph in Pacemaker's XML format.
 func Marshal(g *Graph) []byte {
 	var w writer
 	w.open(0, "transition_graph", g.Attributes, len(g.Synapses) == 0)
@@ -62,12 +62,12 @@ func (w *writer) close(depth int, tag string) {
 	w.WriteString(">\n")
 }
 
-// indent is enough for the deepest element that is written.
+// indent is long enough for the most deeply nested element.
 const indent = "          "
 
 var escapes = map[rune]string{'<': "&lt;", '>': "&gt;", '&': "&amp;", '"': "&quot;", '\t': "&#9;", '\n': "&#10;", '\r': "&#13;"}
 
-// plain tells whether a text needs no escapes.
+// plain reports whether a string can be written without escaping.
 func plain(s string) bool {
 	for i := range len(s) {
 		switch c := s[i]; {
@@ -119,7 +119,7 @@ func (w *writer) synapse(s *Synapse) {
 	w.close(1, "synapse")
 }
 
-// header gives the attributes that actions and inputs share.
+// header returns the XML attributes that actions and inputs have in common.
 func header(id int, mode, op, key, internal, node, uuid, router, lock string) []Attr {
 	var out []Attr
 	for _, a := range []Attr{
@@ -180,10 +180,10 @@ func (w *writer) action(a *Action) {
 	w.close(3, string(a.Kind))
 }
 
-// Parse reads what Marshal writes, and Pacemaker's graphs.
+// Parse parses a graph that was written by Marshal or by Pacemaker.
 func Parse(text []byte) (*Graph, error) {
 	if len(text) > MaxSize {
-		return nil, fmt.Errorf("%d bytes: %w", len(text), ErrBadGraph)
+		return nil, fmt.Errorf("input of %d bytes is too large: %w", len(text), ErrBadGraph)
 	}
 	p := parser{dec: xml.NewDecoder(bytes.NewReader(text))}
 	for {
@@ -192,7 +192,7 @@ func Parse(text []byte) (*Graph, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w: %v", ErrBadGraph, err) //nolint:errorlint // the sentinel is ours
+			return nil, fmt.Errorf("%w: %v", ErrBadGraph, err) //nolint:errorlint // only ErrBadGraph is wrapped
 		}
 		if err := p.token(tok); err != nil {
 			return nil, err
@@ -227,7 +227,7 @@ func (p *parser) token(tok xml.Token) error {
 	return nil
 }
 
-// element handles one start tag by its place.
+// element handles a start tag according to its parent element.
 func (p *parser) element(e xml.StartElement) error {
 	attrs := attrMap(e)
 	parent := ""
@@ -323,7 +323,7 @@ func number(s string, required bool) (int, error) {
 	}
 	n, err := strconv.ParseInt(s, 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no number: %w", s, ErrBadGraph)
+		return 0, fmt.Errorf("%q is not a number: %w", s, ErrBadGraph)
 	}
 	return int(n), nil
 }

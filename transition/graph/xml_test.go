@@ -41,7 +41,7 @@ const small = `<transition_graph cluster-delay="60s" fencing-timeout="60s" trans
 </transition_graph>
 `
 
-func TestParsedGraphIsWrittenAsItWas(t *testing.T) {
+func TestGraphRoundTrip(t *testing.T) {
 	g, err := Parse([]byte(small))
 	if err != nil {
 		t.Fatal(err)
@@ -57,12 +57,12 @@ func TestMalformedGraphsAreRefused(t *testing.T) {
 		"<transition_graph><synapse id='1'><action_set><other id='1'/></action_set></synapse></transition_graph>",
 	} {
 		if g, err := Parse([]byte(text)); err == nil {
-			t.Errorf("%q: no error but %v", text, g)
+			t.Errorf("Parse(%q) = %v, want an error", text, g)
 		}
 	}
 }
 
-func TestKeysAreReadAsTheyAreWritten(t *testing.T) {
+func TestKeysRoundTrip(t *testing.T) {
 	m := Magic{OpStatus: 0, RC: 7, Key: Key{ActionID: 3, TransitionID: 12, TargetRC: 0, UUID: "5a1f0d2c-9d12-4f62-9a46-0123456789ab"}}
 	got, err := ParseMagic(m.String())
 	if err != nil || got != m {
@@ -100,7 +100,7 @@ func FuzzParse(f *testing.F) {
 		}
 		again, err := Parse(Marshal(g))
 		if err != nil {
-			t.Fatalf("what was written cannot be read: %v\n%s", err, Marshal(g))
+			t.Fatalf("cannot parse the output of Marshal: %v\n%s", err, Marshal(g))
 		}
 		if diff := cmp.Diff(Marshal(g), Marshal(again)); diff != "" {
 			t.Error(diff)

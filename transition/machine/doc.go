@@ -1,18 +1,18 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package machine is the pure core of the transition engine: a graph and what
-// happens to it (confirmations, the passing of time, aborts) in, the actions to
-// fire next out.
+// Package machine is the pure core of the transition engine. Its inputs are a graph and events
+// (confirmations, timer ticks and aborts), and its output is the actions to fire next.
 //
-// The model: a synapse may fire when all its inputs are done; it is done when
-// all its own actions are. Pseudo events are done as they fire. Three limits
-// hold an otherwise ready synapse back: actions in flight in all, on one node,
-// and migrations on one node. A failed action holds back whatever depends on it,
-// save synapses of infinite priority. An abort of priority p lets only synapses
-// of at least that priority fire from then on; what is in flight is always
-// awaited. The run is over when nothing is in flight and nothing may fire.
+// A synapse can fire when all of its inputs have completed, and it completes when all of its own
+// actions have. Pseudo actions complete as soon as they fire. Three limits can delay a ready
+// synapse: the total number of actions in flight, the number on one node, and the number of
+// migrations on one node.
 //
-// Ready synapses fire in the order of the graph, so the same events give the
-// same fires. The package knows no clock: time is passed in and is monotonic.
+// A failed action blocks the synapses that depend on it, except those with infinite priority. After
+// an abort with priority p, only synapses with at least that priority can fire. Actions in flight
+// are always awaited. The run ends when no action is in flight and none can fire.
+//
+// Ready synapses fire in graph order, so the same events always produce the same output. The
+// package reads no clock; the caller passes in monotonic time.
 package machine

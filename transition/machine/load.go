@@ -8,11 +8,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// load counts what is in flight for each node, and holds back what a node's
-// limits do not allow.
+// load counts the actions in flight on each node and enforces the per-node limits.
 type load struct {
 	nodeLimit, migrationLimit int
-	limits                    map[string]int // of single nodes, instead of nodeLimit
+	limits                    map[string]int // per-node overrides of nodeLimit
 	jobs, migrations          map[string]int // by node name
 }
 
@@ -23,9 +22,9 @@ func newLoad(opts transition.Options) load {
 	}
 }
 
-// allows tells whether an action fits on its nodes now. A migration counts on
-// its source and on its target. Events of the cluster have no limit: fencing
-// never waits for a job.
+// allows reports whether an action can start without exceeding a node's limits. A migration counts
+// on both its source and its target. Cluster events are not limited, so fencing never waits for a
+// resource action.
 func (l *load) allows(a *graph.Action) bool {
 	if a.Kind != graph.RscOp {
 		return true
@@ -66,8 +65,8 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf are the nodes that an action loads. Neither a connection nor what happens behind
-// it is work for the node that holds it.
+// nodesOf returns the nodes whose limits an action counts against. Neither the actions of a remote
+// connection nor those on its remote node count against the connection's host.
 func nodesOf(a *graph.Action) []string {
 	if a.OfConnection() {
 		return nil

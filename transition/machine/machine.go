@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// MaxActions bounds the actions of one graph.
+// MaxActions is the maximum number of actions in a graph.
 const MaxActions = 1 << 20
 
-// Output is what a step of the machine asks for, in this order: carry out Fire,
-// note Timeouts, and when Done is set the run is over.
+// Output is the result of one event. The caller executes the actions in Fire and then handles
+// Timeouts. If Done is set, the run has ended.
 type Output struct {
 	Fire     []*graph.Action
 	Timeouts []*graph.Action
@@ -29,7 +29,7 @@ type synState uint8
 const (
 	synWaiting synState = iota // not fired yet
 	synFired                   // in flight
-	synDone                    // all its actions are done
+	synDone                    // all of its actions have completed
 	synBlocked                 // one of its actions can never run
 )
 
@@ -37,8 +37,8 @@ type synapse struct {
 	src     *graph.Synapse
 	order   int
 	lane    lane
-	waiting int // inputs that are not done yet
-	open    int // own actions that are not done yet
+	waiting int // number of inputs that have not completed
+	open    int // number of its own actions that have not completed
 	state   synState
 }
 
@@ -48,23 +48,23 @@ type action struct {
 	fired    bool
 	done     bool
 	failed   bool
-	early    bool          // done before its result came
-	deadline time.Duration // 0 is none
+	early    bool          // considered complete before its result arrived
+	deadline time.Duration // 0 if the action has no timeout
 }
 
-// A Machine is one graph being carried out.
+// A Machine holds the execution state of one graph.
 type Machine struct {
 	opts       transition.Options
 	delay      time.Duration // cluster-delay, added to each action's timeout
 	synapses   []*synapse
 	actions    map[int]*action
-	dependents map[int][]*synapse // by input action
+	dependents map[int][]*synapse // by ID of the input action
 	ready      ready
-	flying     map[*action]bool // fired, and not done
+	inFlight   map[*action]bool // actions that were fired and have not completed
 	load       load
 	pending    int
 	done       int
-	fired      int // in all
+	fired      int // total number of synapses fired
 
 	abortPriority int
 	follow        transition.Completion
@@ -72,24 +72,25 @@ type Machine struct {
 	over          *transition.Done
 }
 
-// New prepares a graph. It fails where the graph contradicts itself: an id used
-// twice, too many actions. What waits for an action that the graph does not have
-// never runs; the policy engine's graphs have such inputs where something cannot
-// start, and the rest of the graph has to go on.
+// New creates a machine for a graph. It returns an error if the graph has duplicate action IDs or
+// too many actions.
+//
+// An input may refer to an action that is not in the graph. The scheduler produces such inputs when
+// a resource cannot start. The synapse then never fires, but the rest of the graph runs.
 func New(g *graph.Graph, opts transition.Options) (*Machine, error) {
 	m := &Machine{
 		opts: opts, delay: clusterDelay(g), actions: map[int]*action{},
-		dependents: map[int][]*synapse{}, load: newLoad(opts), ready: ready{}, flying: map[*action]bool{},
+		dependents: map[int][]*synapse{}, load: newLoad(opts), ready: ready{}, inFlight: map[*action]bool{},
 	}
 	for i, s := range g.Synapses {
 		syn := &synapse{src: s, order: i, open: len(s.Actions), lane: laneOf(s, i)}
 		m.synapses = append(m.synapses, syn)
 		for _, a := range s.Actions {
 			if _, twice := m.actions[a.ID]; twice {
-				return nil, fmt.Errorf("%w: action %d stands twice in the graph", transition.ErrInvalid, a.ID)
+				return nil, fmt.Errorf("%w: action ID %d occurs twice in the graph", transition.ErrInvalid, a.ID)
 			}
 			if len(m.actions) >= MaxActions {
-				return nil, fmt.Errorf("%w: graph of more than %d actions", transition.ErrInvalid, MaxActions)
+				return nil, fmt.Errorf("%w: the graph has more than %d actions", transition.ErrInvalid, MaxActions)
 			}
 			m.actions[a.ID] = &action{src: a, syn: syn}
 		}
@@ -103,13 +104,13 @@ func New(g *graph.Graph, opts transition.Options) (*Machine, error) {
 	return m, nil
 }
 
-// checkRunning refuses what cannot be under way.
+// checkRunning validates Options.Running.
 func (m *Machine) checkRunning() error {
 	seen := map[int]bool{}
 	for _, r := range m.opts.Running {
 		a := m.actions[r.ActionID]
 		if a == nil || a.src.Kind == graph.PseudoEvent || seen[r.ActionID] {
-			return fmt.Errorf("%w: action %d cannot be under way: it is unknown, a pseudo event or listed twice",
+			return fmt.Errorf("%w: action %d cannot be running: it is unknown, a pseudo event or listed twice",
 				transition.ErrInvalid, r.ActionID)
 		}
 		seen[r.ActionID] = true
@@ -132,12 +133,12 @@ func (m *Machine) link(syn *synapse) {
 	}
 }
 
-// Start notes what is under way already and fires what has no inputs.
+// Start registers the actions that are already running and fires the synapses that have no inputs.
 func (m *Machine) Start(now time.Duration) Output {
 	var out Output
 	for _, r := range m.opts.Running {
 		a := m.actions[r.ActionID]
-		a.fired, m.flying[a] = true, true
+		a.fired, m.inFlight[a] = true, true
 		m.load.add(a.src)
 		if wait, timed := m.timeout(a.src); timed {
 			a.deadline = max(now+wait-r.For, 1)
@@ -153,9 +154,9 @@ func (m *Machine) Start(now time.Duration) Output {
 	return out
 }
 
-// Confirm notes the result of an action. An action that was never fired may be
-// confirmed as failed: it can then never run (its node is gone). A second
-// confirmation changes nothing. Unknown ids are refused.
+// Confirm records the result of an action. An action that was never fired may be confirmed as
+// failed, for example because its node is gone, and then never runs. A second confirmation of an
+// action has no effect. An unknown ID is an error.
 func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, error) {
 	var out Output
 	a := m.actions[c.ActionID]
@@ -178,7 +179,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	}
 	if failed && !c.Quiet {
 		m.raise(transition.Abort{
-			Priority: transition.Infinity, // no resource's priority may pass a failure
+			Priority: transition.Infinity, // no resource priority may override a failure
 			Follow:   transition.FollowRestart,
 			Why:      a.src.OperationKey + " failed",
 		})
@@ -187,8 +188,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	return out, nil
 }
 
-// Abort ends the run early: only synapses of at least its priority fire from now
-// on.
+// Abort ends the run early. From now on, only synapses with at least the abort's priority fire.
 func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 	var out Output
 	if m.over == nil {
@@ -198,8 +198,7 @@ func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 	return out
 }
 
-// Tick notes that time has passed: actions that are past their deadline have
-// failed, and the run is aborted.
+// Tick fails the actions whose deadline has passed and, if there are any, aborts the run.
 func (m *Machine) Tick(now time.Duration) Output {
 	var out Output
 	if m.over != nil {
@@ -218,7 +217,7 @@ func (m *Machine) Tick(now time.Duration) Output {
 			m.finish(a, true)
 			m.raise(transition.Abort{
 				Priority: transition.Infinity, Follow: transition.FollowRestart,
-				Why: "no result of " + src.OperationKey + " in time",
+				Why: "timed out waiting for the result of " + src.OperationKey,
 			})
 		}
 	}
@@ -226,12 +225,13 @@ func (m *Machine) Tick(now time.Duration) Output {
 	return out
 }
 
-// Deadline is when Tick is due next; ok is false where nothing has a timer.
+// Deadline returns the time at which Tick must be called next. If no action has a deadline, ok is
+// false.
 func (m *Machine) Deadline() (at time.Duration, ok bool) {
 	if m.over != nil {
 		return 0, false
 	}
-	for a := range m.flying {
+	for a := range m.inFlight {
 		if a.deadline != 0 && (!ok || a.deadline < at) {
 			at, ok = a.deadline, true
 		}
@@ -239,8 +239,7 @@ func (m *Machine) Deadline() (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// InFlight lists the actions that were fired and have no result yet, in the
-// order of the graph.
+// InFlight returns the actions that were fired and have no result yet, in graph order.
 func (m *Machine) InFlight() []*graph.Action {
 	var list []*graph.Action
 	for _, syn := range m.synapses {
@@ -253,7 +252,7 @@ func (m *Machine) InFlight() []*graph.Action {
 	return list
 }
 
-// Over tells how the run ended, nil while it is under way.
+// Over returns the outcome of the run, or nil if the run is still in progress.
 func (m *Machine) Over() *transition.Done { return m.over }
 
 func (m *Machine) raise(a transition.Abort) {
@@ -264,7 +263,7 @@ func (m *Machine) raise(a transition.Abort) {
 	m.follow = max(m.follow, a.Follow)
 }
 
-// block marks an action that will never run, and its synapse with it.
+// block marks an action and its synapse as unable to run.
 func (m *Machine) block(a *action) {
 	a.done, a.failed = true, true
 	if a.syn.state == synWaiting {
@@ -274,10 +273,10 @@ func (m *Machine) block(a *action) {
 	m.release(a)
 }
 
-// finish notes the result of a fired action.
+// finish records the result of a fired action.
 func (m *Machine) finish(a *action, failed bool) {
 	a.done, a.failed, a.deadline = true, failed, 0
-	delete(m.flying, a)
+	delete(m.inFlight, a)
 	m.load.remove(a.src)
 	syn := a.syn
 	syn.open--
@@ -289,8 +288,8 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.release(a)
 }
 
-// release counts a finished action down in the synapses that wait for it. A
-// failed action releases only those of infinite priority.
+// release marks a finished action as complete in the synapses that wait for it. A failed action
+// releases only the synapses with infinite priority.
 func (m *Machine) release(a *action) {
 	for _, dep := range m.dependents[a.src.ID] {
 		if a.failed && dep.src.Priority < transition.Infinity {
@@ -303,8 +302,7 @@ func (m *Machine) release(a *action) {
 	}
 }
 
-// advance fires whatever may fire, until nothing more may, and ends the run
-// when nothing is in flight.
+// advance fires synapses until no more can fire, and ends the run if no action is in flight.
 func (m *Machine) advance(now time.Duration, out *Output) {
 	if m.over != nil {
 		return
@@ -317,8 +315,8 @@ func (m *Machine) advance(now time.Duration, out *Output) {
 	}
 }
 
-// pass walks the ready synapses once in graph order. It tells whether pseudo
-// events were carried out, which may have made others ready.
+// pass fires the ready synapses in graph order. It reports whether any of them completed
+// immediately, which may have made other synapses ready.
 func (m *Machine) pass(now time.Duration, out *Output) bool {
 	again := false
 	for syn := range m.ready.firing(m.mayFire) {
@@ -359,14 +357,14 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 		if a.done || a.fired {
 			continue
 		}
-		a.fired, m.flying[a] = true, true
+		a.fired, m.inFlight[a] = true, true
 		m.load.add(src)
 		if src.Kind == graph.PseudoEvent {
 			m.finish(a, false)
 			continue
 		}
 		out.Fire = append(out.Fire, src)
-		// A failure that comes while the run is under way still aborts it.
+		// If such an action fails while the run is still in progress, the run is aborted as usual.
 		a.early = src.StartsLater()
 		if a.early || value.True(src.Attr("CRM_meta_op_no_wait")) {
 			m.finish(a, false)
@@ -378,8 +376,8 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 	}
 }
 
-// timeout is how long the result of an action is awaited. Fencing has none: who
-// carries it out bounds it.
+// timeout returns how long to wait for the result of an action. Fencing has no timeout here,
+// because the fencer enforces its own.
 func (m *Machine) timeout(a *graph.Action) (time.Duration, bool) {
 	if a.Kind == graph.CrmEvent && a.Operation == "stonith" {
 		return 0, false
@@ -416,8 +414,7 @@ func (m *Machine) finishRun() {
 	m.over = d
 }
 
-// defaultClusterDelay is awaited over an action's own timeout where the graph
-// does not say.
+// defaultClusterDelay is added to each action's timeout if the graph does not set cluster-delay.
 const defaultClusterDelay = 60 * time.Second
 
 func clusterDelay(g *graph.Graph) time.Duration {
@@ -435,7 +432,7 @@ func millis(v string) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
-// Flying returns the action with an id if it is in flight, else nil.
+// Flying returns the action with the given ID if it is in flight, and nil otherwise.
 func (m *Machine) Flying(id int) *graph.Action {
 	if a := m.actions[id]; a != nil && a.fired && !a.done {
 		return a.src

@@ -16,11 +16,12 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The commands: graph builds one, a line for each action:
+// TestMachine runs the scripts in testdata. The command "graph" builds a graph with one line for
+// each action:
 //
 //	ID KIND OPERATION [node=N] [prio=P] [in=ID,ID] [ATTR=VALUE]…
 //
-// then start, confirm, abort, tick drive it.
+// The commands "start", "confirm", "abort" and "tick" then drive the machine.
 func TestMachine(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var m *Machine
@@ -130,7 +131,7 @@ func parse(t *testing.T, text string) *graph.Graph {
 	return g
 }
 
-// drawGraph makes a graph without cycles: inputs come earlier.
+// drawGraph generates an acyclic graph in which each input refers to an earlier action.
 func drawGraph(t *rapid.T) *graph.Graph {
 	g := &graph.Graph{}
 	n := rapid.IntRange(0, 30).Draw(t, "actions")
@@ -149,9 +150,9 @@ func drawGraph(t *rapid.T) *graph.Graph {
 	return g
 }
 
-// Each action is fired at most once, only after its inputs, within the limits;
-// every run ends; without failures and aborts everything is carried out.
-func TestRunsKeepTheirPromises(t *testing.T) {
+// Each action must fire at most once, only after its inputs and within the limits. Every run must
+// end, and a run without failures or aborts must execute all actions.
+func TestRandomRunsRespectOrderAndLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawGraph(t)
 		opts := transition.Options{
@@ -162,16 +163,16 @@ func TestRunsKeepTheirPromises(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		trouble := rapid.Bool().Draw(t, "trouble")
+		faults := rapid.Bool().Draw(t, "trouble")
 		w := &watcher{t: t, g: g, opts: opts, fired: map[int]bool{}, done: map[int]bool{}, failed: map[int]bool{}}
 		w.take(m.Start(0))
 		for step := 0; m.Over() == nil; step++ {
 			if step > 10*len(g.Synapses)+10 {
 				t.Fatal("the run does not end")
 			}
-			w.one(m, trouble)
+			w.one(m, faults)
 		}
-		if !trouble && !m.Over().Complete {
+		if !faults && !m.Over().Complete {
 			t.Fatalf("not complete: %+v", *m.Over())
 		}
 	})
@@ -219,7 +220,7 @@ func (w *watcher) take(out Output) {
 	}
 }
 
-// reached tells whether an input may count as done for a synapse of a priority.
+// reached reports whether an input is satisfied for a synapse with the given priority.
 func (w *watcher) reached(id, prio int) bool {
 	a := w.g.Synapses[id-1].Actions[0]
 	if a.Kind == graph.PseudoEvent {
@@ -233,18 +234,18 @@ func (w *watcher) reached(id, prio int) bool {
 	return w.done[id] && (!w.failed[id] || prio == transition.Infinity)
 }
 
-func (w *watcher) one(m *Machine, trouble bool) {
+func (w *watcher) one(m *Machine, faults bool) {
 	if len(w.flight) == 0 {
 		w.t.Fatal("nothing is in flight and the run is not over")
 	}
-	if trouble && rapid.IntRange(0, 9).Draw(w.t, "abort") == 0 {
+	if faults && rapid.IntRange(0, 9).Draw(w.t, "abort") == 0 {
 		w.take(m.Abort(0, transition.Abort{Priority: rapid.SampledFrom([]int{1, transition.Infinity}).Draw(w.t, "p"), Why: "x"}))
 		return
 	}
 	i := rapid.IntRange(0, len(w.flight)-1).Draw(w.t, "which")
 	a := w.flight[i]
 	w.flight = append(w.flight[:i:i], w.flight[i+1:]...)
-	c := transition.Confirm{ActionID: a.ID, Failed: trouble && rapid.IntRange(0, 4).Draw(w.t, "fails") == 0}
+	c := transition.Confirm{ActionID: a.ID, Failed: faults && rapid.IntRange(0, 4).Draw(w.t, "fails") == 0}
 	w.done[a.ID], w.failed[a.ID] = true, c.Failed
 	out, err := m.Confirm(0, c)
 	if err != nil {

@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A lane is what synapses have in common that the same limits hold back: where the first of
-// a lane may not fire, none may. So a result costs the same however many probes wait.
+// A lane groups the synapses that are subject to the same limits. If the first synapse in a lane
+// cannot fire, none can. This makes the cost of handling a result independent of the number of
+// waiting probes.
 type lane struct {
 	kind     graph.Kind
-	node     string // that it is work for
+	node     string // the node whose limit applies
 	priority int
-	alone    int // from 1, for a synapse that is like no other
+	alone    int // nonzero and unique for a synapse that needs its own lane
 }
 
 func laneOf(s *graph.Synapse, order int) lane {
@@ -31,8 +32,7 @@ func laneOf(s *graph.Synapse, order int) lane {
 	return lane{alone: order + 1}
 }
 
-// ready has the synapses that are not fired and whose inputs are done, each lane in the
-// order of the graph.
+// ready holds the unfired synapses whose inputs have completed. Each lane is sorted in graph order.
 type ready map[lane][]*synapse
 
 func (r ready) find(s *synapse) (at int, found bool) {
@@ -56,8 +56,8 @@ func (r ready) remove(s *synapse) {
 	}
 }
 
-// firing goes in the order of the graph through the synapses that are ready now and may
-// fire when it is their turn. What is held back stays so while others fire.
+// firing iterates in graph order over the ready synapses that may fire when their turn comes. A
+// lane that is blocked stays blocked for the rest of the iteration.
 func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
 	var lanes [][]*synapse
 	for _, l := range r {

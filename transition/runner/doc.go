@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package runner is the shell around transition/machine: a goroutine for each
-// run owns its machine, keeps the timers and hands the steps out in order. It
-// implements [transition.Engine] in process.
+// Package runner implements [transition.Engine] in process, as the shell around transition/machine.
+// Each run has one goroutine that owns the machine, manages its timer and delivers the steps in
+// order.
 package runner

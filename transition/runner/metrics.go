@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Metrics are the engine's figures for Prometheus.
+// Metrics holds the engine's Prometheus metrics.
 type Metrics struct {
 	runs    *prometheus.CounterVec
 	took    prometheus.Histogram
@@ -22,12 +22,12 @@ type Metrics struct {
 	action  *prometheus.HistogramVec
 }
 
-// NewMetrics registers the figures.
+// NewMetrics creates the metrics and registers them.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	buckets := prometheus.ExponentialBuckets(0.005, 3, 10)
 	m := &Metrics{
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_transition_runs_total", Help: "Transitions carried out, by how they ended.",
+			Name: "quorate_transition_runs_total", Help: "Transitions executed, by final status.",
 		}, []string{"status"}),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "quorate_transition_run_seconds", Help: "Duration of transitions.", Buckets: buckets,
@@ -55,7 +55,7 @@ func (m *Metrics) ActionDone(a *graph.Action, result string, took time.Duration)
 	m.action.WithLabelValues(a.Operation).Observe(took.Seconds())
 }
 
-// Healthy tells whether the run under way, if any, answers.
+// Healthy checks that the goroutine of the current run, if there is one, is responsive.
 func (e *Engine) Healthy(ctx context.Context) error {
 	e.mu.Lock()
 	r := e.current

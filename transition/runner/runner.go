@@ -16,24 +16,24 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// maxCalls bounds the confirmations and aborts that wait for a run's goroutine;
-// further callers block.
+// maxCalls is the number of confirmations and aborts that can be queued for a run's goroutine.
+// Further callers block.
 const maxCalls = 64
 
-// An Observer is told how runs went, for metrics. Its methods must not block.
+// An Observer receives the results of runs and actions, for metrics. Its methods must not block.
 type Observer interface {
 	RunDone(d *transition.Done, took time.Duration)
 	ActionDone(a *graph.Action, result string, took time.Duration)
 }
 
-// Config is what an engine needs.
+// Config configures an Engine.
 type Config struct {
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Observer Observer // may be nil
 }
 
-// An Engine carries out graphs in this process.
+// An Engine executes transition graphs in this process.
 type Engine struct {
 	cfg     Config
 	mu      sync.Mutex
@@ -42,18 +42,18 @@ type Engine struct {
 	wg      sync.WaitGroup
 }
 
-// New makes an engine.
+// New creates an engine.
 func New(cfg Config) *Engine {
 	if cfg.Observer == nil {
-		cfg.Observer = nobody{}
+		cfg.Observer = noopObserver{}
 	}
 	return &Engine{cfg: cfg}
 }
 
-type nobody struct{}
+type noopObserver struct{}
 
-func (nobody) RunDone(*transition.Done, time.Duration)         {}
-func (nobody) ActionDone(*graph.Action, string, time.Duration) {}
+func (noopObserver) RunDone(*transition.Done, time.Duration)         {}
+func (noopObserver) ActionDone(*graph.Action, string, time.Duration) {}
 
 // Begin implements [transition.Engine].
 func (e *Engine) Begin(_ context.Context, g *graph.Graph, opts transition.Options) (transition.Run, error) {
@@ -81,7 +81,7 @@ func (e *Engine) Begin(_ context.Context, g *graph.Graph, opts transition.Option
 	return r, nil
 }
 
-// Close ends the run under way and waits for its goroutine.
+// Close stops the current run and waits for its goroutine to exit.
 func (e *Engine) Close() error {
 	e.mu.Lock()
 	e.closed = true
@@ -108,12 +108,12 @@ type run struct {
 	began    time.Duration
 	fired    map[int]time.Duration // owned by loop
 
-	// wake has a token when steps were added. The steps are bounded by the
-	// actions of the graph: each is fired once and times out at most once.
+	// wake is signaled when steps are added. The number of steps is bounded by the size of the
+	// graph, because each action fires once and times out at most once.
 	wake  chan struct{}
 	mu    sync.Mutex
 	steps []transition.Step // guarded by mu
-	ended bool              // guarded by mu; Done was handed out
+	ended bool              // guarded by mu; Next has returned Done
 }
 
 func (r *run) stop() { r.stopOnce.Do(func() { close(r.quit) }) }
@@ -137,7 +137,7 @@ func (r *run) loop() {
 			c.reply <- r.serve(c)
 		}
 	}
-	for { // late confirmations of a run that is over change nothing
+	for { // ignore calls that arrive after the run has ended
 		select {
 		case <-r.quit:
 			return
@@ -150,7 +150,7 @@ func (r *run) loop() {
 func (r *run) serve(c call) error {
 	now := r.cfg.Clock.Now()
 	if c.confirm == nil && c.abort == nil {
-		return nil // only whether this goroutine answers
+		return nil // a health check
 	}
 	if c.abort != nil {
 		r.emit(r.m.Abort(now, *c.abort))

@@ -33,7 +33,7 @@ func TestConformance(t *testing.T) {
 	conformance.Run(t, func(t *testing.T) transition.Engine { return open(t) })
 }
 
-func TestAnActionWithoutResultTimesOut(t *testing.T) {
+func TestActionWithoutResultTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := open(t)
 		g := &graph.Graph{Attributes: []graph.Attr{{Name: "cluster-delay", Value: "60s"}}, Synapses: []*graph.Synapse{{
@@ -71,7 +71,7 @@ func TestAnActionWithoutResultTimesOut(t *testing.T) {
 	})
 }
 
-func TestNothingBeginsAfterClose(t *testing.T) {
+func TestBeginFailsAfterClose(t *testing.T) {
 	e := New(Config{Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})
 	_ = e.Close()
 	if _, err := e.Begin(t.Context(), &graph.Graph{}, transition.Options{}); !errors.Is(err, transition.ErrClosed) {

@@ -1,5 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package server serves a transition engine over gRPC: one stream for each run.
+// Package server exposes a transition engine as a gRPC service, with one stream for each run.
 package server

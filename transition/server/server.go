@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/transition/server/wire"
 )
 
-// Methods says who may call what: carrying graphs out is the controller's.
+// Methods returns the access level that each method requires. Running a graph requires admin
+// access, because only the controller should do it.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{transitionv1.Engine_Run_FullMethodName: ipc.AccessAdmin}
 }
@@ -36,8 +37,7 @@ type service struct {
 
 type stream = grpc.BidiStreamingServer[transitionv1.RunRequest, transitionv1.RunResponse]
 
-// Run serves one run: this goroutine sends the steps, another one reads what the
-// caller tells.
+// Run serves one run. This goroutine sends the steps, and another receives the caller's requests.
 func (s *service) Run(st stream) error {
 	first, err := st.Recv()
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *service) Run(st stream) error {
 	}
 	begin := first.GetBegin()
 	if begin == nil {
-		return fmt.Errorf("%w: a run starts with begin", transition.ErrInvalid)
+		return fmt.Errorf("%w: the first message of a run must be Begin", transition.ErrInvalid)
 	}
 	g, err := graph.Parse(begin.GetGraph())
 	if err != nil {
@@ -77,9 +77,9 @@ func send(st stream, step transition.Step) (done bool, err error) {
 	resp := &transitionv1.RunResponse{}
 	switch x := step.(type) {
 	case *transition.Fire:
-		resp.Kind = &transitionv1.RunResponse_Fire{Fire: int32(x.Action.ID)} //nolint:gosec // an id of the graph, bounded
+		resp.Kind = &transitionv1.RunResponse_Fire{Fire: int32(x.Action.ID)} //nolint:gosec // action IDs fit in 32 bits
 	case *transition.Timeout:
-		resp.Kind = &transitionv1.RunResponse_Timeout{Timeout: int32(x.Action.ID)} //nolint:gosec // an id of the graph, bounded
+		resp.Kind = &transitionv1.RunResponse_Timeout{Timeout: int32(x.Action.ID)} //nolint:gosec // action IDs fit in 32 bits
 	case *transition.Done:
 		resp.Kind = &transitionv1.RunResponse_Done{Done: wire.FromDone(x)}
 		done = true
@@ -87,15 +87,15 @@ func send(st stream, step transition.Step) (done bool, err error) {
 	return done, st.Send(resp)
 }
 
-// listen passes on what the caller tells. When the caller goes away the run is
-// aborted: nothing is to be fired that nobody carries out.
+// listen forwards the caller's confirmations and aborts to the run. If the caller disconnects, it
+// aborts the run, because nobody would execute further actions.
 func listen(ctx context.Context, cancel context.CancelFunc, st stream, run transition.Run) {
 	defer cancel()
 	for {
 		req, err := st.Recv()
 		if err != nil {
 			_ = run.Abort(ctx, transition.Abort{
-				Priority: transition.Infinity, Follow: transition.FollowWait, Why: "the controller went away",
+				Priority: transition.Infinity, Follow: transition.FollowWait, Why: "the controller disconnected",
 			})
 			return
 		}
@@ -105,7 +105,7 @@ func listen(ctx context.Context, cancel context.CancelFunc, st stream, run trans
 		case *transitionv1.RunRequest_Abort:
 			err = run.Abort(ctx, wire.ToAbort(k.Abort))
 		default:
-			err = fmt.Errorf("%w: one begin for each run", transition.ErrInvalid)
+			err = fmt.Errorf("%w: only Confirm and Abort messages may follow Begin", transition.ErrInvalid)
 		}
 		if err != nil {
 			return

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire translates between the transition engine's types and their
-// protobuf forms, for the server and the client.
+// Package wire converts between the transition engine's types and their protobuf messages. The
+// server and the client both use it.
 package wire
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// Errors is the layer's error table.
+// Errors returns the table of errors that keep their identity across the socket.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: transition.ErrInvalid, Code: codes.InvalidArgument, Reason: "TRANSITION_INVALID"},
@@ -23,7 +23,7 @@ func Errors() ipc.ErrorTable {
 	}
 }
 
-// FromDone gives the protobuf form of the end of a run.
+// FromDone converts the outcome of a run to protobuf.
 func FromDone(d *transition.Done) *transitionv1.Done {
 	return &transitionv1.Done{
 		Complete: d.Complete, Aborted: d.Aborted, Status: d.Status, Follow: FromCompletion(d.Follow), Why: d.Why,
@@ -32,7 +32,7 @@ func FromDone(d *transition.Done) *transitionv1.Done {
 	}
 }
 
-// ToDone reads the protobuf form of the end of a run.
+// ToDone converts the outcome of a run from protobuf.
 func ToDone(d *transitionv1.Done) *transition.Done {
 	return &transition.Done{
 		Complete: d.GetComplete(), Aborted: d.GetAborted(), Status: d.GetStatus(), Follow: ToCompletion(d.GetFollow()),
@@ -41,12 +41,12 @@ func ToDone(d *transitionv1.Done) *transition.Done {
 	}
 }
 
-// FromCompletion gives the protobuf form of a completion.
+// FromCompletion converts a completion action to protobuf.
 func FromCompletion(c transition.Completion) transitionv1.Completion {
 	return transitionv1.Completion(clamp(int(c) + 1))
 }
 
-// ToCompletion reads a completion; what is unknown is FollowDone.
+// ToCompletion converts a completion action from protobuf. Unknown values become FollowDone.
 func ToCompletion(c transitionv1.Completion) transition.Completion {
 	if c < transitionv1.Completion_COMPLETION_DONE || c > transitionv1.Completion_COMPLETION_SHUTDOWN {
 		return transition.FollowDone
@@ -54,29 +54,29 @@ func ToCompletion(c transitionv1.Completion) transition.Completion {
 	return transition.Completion(c - 1)
 }
 
-// FromConfirm gives the protobuf form of a confirmation.
+// FromConfirm converts a confirmation to protobuf.
 func FromConfirm(c transition.Confirm) *transitionv1.Confirm {
 	return &transitionv1.Confirm{ActionId: clamp(c.ActionID), Failed: c.Failed, CanFail: c.CanFail, Quiet: c.Quiet}
 }
 
-// ToConfirm reads a confirmation.
+// ToConfirm converts a confirmation from protobuf.
 func ToConfirm(c *transitionv1.Confirm) transition.Confirm {
 	return transition.Confirm{
 		ActionID: int(c.GetActionId()), Failed: c.GetFailed(), CanFail: c.GetCanFail(), Quiet: c.GetQuiet(),
 	}
 }
 
-// FromAbort gives the protobuf form of an abort.
+// FromAbort converts an abort to protobuf.
 func FromAbort(a transition.Abort) *transitionv1.Abort {
 	return &transitionv1.Abort{Priority: clamp(a.Priority), Follow: FromCompletion(a.Follow), Why: a.Why}
 }
 
-// ToAbort reads an abort.
+// ToAbort converts an abort from protobuf.
 func ToAbort(a *transitionv1.Abort) transition.Abort {
 	return transition.Abort{Priority: int(a.GetPriority()), Follow: ToCompletion(a.GetFollow()), Why: a.GetWhy()}
 }
 
-// FromOptions gives the protobuf form of a run's limits.
+// FromOptions builds a Begin message from a marshaled graph and the options of a run.
 func FromOptions(graph []byte, o transition.Options) *transitionv1.Begin {
 	b := &transitionv1.Begin{
 		Graph: graph, BatchLimit: clamp(o.BatchLimit), NodeLimit: clamp(o.NodeLimit), MigrationLimit: clamp(o.MigrationLimit),
@@ -84,8 +84,8 @@ func FromOptions(graph []byte, o transition.Options) *transitionv1.Begin {
 	if len(o.NodeLimits) > 0 {
 		b.NodeLimits = make(map[string]int32, len(o.NodeLimits))
 	}
-	for n, most := range o.NodeLimits {
-		b.NodeLimits[n] = clamp(most)
+	for n, limit := range o.NodeLimits {
+		b.NodeLimits[n] = clamp(limit)
 	}
 	for _, r := range o.Running {
 		b.Running = append(b.Running, &transitionv1.Running{ActionId: clamp(r.ActionID), ForMs: r.For.Milliseconds()})
@@ -93,7 +93,7 @@ func FromOptions(graph []byte, o transition.Options) *transitionv1.Begin {
 	return b
 }
 
-// ToOptions reads a run's limits.
+// ToOptions extracts the options of a run from a Begin message.
 func ToOptions(b *transitionv1.Begin) transition.Options {
 	o := transition.Options{
 		BatchLimit: int(b.GetBatchLimit()), NodeLimit: int(b.GetNodeLimit()), MigrationLimit: int(b.GetMigrationLimit()),
@@ -101,16 +101,16 @@ func ToOptions(b *transitionv1.Begin) transition.Options {
 	if len(b.GetNodeLimits()) > 0 {
 		o.NodeLimits = make(map[string]int, len(b.GetNodeLimits()))
 	}
-	for n, most := range b.GetNodeLimits() {
-		o.NodeLimits[n] = int(most)
+	for n, limit := range b.GetNodeLimits() {
+		o.NodeLimits[n] = int(limit)
 	}
 	for _, r := range b.GetRunning() {
-		// A year is beyond every timeout, and far from overflowing.
+		// Cap the value at a year, which exceeds any timeout and cannot overflow.
 		ms := min(max(r.GetForMs(), 0), (365 * 24 * time.Hour).Milliseconds())
 		o.Running = append(o.Running, transition.Running{ActionID: int(r.GetActionId()), For: time.Duration(ms) * time.Millisecond})
 	}
 	return o
 }
 
-// clamp keeps a number within 32 bits; the engine's own bounds are far below.
-func clamp(n int) int32 { return int32(min(max(n, -1<<31), 1<<31-1)) } //nolint:gosec // bounded in this line
+// clamp limits a number to 32 bits. Valid values are always far smaller.
+func clamp(n int) int32 { return int32(min(max(n, -1<<31), 1<<31-1)) } //nolint:gosec // the value is clamped first
