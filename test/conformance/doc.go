@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package conformance holds what compares our scheduler with Pacemaker's on the
-// same cluster states. The tests here give both programs the same options;
-// package mutants gives both the same damaged states.
+// Package conformance compares our scheduler with Pacemaker's on the same cluster states. The tests
+// in this package run both programs with the same options, and package mutants runs both on
+// randomly modified states.
 //
-// All need the path of a real crm_simulate in QUORATE_REAL_SIMULATE and are
-// skipped without; nothing of that program is part of this project.
+// The comparisons are skipped unless QUORATE_REAL_SIMULATE is the path of Pacemaker's crm_simulate.
+// No part of that program is included in this project.
 package conformance

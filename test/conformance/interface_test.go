@@ -12,31 +12,31 @@ import (
 	"testing"
 )
 
-// schemasVariable names the folder of the classic schemas; its folder api has
-// those of what tools say.
+// schemasVariable is the environment variable that names the directory of Pacemaker's schemas. Its
+// api subdirectory contains the schemas for tool output.
 const schemasVariable = "QUORATE_REAL_SCHEMAS"
 
-// TestXMLFollowsTheInterfaceSchema has xmllint check what our tool says as XML
-// of states of the corpus.
-func TestXMLFollowsTheInterfaceSchema(t *testing.T) {
+// TestXMLOutputMatchesAPISchema uses xmllint to validate the XML output of our crm_simulate for
+// the cases in the corpus.
+func TestXMLOutputMatchesAPISchema(t *testing.T) {
 	dir := os.Getenv(schemasVariable)
 	if dir == "" {
-		t.Skipf("%s names no folder of schemas", schemasVariable)
+		t.Skipf("%s is not set to a schema directory", schemasVariable)
 	}
 	if _, err := exec.LookPath("xmllint"); err != nil {
-		t.Fatal("the comparison was asked for and xmllint is missing: install libxml2-utils")
+		t.Fatal("this test needs xmllint; install libxml2-utils")
 	}
 	files, err := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
 	if err != nil || len(files) == 0 {
-		t.Skip("no conformance corpus beside the module")
+		t.Skip("the conformance corpus is not available")
 	}
 	tmp := t.TempDir()
 	args := []string{"--noout", "--relaxng", filepath.Join(dir, "api", "api-result.rng")}
 	for i, file := range files {
 		s := newSubject(t, file, i)
 		for k := range optionSets {
-			// The schema knows neither fail counts in the state after the
-			// transition nor attributes set within it.
+			// The schema allows neither fail counts in the revised status nor attributes that are
+			// set during the transition.
 			set := &optionSets[k]
 			line := set.args(s)
 			if !strings.HasPrefix(set.name, "xml") || k%3 != i%3 || set.name == "xml all" || set.name == "xml op fails" {
@@ -51,7 +51,8 @@ func TestXMLFollowsTheInterfaceSchema(t *testing.T) {
 				}
 			}
 			var stdout, stderr bytes.Buffer
-			if code := runOurs(append([]string{"-x", s.path}, line...), nil, &stdout, &stderr); code > 1 { // 1: the transition cannot be carried out
+			if code := runOurs(append([]string{"-x", s.path}, line...), nil, &stdout, &stderr); code > 1 {
+				// Exit code 1 means that the simulated transition failed, which is a valid result.
 				t.Errorf("%s %s: exit code %d: %s", s.name, set.name, code, stderr.String())
 			}
 			path := filepath.Join(tmp, s.name+"-"+strings.ReplaceAll(set.name, " ", "-")+".xml")
@@ -72,7 +73,7 @@ func TestXMLFollowsTheInterfaceSchema(t *testing.T) {
 		}
 	}
 	if want := len(args) - 3; good != want {
-		t.Errorf("%d of %d answers are valid", good, want)
+		t.Errorf("%d of %d outputs are valid", good, want)
 	}
-	t.Logf("%d answers are valid", good)
+	t.Logf("%d outputs are valid", good)
 }

@@ -27,32 +27,32 @@ import (
 	"github.com/quorate/quorate/cli/simulate"
 )
 
-// realVariable names the classic crm_simulate to compare with.
+// realVariable is the environment variable that names Pacemaker's crm_simulate.
 const realVariable = "QUORATE_REAL_SIMULATE"
 
-// everyVariable asks for all option sets on all states; without it each state
-// gets one or two of the sets.
+// everyVariable is the environment variable that enables all option sets for all states. By
+// default, each state is run with one or two option sets.
 const everyVariable = "QUORATE_EVERY_OPTION"
 
-// corpusXML is where the corpus' states lie beside the module, if at all.
+// corpusXML is the location of the optional corpus of cluster states, outside the module.
 const corpusXML = "../../../shared/conformance/scheduler/xml"
 
-// needReal gives the classic tool, or skips.
+// needReal returns the path of Pacemaker's crm_simulate, or skips the test.
 func needReal(t *testing.T) string {
 	t.Helper()
 	path := os.Getenv(realVariable)
 	if path == "" {
-		t.Skipf("%s names no crm_simulate to compare with", realVariable)
+		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", realVariable)
 	}
 	return path
 }
 
-// A subject is a state with names out of it, of which the options are made.
+// A subject is a cluster state and the names in it that can be used in command-line options.
 type subject struct {
 	path, name       string
 	nodes, resources []string
 	tickets          []string
-	remotes          bool // there are remote or guest nodes, or bundles
+	remotes          bool // the state has remote nodes, guest nodes or bundles
 	turn             int
 }
 
@@ -67,8 +67,8 @@ func (s *subject) node() string     { return s.pick(s.nodes, "") }
 func (s *subject) resource() string { return s.pick(s.resources, "") }
 func (s *subject) ticket() string   { return s.pick(s.tickets, "ticketX") }
 
-// An optionSet makes a command line for a state; where a state has not what it
-// takes, it gives nil.
+// An optionSet builds a command line for a state. Its args function returns nil if the state lacks
+// a required node or resource.
 type optionSet struct {
 	name string
 	args func(s *subject) []string
@@ -78,7 +78,7 @@ func fixed(args ...string) func(*subject) []string {
 	return func(*subject) []string { return args }
 }
 
-// onNode needs a node, onResource a resource as well.
+// onNode builds a command line that needs a node. onResource also needs a resource.
 func onNode(f func(node string) []string) func(*subject) []string {
 	return func(s *subject) []string {
 		if s.node() == "" {
@@ -101,13 +101,13 @@ func onTicket(letter string, more ...string) func(*subject) []string {
 	return func(s *subject) []string { return append([]string{letter, s.ticket()}, more...) }
 }
 
-// optionSets are the command lines that are compared; the state is given with
-// -x. %O stands for a file of which the content is compared too.
+// optionSets are the command lines that are compared. The state is passed with -x. %O is replaced
+// with the path of an output file whose content is also compared.
 var optionSets = []optionSet{
 	{"nothing", fixed()},
 	{"run", fixed("-R")},
 	{"simulate", fixed("-S")},
-	{"simulate twice told", fixed("--simulate", "--run")},
+	{"simulate and run", fixed("--simulate", "--run")},
 	{"attributes", fixed("-A")},
 	{"fail counts", fixed("-c")},
 	{"all sections", fixed("-S", "-A", "-c")},
@@ -165,13 +165,12 @@ var optionSets = []optionSet{
 	{"none", fixed("--output-as=none", "-S")},
 }
 
-// TestOptionsAnswerAsTheClassicTool runs both tools on states of the corpus with
-// each set of options.
-func TestOptionsAnswerAsTheClassicTool(t *testing.T) {
+// TestOptionsMatchPacemaker runs both programs on the corpus with each set of options.
+func TestOptionsMatchPacemaker(t *testing.T) {
 	real := needReal(t)
 	files, err := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
 	if err != nil || len(files) == 0 {
-		t.Skip("no conformance corpus beside the module")
+		t.Skip("the conformance corpus is not available")
 	}
 	every := os.Getenv(everyVariable) != ""
 	compared, crashed := 0, 0
@@ -190,7 +189,7 @@ func TestOptionsAnswerAsTheClassicTool(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d answers compared, the classic tool crashed on %d", compared, crashed)
+	t.Logf("compared %d results; Pacemaker crashed in %d more cases", compared, crashed)
 }
 
 func newSubject(t *testing.T, file string, turn int) *subject {
@@ -224,7 +223,7 @@ func newSubject(t *testing.T, file string, turn int) *subject {
 	return s
 }
 
-// An answer is all that a run of a tool gives.
+// An answer is the complete result of running a tool.
 type answer struct {
 	Code           int
 	Stdout, Stderr string
@@ -248,7 +247,7 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	}
 	inPlace := slices.Contains(args, "-X")
 	if s.remotes && slices.Contains(args, "-u") {
-		return notMade // the classic tool makes members of remote nodes then, which they are not
+		return notMade // with -u, Pacemaker wrongly turns remote nodes into cluster members
 	}
 	want := runTool(t, s, args, inPlace, func(args []string, stdout, stderr io.Writer) int {
 		return runReal(t, real, args, nil, stdout, stderr)
@@ -260,11 +259,11 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 		return runOurs(args, nil, stdout, stderr)
 	})
 	if slices.Contains(args, "--output-as=xml") && strings.Contains(got.Stdout, "<modifications") {
-		got.Stdout = asTheClassicToolNests(t, got.Stdout)
+		got.Stdout = nestLikePacemaker(t, got.Stdout)
 	}
 	want.File, got.File = comparable(want.File), comparable(got.File)
 	if strings.HasPrefix(got.Stderr, want.Stderr) || slices.Contains(args, "-V") {
-		got.Stderr = want.Stderr // ours may say more
+		got.Stderr = want.Stderr // our tool may print additional messages
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("%s %s (-classic +ours)\n%s", s.path, strings.Join(args, " "), d)
@@ -273,10 +272,9 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	return sameAnswer
 }
 
-// comparable takes from a saved CIB what only concerns the classic scheduler: it
-// leaves in it what it notes of failed operations, and resources that it makes
-// for guests; and of attributes that it makes up, it gives those of several nodes
-// the same id.
+// comparable removes Pacemaker's side effects from a saved CIB: the attributes that it adds to
+// failed operations, the resources that it creates for guest nodes, and the IDs of injected
+// attributes, which it duplicates across nodes.
 func comparable(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
@@ -301,8 +299,8 @@ func comparable(text string) string {
 	return string(document.Format(root))
 }
 
-// runTool runs a tool in a folder of its own and gives its answer, with what
-// differs from run to run made equal.
+// runTool runs a tool in its own directory and returns its result, with paths and timestamps
+// masked.
 func runTool(t *testing.T, s *subject, args []string, inPlace bool, run func([]string, io.Writer, io.Writer) int) answer {
 	t.Helper()
 	dir := t.TempDir()
@@ -335,10 +333,10 @@ func runTool(t *testing.T, s *subject, args []string, inPlace bool, run func([]s
 	return a
 }
 
-// runReal runs the classic tool; the code is negative where it crashed.
+// runReal runs Pacemaker's tool and returns its exit code, which is negative if it crashed.
 func runReal(t *testing.T, real string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	t.Helper()
-	cmd := exec.Command(real, args...) //nolint:gosec // what the user names
+	cmd := exec.Command(real, args...) //nolint:gosec // the user chooses the program
 	cmd.Env = append(os.Environ(), "TZ=UTC", "LC_ALL=C")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, stderr
 	err := cmd.Run()
@@ -355,7 +353,7 @@ func runReal(t *testing.T, real string, args []string, stdin io.Reader, stdout, 
 	return 0
 }
 
-// runOurs runs our tool within this process.
+// runOurs runs our tool in this process.
 func runOurs(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if stdin == nil {
 		stdin = strings.NewReader("")
@@ -372,10 +370,10 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// recent bounds how long a run may take.
+// recent is the maximum distance between a timestamp and the start of the run that produced it.
 const recent = 10 * time.Minute
 
-// maskTimes puts a word in the place of instants of this run.
+// maskTimes replaces the timestamps that this run produced with "NOW".
 func maskTimes(s string, began time.Time) string {
 	near := func(at time.Time) bool { return at.Sub(began).Abs() < recent }
 	s = epochPattern.ReplaceAllStringFunc(s, func(m string) string {
@@ -394,10 +392,10 @@ func maskTimes(s string, began time.Time) string {
 	})
 }
 
-// asTheClassicToolNests brings our XML into the classic tool's form where events
-// were asked for: it puts them beside the element modifications, where the
-// schema wants them within, and loses all that would follow.
-func asTheClassicToolNests(t *testing.T, text string) string {
+// nestLikePacemaker rewrites our XML output to match Pacemaker's when events are injected.
+// Pacemaker puts the events next to the modifications element instead of inside it, as the schema
+// requires, and drops all later output.
+func nestLikePacemaker(t *testing.T, text string) string {
 	t.Helper()
 	root, err := document.Parse([]byte(text))
 	if err != nil {
@@ -421,9 +419,8 @@ func asTheClassicToolNests(t *testing.T, text string) string {
 	return string(document.Format(out))
 }
 
-// TestWrongUseIsRefusedAsTheClassicToolDoes compares exit codes and the first
-// words of complaint.
-func TestWrongUseIsRefusedAsTheClassicToolDoes(t *testing.T) {
+// TestUsageErrorsMatchPacemaker compares exit codes and the beginning of error messages.
+func TestUsageErrorsMatchPacemaker(t *testing.T) {
 	real := needReal(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {
@@ -477,10 +474,10 @@ func TestWrongUseIsRefusedAsTheClassicToolDoes(t *testing.T) {
 			want.Stdout, got.Stdout = maskRequest(wantOut.String()), maskRequest(gotOut.String())
 			want.Stderr, got.Stderr = wantErr.String(), gotErr.String()
 			if strings.Contains(got.Stdout, "<modifications") && strings.HasPrefix(got.Stdout, "<pace") {
-				got.Stdout = asTheClassicToolNests(t, got.Stdout)
+				got.Stdout = nestLikePacemaker(t, got.Stdout)
 			}
 			if strings.HasPrefix(got.Stderr, want.Stderr) || strings.Contains(want.Stderr, "Relax-NG") && got.Stderr != "" {
-				got.Stderr = want.Stderr // ours may say more, and words faults of the schema itself
+				got.Stderr = want.Stderr // our tool may print more, and words schema errors differently
 			}
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("-classic +ours\n%s", d)
@@ -489,15 +486,15 @@ func TestWrongUseIsRefusedAsTheClassicToolDoes(t *testing.T) {
 	}
 }
 
-// durationPattern is a time that a run took.
+// durationPattern matches a duration in profiling output.
 var durationPattern = regexp.MustCompile(`[0-9]+\.[0-9]+( secs|")`)
 
-// TestProfilesHaveTheClassicShape compares all but the times.
-func TestProfilesHaveTheClassicShape(t *testing.T) {
+// TestProfileOutputMatchesPacemaker compares everything except the durations.
+func TestProfileOutputMatchesPacemaker(t *testing.T) {
 	real := needReal(t)
 	files, err := filepath.Glob(filepath.Join(corpusXML, "simple*.xml"))
 	if err != nil || len(files) == 0 {
-		t.Skip("no conformance corpus beside the module")
+		t.Skip("the conformance corpus is not available")
 	}
 	dir := t.TempDir()
 	for i, file := range files {

@@ -17,51 +17,51 @@ import (
 	"github.com/quorate/quorate/cli/simulate"
 )
 
-// A wording is text of our tools that differs from Pacemaker's on purpose.
+// A wording is a message of our tools that intentionally differs from Pacemaker's.
 type wording struct {
-	line   string // a command line that shows it; a word ends at each blank
+	line   string // a command line that prints the message; split at spaces
 	ours   string
 	theirs string // what Pacemaker 3 does instead
 	why    string
-	tests  int // how many tests of Pacemaker's cts-cli fail for nothing else
+	tests  int // number of cts-cli tests that fail only because of this
 }
 
-// wordings are all of them. docs/testing.md has how the tests are counted.
+// wordings lists all intentional differences. docs/testing.md explains how the tests are counted.
 var wordings = []wording{
 	{
 		"crm_verify -x cib.xml -V", "(verify) \terror: resource start-up disabled since no fencing resources",
-		"each tool that reads the CIB logs what is wrong with it",
-		"what is wrong with a configuration is crm_verify's to say: other tools would repeat it with each call", 41,
+		"every tool that reads the CIB logs its configuration errors",
+		"only crm_verify reports configuration errors, so that other tools do not repeat them on every call", 41,
 	},
 	{
 		"cibadmin -Q -U nobody --show-access=text", "<!-- ACLs as evaluated for user nobody -->", "a trace of each decision",
-		"--show-access explains a right for the whole document, so that no tool traces its functions", 14,
+		"--show-access shows the permissions for the whole document, so no trace output is needed", 14,
 	},
 	{
-		"iso8601 -p 2019-13-01/P1M", `"2019-13-01": there is no month 13`, "quotes all that follows the date",
-		"names the part that is wrong, not the whole", 19,
+		"iso8601 -p 2019-13-01/P1M", `"2019-13-01": there is no month 13`, "also quotes the text after the date",
+		"quotes only the invalid part", 19,
 	},
 	{
 		"crm_rule -c -r x -X text", "line 1, column 1: text outside of the root element", "the parser's three lines, with a caret",
-		"tells the column", 4,
+		"reports the column number", 4,
 	},
 	{
 		"crm_attribute --list-options=cluster", "cluster-recheck-interval: How often to look at time-based rules when nothing happens",
-		"descriptions of its own",
-		"options are described in our own words, in metadata too", 16,
+		"different descriptions",
+		"options are described in our own words, also in the metadata", 16,
 	},
 	{
 		"cibadmin -C -o nodes -X <node/>", "Call cib_create failed: Update does not conform to the configured schema\n  element node",
-		"names neither the call nor the fault",
-		"2.1.5 names the call as well; what does not conform is told there and then", 6,
+		"names neither the call nor the error",
+		"Pacemaker 2.1.5 also names the call, and the validation error is shown immediately", 6,
 	},
 	{
 		"crm_verify -x cib.xml", "crm_verify: Errors found during check: config not valid", "the errors with -V only",
 		"as in 2.1.5; the errors are shown without -V", 6,
 	},
 	{
-		"crm_simulate -S -x wrong.xml", `first-action="break" is none of start, promote, demote, stop`, "the validator's lines, again for each schema tried",
-		"tells each fault once, with its place and what would do", 4,
+		"crm_simulate -S -x wrong.xml", `first-action="break" is none of start, promote, demote, stop`, "repeats the validator's output for each schema",
+		"reports each error once, with its location and the valid values", 4,
 	},
 	{
 		"cibadmin -E", "The supplied command is considered dangerous.  To prevent", "begins with the name of the tool",
@@ -72,8 +72,8 @@ var wordings = []wording{
 		"the id is known", 1,
 	},
 	{
-		"crm_resource --list-options=all", `"all" is neither primitive nor fencing`, "the option is wrong",
-		"tells what the option takes", 2,
+		"crm_resource --list-options=all", `"all" is neither primitive nor fencing`, "only says that the option is invalid",
+		"lists the valid values", 2,
 	},
 }
 
@@ -84,7 +84,7 @@ const (
 	wrongOrder = `<constraints><rsc_order id="x" first="d" first-action="break" then="d"/></constraints>`
 )
 
-func TestOurOwnWordingIsAsTheTableHasIt(t *testing.T) {
+func TestIntentionalWordingDifferences(t *testing.T) {
 	tools := slices.Concat(quick.Tools(), simulate.Tools())
 	tests := 0
 	for _, w := range wordings {
@@ -110,9 +110,9 @@ func TestOurOwnWordingIsAsTheTableHasIt(t *testing.T) {
 			env := func(name string) string { return map[string]string{"CIB_file": filepath.Join(dir, "cib.xml")}[name] }
 			tools[i].Run(context.Background(), &cli.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Env: env, Tool: words[0]}, words[1:])
 			if !strings.Contains(out.String(), w.ours) {
-				t.Errorf("no %q in:\n%s\nPacemaker: %s; ours %s", w.ours, out.String(), w.theirs, w.why)
+				t.Errorf("missing %q in:\n%s\nPacemaker: %s; reason for the difference: %s", w.ours, out.String(), w.theirs, w.why)
 			}
 		})
 	}
-	t.Logf("%d tests of cts-cli fail for these %d wordings alone", tests, len(wordings))
+	t.Logf("%d cts-cli tests fail only because of these %d differences", tests, len(wordings))
 }

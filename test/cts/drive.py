@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """drive.py SOURCE SUITE runs the cases of Pacemaker 3.0's cts-SUITE against Quorate.
 
-It wipes the machine's cluster, so it is for a lab node only. A case passes if its commands
-end and print as the suite expects. What the suite expects in the logs of Pacemaker's daemons
-is not compared, and XML is not held against Pacemaker's schemas.
+It erases the cluster on this machine, so run it only on a lab node. A case passes if its commands
+have the exit codes and output that the suite expects. Patterns for the logs of Pacemaker's daemons
+are not checked, and XML is not validated against Pacemaker's schemas.
 """
 import pathlib
 import re
@@ -15,13 +15,14 @@ from unittest import mock
 from xml.etree import ElementTree
 
 if not pathlib.Path("/run/lab").is_dir():
-    sys.exit("this is no node of the lab")
+    sys.exit("refusing to run: this machine is not a lab node")
 source, suite = pathlib.Path(sys.argv[1]), sys.argv[2]
 SETTINGS = {
     "PYTHON": "/usr/bin/python3", "CRM_DAEMON_DIR": "/usr/sbin", "PCMK_OCF_ROOT": "/usr/lib/ocf",
     "localstatedir": "/var", "runstatedir": "/run", "PCMK__OCF_TMP_DIR": "/run/resource-agents",
 }
-# The suites kill by name. Their test service is ended through its unit; there is no pacemaker-fenced.
+# The suites kill processes by name. Kill their test service through its systemd unit instead, and
+# skip killing pacemaker-fenced, which Quorate does not have.
 KILLS = {"pkill": "systemctl kill -s KILL pacemaker-cts-dummyd@3", "killall": "true"}
 
 
@@ -58,14 +59,14 @@ def failure(case):
 
 
 configure("python/pacemaker/buildoptions.py", source / "python/pacemaker/buildoptions.py")
-for file, folder in {
+for file, directory in {
     "fence_dummy": "/usr/sbin", "pacemaker-cts-dummyd": "/usr/sbin", "LSBDummy": "/etc/init.d",
     "pacemaker-cts-dummyd@.service": "/etc/systemd/system",
 }.items():
-    configure("cts/support/" + file, f"{folder}/{file}")
+    configure("cts/support/" + file, f"{directory}/{file}")
 for variant in "auto_unfence", "no_reboot", "no_on", "no_nodeid":
     pathlib.Path("/usr/sbin/fence_dummy_" + variant).symlink_to("fence_dummy")
-# The suites fence node1 to node3, and do not expect to be one of them.
+# The suites fence node1 to node3, so this machine must have a different name.
 shell("hostname cts; sed -i s/node1/cts/ /etc/hostname /etc/corosync/corosync.conf; systemctl daemon-reload")
 sys.path.insert(0, str(source / "python"))
 sys.modules["pacemaker._library"] = mock.Mock()
@@ -75,7 +76,7 @@ sys.modules["pacemaker._cts.validate"] = mock.Mock(validate=lambda text, *_: Ele
 names = runpy.run_path(configure("cts/cts-" + suite, source / "suite.py"))
 cases = next(c for name, c in names.items() if re.fullmatch(r"\w+Tests", name))()
 if suite == "exec":
-    cases._rsc_classes.remove("heartbeat")  # it has no cases for that class
+    cases._rsc_classes.remove("heartbeat")  # the suite has no cases for this class
 for name in dir(cases):
     if name.startswith("build_"):
         getattr(cases, name)()

@@ -1,19 +1,20 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package mutants compares what our scheduler decides with what Pacemaker's
-// crm_simulate decides on the same cluster states.
+// Package mutants compares the results of our scheduler with those of Pacemaker's crm_simulate.
 //
-// TestMutations takes the states of the conformance corpus beside the module,
-// changes each at random (package mutate) and gives the result to both. It needs
-// the path of a real crm_simulate of the corpus' version; nothing of that
-// program is part of this project:
+// TestMutations modifies the states of the conformance corpus at random (see package mutate) and
+// runs both programs on them. It needs the crm_simulate of the Pacemaker version that the corpus
+// comes from. No part of that program is included in this project.
 //
 //	QUORATE_REAL_SIMULATE=/path/to/crm_simulate QUORATE_MUTATIONS=20000 go test ./test/conformance/mutants -run TestMutations -v
 //
-// QUORATE_FIRST_SEED is the first seed (1), QUORATE_CHANGES how many changes a
-// state gets at most (4), QUORATE_ROUNDS how often what comes of a state is changed
-// and compared again (1), QUORATE_KEEP a folder that gets the states that differ,
-// made as small as dropping changes makes them, with what differs, QUORATE_WORKERS
-// how many run side by side (2).
+// These environment variables control the test:
+//   - QUORATE_FIRST_SEED: the first seed (default 1).
+//   - QUORATE_CHANGES: the maximum number of changes to one state (default 4).
+//   - QUORATE_ROUNDS: the number of rounds, each of which modifies the state that resulted from the
+//     previous one (default 1).
+//   - QUORATE_KEEP: a directory in which to save the minimized states that differ, with their
+//     diffs.
+//   - QUORATE_WORKERS: the number of parallel workers (default 2).
 package mutants

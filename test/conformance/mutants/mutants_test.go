@@ -18,51 +18,51 @@ import (
 	"github.com/quorate/quorate/test/conformance/mutate"
 )
 
-// corpusDir is where the conformance corpus lies beside the module, if at all.
+// corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../../../shared/conformance/scheduler"
 
 const (
-	// runLimit bounds one run of the real program.
+	// runLimit is the timeout for one run of Pacemaker's crm_simulate.
 	runLimit = 60 * time.Second
-	// defaultMutations is how many states are compared where nothing is said.
+	// defaultMutations is the number of states to compare if QUORATE_MUTATIONS is not set.
 	defaultMutations = 600
-	// wantEqual is the share of states, in percent, that must be equal.
+	// wantEqual is the percentage of states for which the results must be equal.
 	wantEqual = 99.5
-	// diffLines bounds what is kept of one difference.
+	// diffLines limits the number of lines that are saved for one difference.
 	diffLines = 40
 )
 
-// fatalAssertion is what the real program says where its own state is broken; it
-// goes on from some of these.
+// fatalAssertion is the message that Pacemaker prints when its internal state is inconsistent. It
+// does not always exit afterward.
 const fatalAssertion = "Triggered fatal assertion"
 
-// theDate is the time of the states that have none.
-const theDate = "2026-07-15 12:00:00Z"
+// defaultDate is the time to use for states that have no execution date.
+const defaultDate = "2026-07-15 12:00:00Z"
 
-// kinds are what is compared, as the judge of the corpus names it.
+// kinds are the outputs that are compared, named as in the corpus.
 var kinds = []string{"code", "decisions", "summary", "dot", "exp", "scores"}
 
-// A base is a state of the corpus.
+// A base is an unmodified state from the corpus.
 type base struct {
 	Name string   `json:"name"`
 	Args []string `json:"args"`
 
 	text []byte
-	date string // to be given with -t, "" where the document has its own
+	date string // the argument for -t; empty if the CIB has an execution date
 	now  time.Time
 }
 
 func TestMutations(t *testing.T) {
 	real := os.Getenv("QUORATE_REAL_SIMULATE")
 	if real == "" {
-		t.Skip("QUORATE_REAL_SIMULATE names no crm_simulate to compare with")
+		t.Skip("QUORATE_REAL_SIMULATE is not set to the path of Pacemaker's crm_simulate")
 	}
 	if _, err := os.Stat(real); err != nil {
 		t.Skipf("no crm_simulate to compare with: %v", err)
 	}
-	h := &hunt{
+	h := &comparison{
 		real: program(real), ours: ours, bases: readBases(t), keep: os.Getenv("QUORATE_KEEP"), tmp: scratch(t), differ: map[string]int{},
-		most: int(number("QUORATE_CHANGES", mutate.DefaultSteps)), rounds: int(number("QUORATE_ROUNDS", 1)), //nolint:gosec // small numbers
+		maxChanges: int(number("QUORATE_CHANGES", mutate.DefaultSteps)), rounds: int(number("QUORATE_ROUNDS", 1)), //nolint:gosec // small numbers
 	}
 	count, first := number("QUORATE_MUTATIONS", defaultMutations), number("QUORATE_FIRST_SEED", 1)
 	seeds := make(chan uint64)
@@ -82,8 +82,7 @@ func TestMutations(t *testing.T) {
 	h.report(t)
 }
 
-// scratch is a folder for the files of both programs, in memory where that can
-// be had.
+// scratch returns a temporary directory for both programs, in memory if possible.
 func scratch(t *testing.T) string {
 	if dir, err := os.MkdirTemp("/dev/shm", "conformance"); err == nil {
 		t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -92,17 +91,17 @@ func scratch(t *testing.T) string {
 	return t.TempDir()
 }
 
-func number(name string, otherwise uint64) uint64 {
+func number(name string, fallback uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(name), 10, 63); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
 func readBases(t *testing.T) []*base {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
 	if err != nil {
-		t.Skipf("no conformance corpus beside the module: %v", err)
+		t.Skipf("the conformance corpus is not available: %v", err)
 	}
 	var out []*base
 	if err := json.Unmarshal(text, &out); err != nil {
@@ -116,7 +115,7 @@ func readBases(t *testing.T) []*base {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.date = theDate
+		b.date = defaultDate
 		for i := 0; i+1 < len(b.Args); i += 2 {
 			if b.Args[i] == "-t" {
 				b.date = b.Args[i+1]
@@ -134,7 +133,7 @@ func readBases(t *testing.T) []*base {
 	return out
 }
 
-func (h *hunt) report(t *testing.T) {
+func (h *comparison) report(t *testing.T) {
 	slices.Sort(h.lines)
 	for _, l := range h.lines {
 		t.Log(l)
@@ -143,12 +142,13 @@ func (h *hunt) report(t *testing.T) {
 		t.Fatal("no state was compared")
 	}
 	share := func(n int) float64 { return 100 * float64(n) / float64(h.tried) }
-	t.Logf("%d states compared: %d (%.2f%%) equal in decisions and graph, %d (%.2f%%) in all; refused by the real program's schemas %d (by ours not %d), crashed it %d, not the same twice %d",
+	t.Logf("%d states compared: %d (%.2f%%) equal in decisions and graph, %d (%.2f%%) completely equal; "+
+		"Pacemaker rejected %d (of which we accepted %d), crashed on %d and was nondeterministic on %d",
 		h.tried, h.equal, share(h.equal), h.all, share(h.all), h.refused, h.lenient, h.crashed, h.varying)
 	for _, k := range kinds {
 		t.Logf("%-9s equal in %.2f%%", k, share(h.tried-h.differ[k]))
 	}
 	if share(h.equal) < wantEqual {
-		t.Errorf("%.2f%% are equal in decisions and graph, %.1f%% are wanted", share(h.equal), wantEqual)
+		t.Errorf("%.2f%% are equal in decisions and graph, want at least %.1f%%", share(h.equal), wantEqual)
 	}
 }

@@ -11,21 +11,21 @@ import (
 	"time"
 )
 
-// ownHunt compares our program with a stand-in on the mutator's own state.
-func ownHunt(t *testing.T, real crmSimulate) *hunt {
+// selfComparison compares our program with a stand-in, using the test state of package mutate.
+func selfComparison(t *testing.T, real crmSimulate) *comparison {
 	t.Helper()
 	text, err := os.ReadFile("../mutate/testdata/cluster.xml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &base{Name: "own", text: text, date: theDate, now: time.Date(2026, 7, 15, 12, 0, 0, 0, time.UTC)}
-	return &hunt{real: real, ours: ours, bases: []*base{b}, tmp: scratch(t), keep: t.TempDir(), differ: map[string]int{}, most: 4, rounds: 2}
+	b := &base{Name: "own", text: text, date: defaultDate, now: time.Date(2026, 7, 15, 12, 0, 0, 0, time.UTC)}
+	return &comparison{real: real, ours: ours, bases: []*base{b}, tmp: scratch(t), keep: t.TempDir(), differ: map[string]int{}, maxChanges: 4, rounds: 2}
 }
 
 const ownSeeds = 20
 
-func TestAProgramIsEqualToItself(t *testing.T) {
-	h := ownHunt(t, ours)
+func TestProgramMatchesItself(t *testing.T) {
+	h := selfComparison(t, ours)
 	for seed := range uint64(ownSeeds) {
 		h.try(seed, 0)
 	}
@@ -34,8 +34,8 @@ func TestAProgramIsEqualToItself(t *testing.T) {
 	}
 }
 
-// otherwise is our program with part of what it prints changed.
-func otherwise(from, to string) crmSimulate {
+// withReplacedOutput runs our program and replaces a string in its output.
+func withReplacedOutput(from, to string) crmSimulate {
 	return func(args []string, out *bytes.Buffer) int {
 		code := ours(args, out)
 		text := strings.ReplaceAll(out.String(), from, to)
@@ -45,7 +45,7 @@ func otherwise(from, to string) crmSimulate {
 	}
 }
 
-func TestADifferenceIsSeenWhereItIs(t *testing.T) {
+func TestDifferenceIsAttributedToCorrectOutput(t *testing.T) {
 	for _, c := range []struct {
 		from, to, kind string
 		equal          bool
@@ -54,10 +54,10 @@ func TestADifferenceIsSeenWhereItIs(t *testing.T) {
 		{"Pseudo action", "No action", "summary", true},
 		{"allocation score", "another score", "scores", true},
 	} {
-		h := ownHunt(t, otherwise(c.from, c.to))
+		h := selfComparison(t, withReplacedOutput(c.from, c.to))
 		seeds := uint64(ownSeeds)
 		if testing.Short() {
-			seeds = 2 // each kind of difference shows at once
+			seeds = 2 // each kind of difference appears with the first seeds
 		}
 		for seed := range seeds {
 			h.try(seed, 0)
@@ -66,23 +66,23 @@ func TestADifferenceIsSeenWhereItIs(t *testing.T) {
 			t.Errorf("%s for %s: %d tried, %d equal, %d in all, %v", c.to, c.from, h.tried, h.equal, h.all, h.differ)
 		}
 		if files, err := os.ReadDir(h.keep); err != nil || len(files) == 0 || len(h.lines) == 0 {
-			t.Errorf("%s for %s: nothing is kept of it: %v", c.to, c.from, err)
+			t.Errorf("%s for %s: the difference was not saved: %v", c.to, c.from, err)
 		}
 	}
 }
 
-func TestACrashIsNoDifference(t *testing.T) {
-	h := ownHunt(t, func([]string, *bytes.Buffer) int { return 139 })
+func TestCrashIsNotCountedAsDifference(t *testing.T) {
+	h := selfComparison(t, func([]string, *bytes.Buffer) int { return 139 })
 	h.try(1, 0)
 	if h.crashed != 1 || h.tried != 0 {
 		t.Errorf("%d crashed, %d tried", h.crashed, h.tried)
 	}
 }
 
-func TestARefusalIsNoDifference(t *testing.T) {
-	h := ownHunt(t, func([]string, *bytes.Buffer) int { return codeInvalid })
+func TestRejectedStateIsNotCountedAsDifference(t *testing.T) {
+	h := selfComparison(t, func([]string, *bytes.Buffer) int { return codeInvalid })
 	h.try(1, 0)
 	if h.refused != 1 || h.lenient != 1 || h.tried != 0 {
-		t.Errorf("%d refused, %d by one alone, %d tried", h.refused, h.lenient, h.tried)
+		t.Errorf("%d refused, %d only by the reference, %d tried", h.refused, h.lenient, h.tried)
 	}
 }

@@ -134,7 +134,7 @@ var constraintKinds = []Kind{
 	}},
 }
 
-// constrain adds a constraint and words it.
+// constrain adds a constraint and returns its XML as a description.
 func (s *state) constrain(c *etree.Element) string {
 	for _, name := range []string{"rsc", "with-rsc", "first", "then", "node", "ticket"} {
 		if v, has := document.Lookup(c, name); has && v == "" {
@@ -145,7 +145,7 @@ func (s *state) constrain(c *etree.Element) string {
 	return string(document.Compact(c))
 }
 
-// changeConstraint changes one attribute of a constraint that is there.
+// changeConstraint changes one attribute of an existing constraint.
 func changeConstraint(s *state) string {
 	c := pick(s, children(s.constraints, ""))
 	if c == nil {
@@ -202,7 +202,7 @@ func changeConstraint(s *state) string {
 	return document.ID(c) + " " + name + "=" + value
 }
 
-// setKinds make and change constraints over sets.
+// setKinds add and modify constraints with resource sets.
 var setKinds = []Kind{
 	{"order-set", func(s *state) string {
 		c := document.New("rsc_order", "id", s.id())
@@ -309,7 +309,7 @@ func (s *state) resourceSet(c *etree.Element) *etree.Element {
 	return set
 }
 
-// ruleKinds make what depends on rules.
+// ruleKinds add and modify rules.
 var ruleKinds = []Kind{
 	{"location-rule", func(s *state) string {
 		c := document.New("rsc_location", "id", s.id(), "rsc", s.topID())
@@ -390,8 +390,8 @@ var ruleKinds = []Kind{
 	}},
 }
 
-// rule adds a rule with one or two conditions. Only those of nodes may ask for
-// attributes.
+// rule adds a rule with one or two conditions. The conditions refer to node attributes only if
+// attributes is set.
 func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
 	r := document.Add(parent, "rule", "id", s.id())
 	if parent.Tag != "rsc_location" && s.chance(50) {

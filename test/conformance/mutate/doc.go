@@ -1,16 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package mutate changes cluster states at random, the way administrators,
-// failures and time do: nodes go away, options flip, constraints appear,
-// operations fail or age, tickets are revoked, references dangle.
+// Package mutate makes random changes to a CIB, like those caused by administrators, failures and
+// the passage of time: nodes leave, options change, constraints are added, operations fail or age,
+// tickets are revoked and references become invalid.
 //
-// A state is a CIB document. Mutate takes a seed and makes one to four
-// changes; each draws from its own generator, so that a change can be left out
-// and the others stay as they are as far as the document lets them. That is how
-// a failing state is made small. The same document, seed and time give the same
-// result, always.
+// Mutate makes a few changes based on a seed. Each change uses its own random generator, so one
+// change can be omitted with little effect on the others. This is how a failing state is minimized.
+// The same CIB, seed and time always produce the same result.
 //
-// What is made is valid by the schemas from pacemaker-3.0 on, though often
-// foolish.
+// The results are meant to validate against pacemaker-3.0 and later schemas, although they often
+// make no sense as a configuration.
 package mutate

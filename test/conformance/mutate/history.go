@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// uuid is the transition's that made-up results name.
+// uuid is the transition UUID in generated history entries.
 const uuid = "00000000-0000-4000-8000-000000000000"
 
 func (s *state) histories() []*etree.Element { return all(s.status, "lrm_resource") }
 func (s *state) results() []*etree.Element   { return all(s.status, "lrm_rsc_op") }
 
-// historyKinds change what agents have reported.
+// historyKinds modify the operation history.
 var historyKinds = []Kind{
 	{"result-code", func(s *state) string {
 		op := pick(s, s.results())
@@ -92,7 +92,7 @@ var historyKinds = []Kind{
 		return document.ID(op) + " " + name
 	}},
 	{"result-interval", func(s *state) string {
-		// a recurring operation that is not configured
+		// Turn an entry into a recurring operation that is not configured.
 		op := pick(s, s.results())
 		if op == nil || document.Get(op, "interval") == "0" {
 			return ""
@@ -126,7 +126,7 @@ var historyKinds = []Kind{
 		return document.ID(h) + " to " + document.Get(to, "uname")
 	}},
 	{"history-unknown", func(s *state) string {
-		// of a resource that is not configured
+		// Add a history for a resource that is not configured.
 		to := pick(s, s.nodeStates())
 		if to == nil {
 			return ""
@@ -207,7 +207,7 @@ func setResult(op *etree.Element, rc, status string) string {
 	return fmt.Sprintf("%s/%s rc=%s status=%s", document.ID(op.Parent()), document.ID(op), rc, status)
 }
 
-// historyList is where the histories of a node are.
+// historyList returns the lrm_resources element of a node, creating it if necessary.
 func (s *state) historyList(n *etree.Element) *etree.Element {
 	lrm := document.Child(n, "lrm")
 	if lrm == nil {
@@ -216,7 +216,7 @@ func (s *state) historyList(n *etree.Element) *etree.Element {
 	return ensure(lrm, "lrm_resources")
 }
 
-// freshHistory replaces the history of a primitive on a node by an empty one.
+// freshHistory replaces the history of a random primitive on a random node with an empty one.
 func (s *state) freshHistory() (h, node *etree.Element) {
 	r, n := pick(s, s.primitives()), pick(s, s.nodeStates())
 	if r == nil || n == nil || r.SelectAttr("type") == nil {
@@ -234,7 +234,7 @@ func (s *state) freshHistory() (h, node *etree.Element) {
 	return h, n
 }
 
-// addResult adds one operation's result to a history.
+// addResult adds the result of an operation to a history.
 func (s *state) addResult(h, node *etree.Element, task string, intervalMS int, rc, status, call string) *etree.Element {
 	id := document.ID(h)
 	target := "0"
@@ -255,7 +255,7 @@ func (s *state) addResult(h, node *etree.Element, task string, intervalMS int, r
 		"last-rc-change", s.ago(), "exec-time", "1", "queue-time", "0", "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8")
 }
 
-// migrate makes a live migration that is under way or ended in some way.
+// migrate adds the history of a live migration that is pending, successful or failed.
 func migrate(s *state) string {
 	states := s.nodeStates()
 	if len(states) < 2 {
@@ -290,7 +290,7 @@ func migrate(s *state) string {
 	return id + " from " + source + " to " + target
 }
 
-// failureKinds record failures as a cluster does.
+// failureKinds add failures in the form in which a cluster records them.
 var failureKinds = []Kind{
 	{"failed-monitor", func(s *state) string { return s.fail("monitor", s.oneOf("1", "7", "5", "9", "2"), 10000) }},
 	{"failed-start", func(s *state) string { return s.fail("start", s.oneOf("1", "5", "6"), 0) }},
@@ -320,7 +320,7 @@ var failureKinds = []Kind{
 	}},
 }
 
-// sameNode calls f with a node's state.
+// sameNode calls f with a random node_state element.
 func (s *state) sameNode(f func(n *etree.Element)) {
 	if n := pick(s, s.nodeStates()); n != nil {
 		f(n)
@@ -336,8 +336,7 @@ func (s *state) transientOn(n *etree.Element, name, value string) {
 	s.setPair(t, "instance_attributes", name, value)
 }
 
-// fail records a failed operation where the resource has a history, with its
-// fail count.
+// fail adds a failed operation to a random resource history, usually with a fail count.
 func (s *state) fail(task, rc string, intervalMS int) string {
 	h := pick(s, s.histories())
 	if h == nil {

@@ -16,41 +16,40 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// DefaultSteps is how many changes a seed makes at most, as a rule.
+// DefaultSteps is the default maximum number of changes for one seed.
 const DefaultSteps = 4
 
-// maxTries bounds how many kinds of change are tried until one fits.
+// maxTries limits how many kinds of change are tried to find one that applies.
 const maxTries = 40
 
-// A Kind is one way to change a state.
+// A Kind is one type of change to a CIB.
 type Kind struct {
 	Name string
-	// apply makes the change and says what it did, "" where it does not fit.
+	// apply makes the change and describes it. It returns "" if the change is not applicable.
 	apply func(s *state) string
 }
 
-// Kinds lists all ways to change a state.
+// Kinds returns all kinds of change.
 func Kinds() []Kind {
 	return slices.Concat(nodeKinds, stateKinds, optionKinds, resourceKinds, collectiveKinds, operationKinds,
 		constraintKinds, setKinds, ruleKinds, historyKinds, failureKinds, remoteKinds)
 }
 
-// A Change is one that was made.
+// A Change describes a modification that was made.
 type Change struct {
 	Kind string
-	What string // in words: which object, which value
+	What string // the affected object and the new value
 }
 
 func (c Change) String() string { return c.Kind + " " + c.What }
 
-// Mutate changes the document as the seed says, in one to most steps; now is the
-// time of the state. Where keep is not nil, only the steps that it holds true
-// for are taken.
-func Mutate(root *etree.Element, seed uint64, most int, now time.Time, keep []bool) []Change {
+// Mutate makes between one and maxSteps changes to a CIB, as determined by the seed. The time
+// now is used for timestamps. If keep is not nil, step i is applied only if keep[i] is true.
+func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep []bool) []Change {
 	first := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // repeatable on purpose
 	kinds := Kinds()
 	var out []Change
-	for i := range 1 + first.IntN(most) {
+	for i := range 1 + first.IntN(maxSteps) {
 		if keep != nil && (i >= len(keep) || !keep[i]) {
 			continue
 		}
@@ -66,7 +65,7 @@ func Mutate(root *etree.Element, seed uint64, most int, now time.Time, keep []bo
 	return out
 }
 
-// One makes a change of the named kind, if it fits.
+// One makes a change of the named kind and reports whether it was applicable.
 func One(root *etree.Element, kind string, seed uint64, now time.Time) (Change, bool) {
 	s := newState(root, rand.New(rand.NewPCG(seed, 1)), now, 0) //nolint:gosec // repeatable on purpose
 	for _, k := range Kinds() {
@@ -78,7 +77,7 @@ func One(root *etree.Element, kind string, seed uint64, now time.Time) (Change, 
 	return Change{}, false
 }
 
-// state is a document while it is changed.
+// state holds a CIB that is being modified.
 type state struct {
 	*rand.Rand
 
@@ -86,7 +85,7 @@ type state struct {
 
 	now    time.Time
 	prefix string
-	taken  map[string]bool // ids of earlier changes
+	taken  map[string]bool // IDs that earlier changes have used
 	ids    int
 }
 
@@ -106,7 +105,7 @@ func newState(root *etree.Element, r *rand.Rand, now time.Time, step int) *state
 	return s
 }
 
-// ensure gives the child with the tag and makes it where there is none.
+// ensure returns the child with the given tag, creating it if necessary.
 func ensure(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -114,7 +113,7 @@ func ensure(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag)
 }
 
-// ensureID is ensure for elements that need an id.
+// ensureID is like ensure, but gives a new element an ID.
 func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -122,7 +121,7 @@ func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag, "id", s.id())
 }
 
-// front is ensureID for elements that have to come before others.
+// front is like ensureID, but inserts a new element as the first child.
 func (s *state) front(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -132,7 +131,7 @@ func (s *state) front(e *etree.Element, tag string) *etree.Element {
 	return k
 }
 
-// id makes a new id.
+// id returns a new unique ID.
 func (s *state) id() string {
 	for {
 		s.ids++
@@ -142,7 +141,7 @@ func (s *state) id() string {
 	}
 }
 
-// pick draws one of a list, or the zero value where it is empty.
+// pick returns a random element of list, or the zero value if the list is empty.
 func pick[T any](s *state, list []T) T {
 	var none T
 	if len(list) == 0 {
@@ -151,24 +150,24 @@ func pick[T any](s *state, list []T) T {
 	return list[s.IntN(len(list))]
 }
 
-// oneOf draws one of the words.
+// oneOf returns one of its arguments at random.
 func (s *state) oneOf(words ...string) string { return pick(s, words) }
 
 func (s *state) chance(percent int) bool { return s.IntN(100) < percent }
 
-// all lists the elements with a tag below e.
+// all returns the descendants of e that have the given tag.
 func all(e *etree.Element, tag string) []*etree.Element { return slices.Collect(document.All(e, tag)) }
 
 func children(e *etree.Element, tag string) []*etree.Element {
 	return slices.Collect(document.Children(e, tag))
 }
 
-// primitives are the configured ones, without those of bundles where top is set.
+// primitives returns all configured primitives.
 func (s *state) primitives() []*etree.Element { return all(s.resources, "primitive") }
 
 var resourceTags = []string{"primitive", "group", "clone", "master", "bundle"}
 
-// anyResources are all resources of the configuration.
+// anyResources returns all configured resources of any variant.
 func (s *state) anyResources() []*etree.Element {
 	var out []*etree.Element
 	for e := range document.All(s.resources, "") {
@@ -179,7 +178,7 @@ func (s *state) anyResources() []*etree.Element {
 	return out
 }
 
-// resourceID draws a resource of any kind; sometimes none that is there.
+// resourceID returns the ID of a random resource, or occasionally an ID that does not exist.
 func (s *state) resourceID() string {
 	if s.chance(2) {
 		return "no-such-resource"
@@ -187,7 +186,7 @@ func (s *state) resourceID() string {
 	return document.ID(pick(s, s.anyResources()))
 }
 
-// topID draws a resource that is no part of another.
+// topID returns the ID of a random resource, usually a top-level one.
 func (s *state) topID() string {
 	var top []*etree.Element
 	for e := range document.Children(s.resources, "") {
@@ -201,7 +200,7 @@ func (s *state) topID() string {
 	return document.ID(pick(s, top))
 }
 
-// nodeName draws a node; seldom one that is not there.
+// nodeName returns the name of a random node, or occasionally a name that does not exist.
 func (s *state) nodeName() string {
 	if s.chance(2) {
 		return "no-such-node"
@@ -219,13 +218,13 @@ func (s *state) role() string {
 	return s.oneOf("Promoted", "Unpromoted", "Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave")
 }
 
-// agoSeconds is a moment of the past as seconds of the epoch.
+// ago returns a random time in the past as a Unix timestamp.
 func (s *state) ago() string {
 	back := pick(s, []int64{0, 1, 5, 30, 59, 60, 61, 119, 120, 300, 600, 3600, 86400, 31536000})
 	return strconv.FormatInt(s.now.Unix()-back, 10)
 }
 
-// setPair sets a name-value pair in the first set with the tag of an element.
+// setPair sets a name-value pair in a random child block of owner that has the given tag.
 func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	sets := children(owner, tag)
 	set := pick(s, sets)
@@ -250,7 +249,7 @@ func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	return document.ID(owner) + " " + tag + " " + name + "=" + value
 }
 
-// dropPair removes a name-value pair of a set with the tag.
+// dropPair removes a random name-value pair from the child blocks of owner that have the given tag.
 func (s *state) dropPair(owner *etree.Element, tag string) string {
 	var pairs []*etree.Element
 	for _, set := range children(owner, tag) {
@@ -272,7 +271,7 @@ func remove(e *etree.Element) string {
 	return e.Tag + " " + document.ID(e) + document.Get(e, "uname")
 }
 
-// minor is the minor version of the schema, the second number of 3.x.
+// schemaAtLeast reports whether the CIB's schema is at least version major.minor.
 func (s *state) schemaAtLeast(major, minor int) bool {
 	v, ok := strings.CutPrefix(document.Get(s.root, "validate-with"), "pacemaker-")
 	if !ok {

@@ -17,7 +17,7 @@ import (
 
 var noon = time.Date(2026, 7, 15, 12, 0, 0, 0, time.UTC)
 
-// parse reads testdata/cluster.xml, which has something for each kind of change.
+// parse reads testdata/cluster.xml, to which every kind of change is applicable.
 func parse(t *testing.T) *etree.Element {
 	t.Helper()
 	text, err := os.ReadFile("testdata/cluster.xml")
@@ -31,18 +31,18 @@ func parse(t *testing.T) *etree.Element {
 	return root
 }
 
-// tries is how many seeds a kind gets until it has to have done something.
+// tries is the number of seeds within which each kind must make a change.
 const tries = 200
 
-// enough is how many seeds of a kind are looked at in any case.
+// enough is the minimum number of seeds that are tried for each kind.
 const enough = 25
 
-func TestEachKindOfChangeChangesTheStateAndSaysSo(t *testing.T) {
+func TestEachKindModifiesCIBAndDescribesChange(t *testing.T) {
 	before := document.Format(parse(t))
 	seen := map[string]bool{}
 	for _, k := range Kinds() {
 		if seen[k.Name] {
-			t.Errorf("there are two kinds of the name %s", k.Name)
+			t.Errorf("duplicate kind %s", k.Name)
 		}
 		seen[k.Name] = true
 		done := false
@@ -54,7 +54,7 @@ func TestEachKindOfChangeChangesTheStateAndSaysSo(t *testing.T) {
 			c, ok := One(root, k.Name, seed, noon)
 			changed := !bytes.Equal(before, document.Format(root))
 			if ok && (c.What == "" || c.Kind != k.Name) {
-				t.Errorf("%s does not say what it did: %v", k.Name, c)
+				t.Errorf("%s does not describe its change: %v", k.Name, c)
 			}
 			done = done || ok && changed
 		}
@@ -64,18 +64,18 @@ func TestEachKindOfChangeChangesTheStateAndSaysSo(t *testing.T) {
 	}
 }
 
-func TestTheSameSeedGivesTheSameState(t *testing.T) {
+func TestMutateIsDeterministic(t *testing.T) {
 	for seed := range uint64(100) {
 		a, b := parse(t), parse(t)
 		Mutate(a, seed, DefaultSteps, noon, nil)
 		Mutate(b, seed, DefaultSteps, noon, nil)
 		if !bytes.Equal(document.Format(a), document.Format(b)) {
-			t.Fatalf("seed %d gives two states", seed)
+			t.Fatalf("seed %d produced different states", seed)
 		}
 	}
 }
 
-func TestAStepLeftOutLeavesTheOthersAsTheyWere(t *testing.T) {
+func TestOmittingLaterStepsKeepsFirstStep(t *testing.T) {
 	for seed := range uint64(100) {
 		all := Mutate(parse(t), seed, DefaultSteps, noon, nil)
 		if len(all) < 2 {
@@ -85,7 +85,7 @@ func TestAStepLeftOutLeavesTheOthersAsTheyWere(t *testing.T) {
 		keep[0] = true
 		less := Mutate(parse(t), seed, DefaultSteps, noon, keep)
 		if len(less) != 1 || less[0] != all[0] {
-			t.Errorf("seed %d: first of %v is %v alone", seed, all, less)
+			t.Errorf("seed %d: with only the first step of %v, got %v", seed, all, less)
 		}
 	}
 }
@@ -101,6 +101,6 @@ func TestMostStatesAreValid(t *testing.T) {
 		}
 	}
 	if valid < states*9/10 {
-		t.Errorf("%d of %d states are valid, nine of ten should be", valid, states)
+		t.Errorf("%d of %d states are valid, want at least 90%%", valid, states)
 	}
 }

@@ -72,7 +72,7 @@ func (s *state) nodeAttr(name, value string) string {
 	return s.setPair(n, "instance_attributes", name, value)
 }
 
-// transient sets an attribute that ends with the node's life.
+// transient sets a transient attribute of a random node.
 func (s *state) transient(name, value string) string {
 	n := pick(s, s.nodeStates())
 	if n == nil {
@@ -89,7 +89,7 @@ func (s *state) transient(name, value string) string {
 	return ""
 }
 
-// addNode makes a new node, which is up or is not.
+// addNode adds a node that is online, offline or unseen.
 func addNode(s *state) string {
 	id, name := strconv.Itoa(900+s.IntN(90)), "mutnode"+strconv.Itoa(s.IntN(10))
 	if document.ChildWith(s.nodes, "node", "uname", name) != nil || document.ChildWith(s.nodes, "node", "id", id) != nil {
@@ -106,7 +106,7 @@ func addNode(s *state) string {
 	return name
 }
 
-// stateKinds change what is known of nodes' lives.
+// stateKinds change the membership and status of nodes.
 var stateKinds = []Kind{
 	{"node-down", func(s *state) string { return s.setState("false", "offline", "down", "down") }},
 	{"node-lost", func(s *state) string { return s.setState("false", "offline", s.oneOf("member", "down"), "member") }},
@@ -189,7 +189,8 @@ func (s *state) setState(inCCM, crmd, join, expected string) string {
 	return document.Get(n, "uname") + " " + inCCM + "/" + crmd + "/" + join + "/" + expected
 }
 
-// ticketIDs are the tickets that constraints and states name.
+// ticketIDs returns the IDs of the tickets in the constraints and the status, and one additional
+// ID.
 func (s *state) ticketIDs() []string {
 	out := []string{"mut-ticket"}
 	for e := range document.All(s.constraints, "rsc_ticket") {

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An option is a name with values worth trying.
+// An option is an option name and the values to try for it.
 type option struct {
 	name   string
 	values []string
@@ -101,7 +101,7 @@ var optionKinds = []Kind{
 		return s.dropPair(s.options, "cluster_property_set")
 	}},
 	{"option-set", func(s *state) string {
-		// a second set of options, of higher or lower precedence
+		// Add a second set of options with higher or lower precedence.
 		o := pick(s, clusterOptions)
 		set := document.Add(s.options, "cluster_property_set", "id", s.id())
 		if s.chance(70) {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// remoteKinds change remote nodes, guests, and how nodes are fenced.
+// remoteKinds change remote nodes, guest nodes and the fencing topology.
 var remoteKinds = []Kind{
 	{"guest-made", func(s *state) string {
 		r := pick(s, children(s.resources, "primitive"))
@@ -72,7 +72,7 @@ var remoteKinds = []Kind{
 	}},
 }
 
-// remoteRunning gives a remote node's connection a history somewhere.
+// remoteRunning usually adds a history for a remote connection on a random node.
 func (s *state) remoteRunning(id string) {
 	n := pick(s, s.nodeStates())
 	if n == nil || s.chance(40) {

@@ -17,7 +17,7 @@ func (s *state) defaults(tag string) *etree.Element {
 	return d
 }
 
-// resourceKinds change single resources.
+// resourceKinds change individual resources.
 var resourceKinds = []Kind{
 	{"meta", func(s *state) string { return s.setMeta(pick(s, s.anyResources()), metaOptions) }},
 	{"meta-stickiness", func(s *state) string {
@@ -105,7 +105,7 @@ var resourceKinds = []Kind{
 		return old
 	}},
 	{"resource-moved", func(s *state) string {
-		// another order of definition
+		// Change the order in which resources are defined.
 		r := pick(s, s.anyResources())
 		if r == nil || r.Parent().Tag != "resources" && r.Parent().Tag != "group" {
 			return ""
@@ -329,7 +329,7 @@ var collectiveKinds = []Kind{
 	}},
 }
 
-// replace puts an element into the place of another.
+// replace replaces the element old with e.
 func replace(old, e *etree.Element) {
 	p := old.Parent()
 	i := old.Index()

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package view makes what two crm_simulate programs print comparable: white
-// space, the numbers given to parts of a graph, and the order of what has no
-// order do not count. It is what the judge of the conformance corpus compares.
+// Package view normalizes the output of crm_simulate so that two implementations can be compared.
+// It ignores white space, the IDs of graph elements and the order of unordered items, as the
+// conformance corpus does.
 package view

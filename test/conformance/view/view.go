@@ -11,7 +11,7 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Squeeze drops white space and empty lines.
+// Squeeze splits text into lines and removes white space and empty lines.
 func Squeeze(s string) []string {
 	var out []string
 	for line := range strings.Lines(s) {
@@ -22,7 +22,7 @@ func Squeeze(s string) []string {
 	return out
 }
 
-// Set is the set of lines of a text, as of a dot file.
+// Set returns the distinct lines of a text, such as a dot file, in sorted order.
 func Set(s string) []string {
 	out := Squeeze(s)
 	slices.Sort(out)
@@ -31,8 +31,8 @@ func Set(s string) []string {
 
 var functionName = regexp.MustCompile(`^\*?\w+:`)
 
-// Scores are the score lines of a text without the function that each was
-// printed by. What else is told between them is left out.
+// Scores returns the sorted score lines of a text, without their function name prefixes. All other
+// lines are dropped.
 func Scores(s string) []string {
 	out := slices.DeleteFunc(Squeeze(s), func(l string) bool {
 		return !strings.Contains(l, "scoreon") && !strings.Contains(l, "score(inactive)")
@@ -44,11 +44,11 @@ func Scores(s string) []string {
 	return out
 }
 
-// scoresHead begins the section of scores in the output of crm_simulate -S -s.
+// scoresHead is the header of the scores section in the output of crm_simulate -S -s.
 const scoresHead = "Assignment Scores:\n"
 
-// Split parts the output of crm_simulate -S -s into the scores and the rest,
-// which is the output of crm_simulate -S.
+// Split separates the output of crm_simulate -S -s into the scores and the rest, which is the same
+// as the output of crm_simulate -S.
 func Split(out string) (summary, scores string) {
 	before, after, ok := strings.Cut(out, scoresHead)
 	if !ok {
@@ -61,8 +61,7 @@ func Split(out string) (summary, scores string) {
 	return before + after[head:], after[:head]
 }
 
-// Decisions are the parts of a summary that tell what is decided and what comes
-// of it.
+// Decisions returns the "Transition Summary" and "Revised Cluster Status" sections of the output.
 func Decisions(summary string) []string {
 	var out []string
 	keep := false
@@ -77,7 +76,7 @@ func Decisions(summary string) []string {
 	return out
 }
 
-// Graph is a transition graph without the numbers given to its parts.
+// Graph returns a normalized form of a transition graph, without action and synapse IDs.
 func Graph(text string) []string {
 	doc := etree.NewDocument()
 	if err := doc.ReadFromString(text); err != nil || doc.Root() == nil {
@@ -134,8 +133,8 @@ func deep(e *etree.Element) string {
 	return b.String()
 }
 
-// Diff lists the lines that only one of two sorted or ordered lists has, at most
-// limit of them.
+// Diff returns up to limit lines that occur in only one of the two lists. If the lists differ only
+// in order, it returns the first mismatch.
 func Diff(want, got []string, limit int) []string {
 	count := map[string]int{}
 	for _, l := range want {

@@ -28,7 +28,7 @@ Revised Cluster Status:
     * Online: [ a ]
 `
 
-func TestScoresAreTakenOutOfTheRest(t *testing.T) {
+func TestSplitSeparatesScoresFromSummary(t *testing.T) {
 	summary, scores := Split(output)
 	if got, want := Scores(scores), []string{"*rpromotionscore(inactive):5", "rallocationscoreona:0"}; !slices.Equal(got, want) {
 		t.Errorf("scores %q, want %q", got, want)
@@ -42,7 +42,7 @@ func TestScoresAreTakenOutOfTheRest(t *testing.T) {
 	}
 }
 
-func TestNumbersOfAGraphDoNotCount(t *testing.T) {
+func TestGraphIgnoresIDs(t *testing.T) {
 	const one = `<transition_graph cluster-delay="60s" transition_id="1"><synapse id="0"><action_set><rsc_op id="5" operation="start" operation_key="r_start_0" on_node="a"/></action_set>` +
 		`<inputs><trigger><rsc_op id="4" operation="monitor" operation_key="r_monitor_0" on_node="a"/></trigger></inputs></synapse></transition_graph>`
 	const same = `<transition_graph cluster-delay="60s" transition_id="2"><synapse id="7"><action_set><rsc_op id="9" operation="start" on_node="a" operation_key="r_start_0"/></action_set>` +
@@ -59,7 +59,7 @@ func TestNumbersOfAGraphDoNotCount(t *testing.T) {
 	}
 }
 
-func TestDiffTellsWhatOnlyOneHas(t *testing.T) {
+func TestDiffListsUnmatchedLines(t *testing.T) {
 	for _, c := range []struct{ want, got, diff []string }{
 		{[]string{"a", "b"}, []string{"a", "b"}, nil},
 		{[]string{"a", "a"}, []string{"a"}, []string{"-a"}},
@@ -71,6 +71,6 @@ func TestDiffTellsWhatOnlyOneHas(t *testing.T) {
 		}
 	}
 	if d := Diff([]string{"a", "b", "c"}, nil, 2); len(d) != 2 {
-		t.Errorf("%q is more than was asked for", d)
+		t.Errorf("got %q, want 2 lines", d)
 	}
 }

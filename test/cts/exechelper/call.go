@@ -56,7 +56,7 @@ func (c *call) do(ctx context.Context) error {
 	case "", "exec", "cancel":
 		return c.operate(ctx)
 	}
-	return fmt.Errorf("there is no call %s", c.name)
+	return fmt.Errorf("unknown API call %s", c.name)
 }
 
 func show[T any](answer T, err error) error {
@@ -97,7 +97,7 @@ func (c *call) await(ctx context.Context, w lrmd.Watch, id int) error {
 		}
 		ended := r.Status.String()
 		if r.Status == outcome.Done {
-			ended = "Done" // Pacemaker 3's word
+			ended = "Done" // the name that Pacemaker 3 uses
 		}
 		event := fmt.Sprintf("NEW_EVENT event_type:exec_complete rsc_id:%s action:%s rc:%s op_status:%s", r.Op.Resource, r.Op.Action, r.ExitCode, ended)
 		fmt.Println(event)

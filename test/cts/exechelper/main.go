@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command exechelper stands in for Pacemaker's cts-exec-helper: it takes the options that
-// cts-exec gives, and carries them out at lrmd. Since lrmd gets the agent with each
-// operation and registers nothing, registrations are files of this program.
+// Command exechelper replaces Pacemaker's cts-exec-helper. It accepts the options that cts-exec
+// passes and makes the corresponding calls to lrmd. Because lrmd receives the agent with each
+// operation and has no registration step, this program stores registrations in files.
 package main
 
 import (
@@ -22,9 +22,9 @@ import (
 
 func main() {
 	var c call
-	pflag.StringVarP(&c.name, "api-call", "c", "", "what to do")
+	pflag.StringVarP(&c.name, "api-call", "c", "", "the API call to make")
 	pflag.StringVarP(&c.awaited, "listen", "l", "", "the event to wait for")
-	pflag.BoolVarP(&c.noWait, "no-wait", "w", false, "wait for no result")
+	pflag.BoolVarP(&c.noWait, "no-wait", "w", false, "do not wait for the result")
 	pflag.StringVarP(&c.op.Resource, "rsc-id", "r", "", "resource")
 	pflag.StringVarP(&c.op.Action, "action", "a", "", "action")
 	pflag.DurationVarP(&c.op.Interval, "interval", "i", 0, "interval")
@@ -33,7 +33,7 @@ func main() {
 	pflag.StringVarP(&c.op.Agent.Type, "type", "T", "", "type")
 	changes := pflag.BoolP("notify-changes", "o", false, "report changed results only")
 	names := pflag.StringArrayP("param-key", "k", nil, "name of a parameter")
-	values := pflag.StringArrayP("param-val", "v", nil, "its value")
+	values := pflag.StringArrayP("param-val", "v", nil, "value of a parameter")
 	delay := pflag.IntP("start-delay", "s", 0, "milliseconds")
 	timeout := pflag.IntP("timeout", "t", 30000, "milliseconds")
 	pflag.Parse()
@@ -46,7 +46,8 @@ func main() {
 }
 
 func run(c *call) exit.Code {
-	// Not a deadline: lrmd would get that too, and might end the call first.
+	// Do not use a context deadline, because gRPC would pass it to lrmd, which might end the call
+	// first.
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer time.AfterFunc(c.op.Timeout, func() { cancel(context.DeadlineExceeded) }).Stop()
 	executor, err := client.Dial(paths.Tree{}.Socket("lrmd"))

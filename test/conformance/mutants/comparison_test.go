@@ -26,38 +26,38 @@ import (
 	"github.com/quorate/quorate/test/conformance/view"
 )
 
-// A crmSimulate runs with arguments and gives its exit code, negative where it
-// crashed.
+// A crmSimulate runs a crm_simulate implementation and returns its exit code, which is negative if
+// it crashed.
 type crmSimulate func(args []string, out *bytes.Buffer) int
 
-// A hunt looks for differences.
-type hunt struct {
+// A comparison searches for states on which the two programs differ.
+type comparison struct {
 	real, ours crmSimulate
 	keep, tmp  string
 	bases      []*base
-	most       int // changes of one state
-	rounds     int // states in a row, each made of what came of the one before
+	maxChanges int // maximum number of changes to one state
+	rounds     int // number of rounds; each starts from the previous round's result
 
-	mu      sync.Mutex // guards what follows
-	tried   int        // states that both programs took
-	equal   int        // in decisions and graph
-	all     int        // in everything
+	mu      sync.Mutex // guards the following fields
+	tried   int        // states that both programs accepted
+	equal   int        // states with equal decisions and graphs
+	all     int        // states with completely equal output
 	refused int
-	lenient int // refused by the real one only
+	lenient int // states that only Pacemaker rejected
 	crashed int
 	varying int
 	differ  map[string]int
 	lines   []string
 }
 
-// A trial is one state that both programs get.
+// A trial is one state on which both programs are run.
 type trial struct {
 	*base
 
-	h      *hunt
+	h      *comparison
 	seed   uint64
 	round  int
-	start  []byte // what is changed
+	start  []byte // the state before it is modified
 	worker int
 }
 
@@ -65,20 +65,20 @@ func (t *trial) String() string {
 	return fmt.Sprintf("seed %d of %s, round %d", t.seed, t.Name, t.round)
 }
 
-// state makes the state, with the changes that are kept.
+// state returns the modified state. If keep is not nil, it selects the changes to apply.
 func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 	root, err := document.Parse(t.start)
 	if err != nil {
-		panic(err) // it was read before, or written by the real program
+		panic(err) // the text was parsed before or was written by Pacemaker
 	}
-	return root, mutate.Mutate(root, t.seed+uint64(t.round)<<roundBits, t.h.most, t.now, keep) //nolint:gosec // few rounds
+	return root, mutate.Mutate(root, t.seed+uint64(t.round)<<roundBits, t.h.maxChanges, t.now, keep) //nolint:gosec // the round number is small
 }
 
-// roundBits sets the seeds of rounds apart.
+// roundBits is the shift that gives each round a distinct seed.
 const roundBits = 40
 
-// try compares the outcomes of one seed, round after round.
-func (h *hunt) try(seed uint64, worker int) {
+// try runs all rounds for one seed.
+func (h *comparison) try(seed uint64, worker int) {
 	b := h.bases[seed%uint64(len(h.bases))]
 	start := b.text
 	for round := range h.rounds {
@@ -89,8 +89,7 @@ func (h *hunt) try(seed uint64, worker int) {
 	}
 }
 
-// run compares both programs and gives the state that the real one ended in, nil
-// where there is none to go on with.
+// run compares both programs and returns Pacemaker's resulting state, or nil if there is none.
 func (t *trial) run() []byte {
 	h := t.h
 	root, changes := t.state(nil)
@@ -108,8 +107,8 @@ func (t *trial) run() []byte {
 	return want.end
 }
 
-// count adds one comparison to the figures.
-func (h *hunt) count(t *trial, root *etree.Element, changes []mutate.Change, want, got outcome, wrong []string) {
+// count adds the result of one trial to the statistics.
+func (h *comparison) count(t *trial, root *etree.Element, changes []mutate.Change, want, got outcome, wrong []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch {
@@ -117,7 +116,7 @@ func (h *hunt) count(t *trial, root *etree.Element, changes []mutate.Change, wan
 		h.refused++
 		if got.code != codeInvalid {
 			h.lenient++
-			h.lines = append(h.lines, fmt.Sprintf("refused by the real one only: %v: %v\n", t, changes))
+			h.lines = append(h.lines, fmt.Sprintf("rejected only by Pacemaker: %v: %v\n", t, changes))
 		}
 	case want.crashed():
 		h.crashed++
@@ -137,10 +136,10 @@ func (h *hunt) count(t *trial, root *etree.Element, changes []mutate.Change, wan
 	}
 }
 
-// codeInvalid is the real program's exit code for what its schemas refuse.
+// codeInvalid is Pacemaker's exit code for a CIB that fails schema validation.
 const codeInvalid = 78
 
-// An outcome is what one program made of a state.
+// An outcome is the result of running one program on a state.
 type outcome struct {
 	code  int
 	parts map[string][]string
@@ -150,8 +149,8 @@ type outcome struct {
 
 func (o *outcome) crashed() bool { return o.code < 0 || o.code >= 128 }
 
-// compare runs both programs. It finds nothing wrong with states that the real
-// one does not take.
+// compare runs both programs and returns the outputs that differ. It reports no differences for a
+// state that Pacemaker rejects or crashes on.
 func (t *trial) compare(root *etree.Element) (want, got outcome, wrong []string) {
 	want = t.runReal(root)
 	if want.crashed() {
@@ -176,7 +175,7 @@ func differences(want, got outcome) []string {
 
 func (t *trial) runReal(root *etree.Element) outcome { return t.runProgram(t.h.real, root) }
 
-// runProgram gives a state to a program.
+// runProgram runs one program on a state.
 func (t *trial) runProgram(p crmSimulate, root *etree.Element) outcome {
 	file := func(ext string) string { return filepath.Join(t.h.tmp, strconv.Itoa(t.worker)+ext) }
 	for _, ext := range []string{".dot", ".exp", ".end"} {
@@ -204,7 +203,7 @@ func (t *trial) runProgram(p crmSimulate, root *etree.Element) outcome {
 	}}
 }
 
-// program runs the program of a path.
+// program returns a crmSimulate that runs the executable at path.
 func program(path string) crmSimulate {
 	return func(args []string, out *bytes.Buffer) int {
 		ctx, cancel := context.WithTimeout(context.Background(), runLimit)
@@ -222,7 +221,7 @@ func program(path string) crmSimulate {
 	}
 }
 
-// ours is our own crm_simulate, in this process.
+// ours runs our crm_simulate in this process.
 func ours(args []string, out *bytes.Buffer) (code int) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -234,10 +233,9 @@ func ours(args []string, out *bytes.Buffer) (code int) {
 	return simulate.Tools()[0].Run(context.Background(), stdio, args)
 }
 
-// shrink leaves out changes while there is still a difference, and notes what is
-// left.
+// shrink removes as many changes as possible while the programs still differ, and saves the result.
 func (t *trial) shrink(changes []mutate.Change, want, got outcome, wrong []string) {
-	keep := slices.Repeat([]bool{true}, t.h.most)
+	keep := slices.Repeat([]bool{true}, t.h.maxChanges)
 	for i := range keep {
 		keep[i] = false
 		root, less := t.state(keep)
@@ -277,8 +275,8 @@ func (t *trial) name(prefix, ext string) string {
 	return fmt.Sprintf("%s%d%s", prefix, t.seed, ext)
 }
 
-// save keeps a file for whoever looks into what was found.
-func (h *hunt) save(name string, data []byte) {
+// save writes a file to the QUORATE_KEEP directory, if one is set.
+func (h *comparison) save(name string, data []byte) {
 	if h.keep == "" {
 		return
 	}
