@@ -9,7 +9,6 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -114,11 +113,6 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, packet []byte) { p.forges(t, packet) })
 }
 
-func TestOpenHammered(t *testing.T) {
-	p := newPair(t)
-	hammer.Run(t, "FuzzOpen", func(packet []byte) { p.forges(t, packet) }, p.genuine(t)...)
-}
-
 // says has a member that holds the key send arbitrary packets. Each must either be
 // rejected or open to the original content, and none may be accepted twice.
 func (p *pair) says(t testing.TB, data []byte) {
@@ -162,11 +156,6 @@ func FuzzSealed(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) { p.says(t, data) })
-}
-
-func TestSealedHammered(t *testing.T) {
-	p := newPair(t)
-	hammer.Run(t, "FuzzSealed", func(data []byte) { p.says(t, data) }, saidSeeds(p)...)
 }
 
 // FuzzKey derives keys from arbitrary file contents. Only the length determines

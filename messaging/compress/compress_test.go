@@ -11,7 +11,6 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -122,8 +121,4 @@ func unpacks(t testing.TB, b []byte) {
 	if out, err := Unpack(b); err == nil && len(out) != Size(b) {
 		t.Fatalf("got %d bytes, stated size %d", len(out), Size(b))
 	}
-}
-
-func TestUnpackHammered(t *testing.T) {
-	hammer.Run(t, "FuzzUnpack", func(b []byte) { unpacks(t, b) }, seeds(t)...)
 }

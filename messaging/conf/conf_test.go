@@ -14,7 +14,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
@@ -187,10 +186,6 @@ func FuzzAccess(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestReadHammered(t *testing.T) {
-	hammer.Run(t, "FuzzRead", func(b []byte) { reads(t, b) }, seeds()...)
 }
 
 // write formats the content of a section.

@@ -14,7 +14,6 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -454,8 +453,4 @@ func decodes(t testing.TB, b []byte) {
 	if err != nil || fmt.Sprint(m) != fmt.Sprint(m2) {
 		t.Fatalf("%v, %v, %v", m, m2, err)
 	}
-}
-
-func TestDecodeHammered(t *testing.T) {
-	hammer.Run(t, "FuzzDecode", func(b []byte) { decodes(t, b) }, seeds()...)
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -90,8 +89,4 @@ func FuzzDeliver(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) { hears(t, data) })
-}
-
-func TestDeliverHammered(t *testing.T) {
-	hammer.Run(t, "FuzzDeliver", func(data []byte) { hears(t, data) }, heardSeeds()...)
 }

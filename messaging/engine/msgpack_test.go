@@ -6,7 +6,6 @@ package engine
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging/quorum"
 	"github.com/quorate/quorate/messaging/reload"
 )
@@ -56,8 +55,4 @@ func decodes(t testing.TB, b []byte) {
 			t.Errorf("what was decoded cannot be encoded: %v", err)
 		}
 	}
-}
-
-func TestMsgpackHammered(t *testing.T) {
-	hammer.Run(t, "FuzzMsgpack", func(b []byte) { decodes(t, b) }, seeds(t)...)
 }

@@ -8,7 +8,6 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging/auth"
 )
 
@@ -53,8 +52,4 @@ func FuzzParts(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) { joins(t, data) })
-}
-
-func TestPartsHammered(t *testing.T) {
-	hammer.Run(t, "FuzzParts", func(data []byte) { joins(t, data) }, partSeeds()...)
 }

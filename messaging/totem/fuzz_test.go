@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
@@ -194,9 +193,4 @@ func FuzzCore(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) { plays(t, from, data) })
-}
-
-func TestCoreHammered(t *testing.T) {
-	from := moments(t)
-	hammer.Run(t, "FuzzCore", func(b []byte) { plays(t, from, b) }, playSeeds(from)...)
 }

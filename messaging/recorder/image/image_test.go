@@ -9,8 +9,6 @@ import (
 	"reflect"
 	"runtime"
 	"testing"
-
-	"github.com/quorate/quorate/internal/hammer"
 )
 
 type inner struct {
@@ -112,10 +110,6 @@ func loads(t testing.TB, b []byte) {
 func FuzzLoad(f *testing.F) {
 	f.Add(Append(nil, full()))
 	f.Fuzz(func(t *testing.T, b []byte) { loads(t, b) })
-}
-
-func TestLoadHammered(t *testing.T) {
-	hammer.Run(t, "none", func(b []byte) { loads(t, b) }, Append(nil, full()))
 }
 
 // A bogus length must not cause a large allocation.

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/cpg"
 	"github.com/quorate/quorate/messaging/link"
@@ -390,16 +389,6 @@ func replays(t testing.TB, state, event []byte) {
 	}
 }
 
-func TestReplayHammered(t *testing.T) {
-	r := parse(t, dump(record(t, 0, 3)))
-	events := r.Segments[0].Records
-	i := 0
-	hammer.Run(t, "none", func(state []byte) {
-		i++
-		replays(t, state, events[i%len(events)].Event)
-	}, r.Final, r.Segments[0].State)
-}
-
 // FuzzEvent decodes events.
 func FuzzEvent(f *testing.F) {
 	for _, r := range parse(f, dump(record(f, 0, 1))).Segments[0].Records {
@@ -424,14 +413,6 @@ func decodesEvent(t testing.TB, b []byte) {
 	if err != nil || totem.EventString(again) != totem.EventString(ev) {
 		t.Errorf("%s comes back as %v, %v", totem.EventString(ev), again, err)
 	}
-}
-
-func TestEventHammered(t *testing.T) {
-	var seeds [][]byte
-	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
-		seeds = append(seeds, r.Event)
-	}
-	hammer.Run(t, "FuzzEvent", func(b []byte) { decodesEvent(t, b) }, seeds...)
 }
 
 // FuzzParse parses files that have a valid checksum. The seeds are short, because the
@@ -464,11 +445,6 @@ func parses(t testing.TB, b []byte) {
 			}
 		}
 	}
-}
-
-func TestParseHammered(t *testing.T) {
-	b := dump(record(t, recorder.MinSegment, 60))
-	hammer.Run(t, "FuzzParse", func(b []byte) { parses(t, b) }, b[:len(b)-4])
 }
 
 // bench sends 1 KiB messages to a group through a single-node ring.

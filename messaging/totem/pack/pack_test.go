@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"github.com/quorate/quorate/internal/hammer"
 )
 
 const limit = 1 << 20
@@ -238,8 +236,4 @@ func reads(t testing.TB, payload []byte) {
 	if total > 2*len(payload) || a.buf.Len() > 2*len(payload) {
 		t.Errorf("%d bytes out of %d", total, len(payload))
 	}
-}
-
-func TestReaderHammered(t *testing.T) {
-	hammer.Run(t, "FuzzReader", func(b []byte) { reads(t, b) }, seeds()...)
 }

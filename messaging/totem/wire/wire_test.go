@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/quorate/quorate/internal/hammer"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/protocol"
 )
@@ -343,8 +342,4 @@ func decodes(t testing.TB, packet []byte) {
 			again(t, packet, h.Append(nil))
 		}
 	}
-}
-
-func TestDecodeHammered(t *testing.T) {
-	hammer.Run(t, "FuzzDecode", func(b []byte) { decodes(t, b) }, seeds()...)
 }
