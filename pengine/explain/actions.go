@@ -105,9 +105,9 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	}
 	what := "the " + a.Task + " of " + t.Resource.ID
 	if flag == "runnable" {
-		return what + " cannot run: it needs the " + task + " of " + l.Resource + ", which cannot run"
+		return what + " is blocked because it depends on the " + task + " of " + l.Resource + ", which cannot run"
 	}
-	return what + " is required by the " + task + " of " + l.Resource
+	return what + " is required because of the " + task + " of " + l.Resource
 }
 
 // whyTouched finds out why actions are scheduled for a resource that the subject depends on.
@@ -312,7 +312,7 @@ func (x *search) roleConstraints(r *status.Resource) {
 			continue
 		}
 		x.add(finding{
-			Cause{Kind: string(sched.CauseLocation), ID: k.id, Text: "constraint " + k.id + " is about the promoted role"},
+			Cause{Kind: string(sched.CauseLocation), ID: k.id, Text: "constraint " + k.id + " applies to the promoted role"},
 			[]Edit{{Kind: RemoveConstraint, ID: k.id}},
 		})
 	}

@@ -79,7 +79,8 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 		}
 		list = append(list, finding{Cause: Cause{
 			Kind: KindAwaited, Node: n,
-			Text: "its start waits until " + n + " is fenced. If that fails and the node is off for sure: stonith_admin --confirm " + quote.Shell(n),
+			Text: "the start is waiting for " + n + " to be fenced. If fencing fails and you are sure that " +
+				"the node is powered off, run: stonith_admin --confirm " + quote.Shell(n),
 		}})
 	}
 	return list
@@ -124,7 +125,7 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 		say(KindRemoved, r.ID, r.ID+" is no longer in the configuration", Edit{Kind: SetOption, Name: "stop-removed-resources", Value: "false"})
 		return true
 	case c.Options.FencingEnabled && !c.HaveFencing:
-		say(KindNoFencing, "fencing-enabled", "nothing is started: fencing is enabled, but no fence device is configured",
+		say(KindNoFencing, "fencing-enabled", "no resource can start because fencing is enabled but no fence device is configured",
 			Edit{Kind: SetOption, Name: "fencing-enabled", Value: "false"})
 		return true
 	case c.Options.StopAll:

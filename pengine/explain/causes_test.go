@@ -181,7 +181,7 @@ func actionCases(web string) map[string]causeCase {
 		},
 		"order": {
 			scenario{rsc: web + db, cons: order},
-			wants{"web", "action", "needs the start of db, which cannot run", explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectRuns},
+			wants{"web", "action", "depends on the start of db, which cannot run", explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectRuns},
 		},
 		"root cause behind an ordering": {
 			scenario{rsc: web + db, cons: order},
@@ -189,7 +189,7 @@ func actionCases(web string) map[string]causeCase {
 		},
 		"restart caused by another resource": {
 			scenario{rsc: web + dummy("db", ""), cons: order, running: "web@node1"},
-			wants{"web", "action", "is required by the start of db", explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectUndisturbed},
+			wants{"web", "action", "is required because of the start of db", explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectUndisturbed},
 		},
 		"changed definition": {
 			scenario{

@@ -26,20 +26,20 @@ func (e Edit) String() string {
 		return "with the cluster option " + e.Name + "=" + e.Value
 	case SetNodeAttr:
 		if e.Value == "" {
-			return "without the attribute " + e.Name + " of " + e.Node
+			return "without the " + e.Name + " attribute on " + e.Node
 		}
 		return "with " + e.Name + "=" + e.Value + " for " + e.Node
 	case SetCapacity:
 		return "with a capacity of " + e.Name + "=" + e.Value + where
 	case CleanUp:
 		if where == "" {
-			where = " everywhere"
+			where = " on all nodes"
 		}
-		return "with the failures of " + e.Resource + where + " cleared, if it is found well"
+		return "after cleaning up the failures of " + e.Resource + where + " (assuming it is healthy)"
 	case Forget:
 		return "if a new probe found " + e.Resource + " stopped" + where
 	case BringUp:
-		return "with " + e.Node + " up as a member of the cluster"
+		return "with " + e.Node + " online"
 	case GrantTicket:
 		return "with ticket " + e.ID + " granted and active"
 	case RegainQuorum:

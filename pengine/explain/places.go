@@ -170,7 +170,8 @@ func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	if p.Score == best.Score {
 		x.add(finding{Cause: Cause{
 			Kind: KindTie, Node: p.Node, With: x.other(t.Resource), Score: p.Score.String(),
-			Text: p.Node + ": as good for " + id + " as " + best.Node + " (score " + p.Score.String() + "); fewer resources there, then the name decide",
+			Text: p.Node + ": " + id + " has the same score (" + p.Score.String() + ") here as on " + best.Node +
+				"; ties go to the node with fewer resources, then by node name",
 		}})
 	} else {
 		x.add(finding{Cause: Cause{
@@ -258,7 +259,7 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 		f.Text = r.ID + " must be stopped: " + s.ID
 		x.failures(r, "")
 	case sched.CauseCapacity:
-		f.Text = "not enough of what " + x.nameOf(r) + " needs is left"
+		f.Text = "not enough free capacity for " + x.nameOf(r)
 		f.edits = x.capacityEdits(r, p.Node)
 	case sched.CauseInstances:
 		x.perNode(t, p.Node)
@@ -302,10 +303,10 @@ func scoreVerb(s status.Score) string {
 	return "preferred"
 }
 
-// nameOf returns "it" for the subject of the question, and the ID for any other resource.
+// nameOf returns "the resource" for the subject of the question, and the ID for any other resource.
 func (x *search) nameOf(r *status.Resource) string {
 	if x.other(r) == "" {
-		return "it"
+		return "the resource"
 	}
 	return r.ID
 }
@@ -317,7 +318,7 @@ func (x *search) partner(f finding, t *sched.ResourceTrace, p *sched.PlaceTrace,
 	if s.Kind == sched.CauseDependent {
 		f.Text = p.Node + ": " + s.With + " is colocated with " + name + " and adds " + s.Score.String() + " to the score"
 	} else if s.Kind == sched.CauseElsewhere {
-		f.Text = p.Node + ": " + name + " has to run with " + s.With + ", which is not there"
+		f.Text = p.Node + ": " + name + " has to run with " + s.With + ", which is not assigned to this node"
 	} else {
 		f.Text = p.Node + ": the colocation of " + name + " with " + s.With + " adds " + s.Score.String() + " to the score"
 	}

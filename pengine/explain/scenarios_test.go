@@ -195,7 +195,8 @@ func TestAnswerNamesFencingThatBlocksStart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const want = "its start waits until node3 is fenced. If that fails and the node is off for sure: stonith_admin --confirm node3"
+		const want = "the start is waiting for node3 to be fenced. If fencing fails and you are sure that " +
+			"the node is powered off, run: stonith_admin --confirm node3"
 		if got := a.Causes[0].Kind == explain.KindAwaited && a.Causes[0].Text == want; got != waits {
 			t.Errorf("requires=%s:\n%s", requires, a.Text())
 		}

@@ -38,7 +38,7 @@ func (f Fate) phrase() string {
 	}
 	why := ""
 	if f.Reason != "" {
-		why = ": " + f.Reason
+		why = " (reason: " + f.Reason + ")"
 	}
 	blocked := ""
 	if f.Blocked {
@@ -47,12 +47,12 @@ func (f Fate) phrase() string {
 	switch f.Verb {
 	case "":
 		if f.Now == "" {
-			return "is not running and is not started"
+			return "is stopped and will not be started"
 		}
 		return "runs on " + f.Now + role(f.NowRole) + " and stays there"
 	case "Start":
 		if f.Blocked {
-			return "is to start, but cannot" + why
+			return "should start but is blocked" + why
 		}
 		return "starts on " + f.Next + role(f.NextRole) + why
 	case "Stop":
@@ -66,7 +66,7 @@ func (f Fate) phrase() string {
 		if f.Next != f.Now {
 			return "failed on " + f.Now + " and will be recovered on " + f.Next + role(f.NextRole) + why
 		}
-		return "failed on " + f.Now + " and should be restarted there" + blocked + why
+		return "failed on " + f.Now + " and is scheduled for recovery there" + blocked + why
 	case "Promote":
 		return "is scheduled for promotion on " + f.Now + blocked + why
 	case "Demote":
@@ -88,11 +88,11 @@ func (a *Answer) Text() string {
 		b.WriteString("  * " + quote.Line(c.Text) + "\n")
 	}
 	if len(a.Changes) == 0 {
-		b.WriteString("No single change was found that would alter that.\n")
+		b.WriteString("No change was found that would alter this outcome.\n")
 		return b.String()
 	}
 	if !a.Changes[0].Single() {
-		b.WriteString("No single change was found that would alter that; together, these would:\n")
+		b.WriteString("No single change was found, but these changes together would alter the outcome:\n")
 	} else {
 		b.WriteString("What would change that:\n")
 	}
