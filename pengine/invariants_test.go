@@ -143,7 +143,8 @@ func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	top := r.Top(false)
 	on := map[string]int{}
 	for p := range w.first {
-		if on[p.rsc]++; on[p.rsc] > 1 && top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID() {
+		on[p.rsc]++
+		if on[p.rsc] > 1 && top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID() {
 			return "" // an instance that is active twice is a different problem
 		}
 	}

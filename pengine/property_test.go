@@ -143,7 +143,8 @@ func TestClusterBecomesStable(t *testing.T) {
 		var last *graph.Graph
 		for range maxRest {
 			w := newWalk(root, unpack(t, root), schedule(t, root))
-			if last = w.g; idle(last) {
+			last = w.g
+			if idle(last) {
 				return
 			}
 			if err := w.run(); err != nil {
@@ -153,7 +154,8 @@ func TestClusterBecomesStable(t *testing.T) {
 				return
 			}
 		}
-		if last = schedule(t, root).Graph; !idle(last) {
+		last = schedule(t, root).Graph
+		if !idle(last) {
 			t.Fatalf("the cluster did not become stable\n%s\n%s", first, graph.Marshal(last))
 		}
 	})

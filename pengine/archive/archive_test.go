@@ -147,7 +147,8 @@ func TestOldInputsAreDeletedWhenDiskIsFull(t *testing.T) {
 	}
 	free = 0
 	a.makeRoom()
-	if left, _ = filepath.Glob(filepath.Join(dir, "*.bz2")); len(left) != spared {
+	left, _ = filepath.Glob(filepath.Join(dir, "*.bz2"))
+	if len(left) != spared {
 		t.Errorf("%d inputs are left on a full disk", len(left))
 	}
 	if _, err := os.Stat(filepath.Join(dir, "pe-input-"+strconv.Itoa(spared+9)+".bz2")); err != nil {

@@ -87,7 +87,8 @@ func TestComputeStopsWhenContextIsCanceled(t *testing.T) {
 	e.decide = func(in sched.Input) (*sched.Result, error) {
 		asked := in.Canceled
 		in.Canceled = func() error {
-			if stages++; stages == 3 {
+			stages++
+			if stages == 3 {
 				cancel()
 			}
 			return asked()

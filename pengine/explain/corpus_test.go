@@ -72,7 +72,8 @@ func TestCorpusAnswersHold(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, q := range questions(t, in) {
-			if asked++; asked%every != 0 {
+			asked++
+			if asked%every != 0 {
 				continue
 			}
 			if kinds[q.kind] == nil {

@@ -47,7 +47,8 @@ func TestManualExamplesMatchOutput(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if asked++; a.Text() != printed {
+		asked++
+		if a.Text() != printed {
 			t.Errorf("for %s, the manual shows:\n%s\nbut the answer is:\n%s", spec, printed, a.Text())
 		}
 	}

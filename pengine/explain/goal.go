@@ -113,7 +113,8 @@ func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 		}
 		return e, !a.active
 	case aimKeep:
-		if e.Kind = EffectUndisturbed; a.touched {
+		e.Kind = EffectUndisturbed
+		if a.touched {
 			e.Kind = EffectRuns
 		}
 		return e, a.active

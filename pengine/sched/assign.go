@@ -44,7 +44,8 @@ func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 		best = places[0]
 	}
 	if prefer != nil && best != nil {
-		if chosen = r.allowed.get(prefer); chosen != nil && (chosen.score < best.score || !chosen.usable()) {
+		chosen = r.allowed.get(prefer)
+		if chosen != nil && (chosen.score < best.score || !chosen.usable()) {
 			chosen = nil
 		}
 	}

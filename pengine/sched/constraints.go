@@ -92,7 +92,8 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 		}
 		for n := 0; len(todo) > 0; n++ {
 			id := todo[0]
-			if todo = todo[1:]; s.resource(id) != nil {
+			todo = todo[1:]
+			if s.resource(id) != nil {
 				out = append(out, id)
 				continue
 			}

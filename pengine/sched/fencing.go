@@ -79,7 +79,8 @@ func (s *scheduler) priorityDelay(n *node) int {
 		if o.Remote {
 			continue
 		}
-		if members++; members == 1 {
+		members++
+		if members == 1 {
 			top, lowest = o.Priority, o.Priority
 		}
 		if o.Online {
@@ -232,7 +233,8 @@ func (s *scheduler) fenceGuest(n *node) {
 	case stop != nil:
 		order(stop, f, relUnrunnableFirstBlocks|relFirstImpliesThen)
 	default:
-		if stop = conn.latest("", taskStop, nil); stop != nil {
+		stop = conn.latest("", taskStop, nil)
+		if stop != nil {
 			order(stop, f, relOrdered)
 		}
 	}

@@ -353,7 +353,8 @@ func (s *scheduler) graphParams(a *action, g *graph.Action) {
 	for _, k := range keysOf(params) {
 		v := params[k]
 		if addr := ""; k == "addr" && v == "#uname" {
-			if addr = s.c.BundleAddress(r.Resource); addr != "" {
+			addr = s.c.BundleAddress(r.Resource)
+			if addr != "" {
 				v = addr
 			} else if base, ok := s.c.Params(r.Resource, nil)["addr"]; ok {
 				v = base

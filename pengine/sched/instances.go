@@ -72,7 +72,8 @@ func compareInstances(x, y *rsc) int {
 	case n1 == nil || n2 == nil:
 		return better(n1 != nil)
 	}
-	if ok1, ok2 = available(n1), available(n2); ok1 != ok2 {
+	ok1, ok2 = available(n1), available(n2)
+	if ok1 != ok2 {
 		return better(ok1)
 	}
 	a1, a2 := x.topAllowed(n1), y.topAllowed(n2)

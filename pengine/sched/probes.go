@@ -197,7 +197,8 @@ func probeBeforeRestarts(probe, after *action, walk int) {
 	interleave := false
 	var goesWith *rsc
 	if r != nil && r.Variant > status.Group {
-		if interleave = value.True(r.Meta["interleave"]); interleave {
+		interleave = value.True(r.Meta["interleave"])
+		if interleave {
 			goesWith = compatible(probe.rsc, r, status.RoleUnknown, false, "")
 		}
 	}

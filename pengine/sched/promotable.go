@@ -131,7 +131,8 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	switch next {
 	case status.RoleStarted, status.RoleUnknown:
 		v, set := k.promotionScore(chosen)
-		if k.Priority = v; !set {
+		k.Priority = v
+		if !set {
 			k.Priority = -1
 		}
 	case status.RoleUnpromoted, status.RoleStopped:

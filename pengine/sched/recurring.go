@@ -47,7 +47,8 @@ func (r *rsc) recurringOpOf(e *etree.Element) (op recurringOp, ok bool) {
 		first = document.ID(o)
 	}
 	if role, has := document.Lookup(e, "role"); has {
-		if op.role = status.ParseRole(role); op.role == status.RoleUnknown {
+		op.role = status.ParseRole(role)
+		if op.role == status.RoleUnknown {
 			r.s.errorf("ignoring " + id + " role because " + role + " is not a valid role")
 			return op, false
 		}

@@ -249,7 +249,8 @@ const maxUpdates = 50_000_000
 // update recomputes an action's flags from the actions that are ordered before it, and propagates
 // any change to the actions after it.
 func (s *scheduler) update(then *action) {
-	if s.updates++; s.updates > maxUpdates {
+	s.updates++
+	if s.updates > maxUpdates {
 		return
 	}
 	var ch changed
@@ -356,7 +357,8 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *rela
 		if then.rsc != nil {
 			on(then.rsc, ff, runnable, relMinRunnable)
 		} else if ff.is(runnable) {
-			if then.runnableBefore++; then.runnableBefore >= then.wantRunnable && !then.is(runnable) {
+			then.runnableBefore++
+			if then.runnableBefore >= then.wantRunnable && !then.is(runnable) {
 				then.set(runnable)
 				ch |= changedThen
 			}

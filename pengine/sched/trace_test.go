@@ -21,7 +21,8 @@ func TestDisabledTraceDoesNotAllocate(t *testing.T) {
 	if n := testing.AllocsPerRun(100, step); n > 0 {
 		t.Errorf("got %v allocations with tracing disabled, want 0", n)
 	}
-	if r.s.in.Trace = true; testing.AllocsPerRun(1, step) == 0 || a.why == nil {
+	r.s.in.Trace = true
+	if testing.AllocsPerRun(1, step) == 0 || a.why == nil {
 		t.Error("no cause was recorded with tracing enabled")
 	}
 }

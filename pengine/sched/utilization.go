@@ -215,7 +215,8 @@ func (s *scheduler) sortResources() {
 			return better(p > q)
 		}
 		for _, pl := range places {
-			if p, q = scoreOn(x, pl.node), scoreOn(y, pl.node); p != q {
+			p, q = scoreOn(x, pl.node), scoreOn(y, pl.node)
+			if p != q {
 				return better(p > q)
 			}
 		}

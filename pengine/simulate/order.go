@@ -48,7 +48,8 @@ func (o order) keys(values map[string]string) []string {
 	used := 0
 	for _, name := range names {
 		put(table, name)
-		if used++; used+used/16 >= len(table) {
+		used++
+		if used+used/16 >= len(table) {
 			bigger := make([]string, slotsFor(used*4/3))
 			for _, old := range table {
 				if old != "" {

@@ -171,7 +171,8 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 	s := &bundleSpec{c: c, r: r, subdirs: map[int]bool{}}
 	r.Bundle = &Bundle{}
 	for _, agent := range []string{"docker", "podman"} {
-		if s.launch = document.Child(r.XML, agent); s.launch != nil {
+		s.launch = document.Child(r.XML, agent)
+		if s.launch != nil {
 			r.Bundle.Agent = agent
 			break
 		}

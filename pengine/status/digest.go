@@ -100,7 +100,8 @@ func (c *Cluster) digest(r *Resource, n *Node, task string, intervalMS uint, op 
 	if secure {
 		d.Secure = d.sum(c.publicParams(r, op, all, own))
 	}
-	if _, d.restart = c.RestartDigest(op); d.restart {
+	_, d.restart = c.RestartDigest(op)
+	if d.restart {
 		d.Restart = d.sum(restartParams(op, all))
 	}
 	return d

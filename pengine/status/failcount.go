@@ -64,7 +64,8 @@ func (n *Node) failAttrs(name string) []string {
 		rest, count := strings.CutPrefix(k, "fail-count-")
 		if !count {
 			last := false
-			if rest, last = strings.CutPrefix(k, "last-failure-"); !last {
+			rest, last = strings.CutPrefix(k, "last-failure-")
+			if !last {
 				continue
 			}
 		}

@@ -78,7 +78,8 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 		if len(ops) == 0 {
 			return nil
 		}
-		if r = c.removedResource(e, n); r == nil {
+		r = c.removedResource(e, n)
+		if r == nil {
 			return nil
 		}
 	}
@@ -177,7 +178,8 @@ func activeOps(ops []*etree.Element) (start, stop int) {
 		}
 	}
 	if start == -1 {
-		if start = role; start == -1 {
+		start = role
+		if start == -1 {
 			start = monitor
 		}
 	}
@@ -275,7 +277,8 @@ func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resour
 			if nodes[0] != n {
 				continue
 			}
-			if found = k.Find(id, MatchClone); found != nil {
+			found = k.Find(id, MatchClone)
+			if found != nil {
 				if len(found.ActiveOn) == 0 {
 					break
 				}
@@ -286,7 +289,8 @@ func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resour
 		if skipIdle || idle != nil || k.Is(Blocked) {
 			continue
 		}
-		if idle = k.Find(id, MatchClone); idle != nil && idle.PendingNode != nil && idle.PendingNode != n {
+		idle = k.Find(id, MatchClone)
+		if idle != nil && idle.PendingNode != nil && idle.PendingNode != n {
 			idle = nil
 		}
 	}

@@ -116,7 +116,8 @@ func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 	if name == "" || c.FindResource(name, MatchHistory) != nil || document.ChildWith(c.resourcesXML, "", "id", name) != nil {
 		return
 	}
-	if c.remoteNode(name); nodeOnly {
+	c.remoteNode(name)
+	if nodeOnly {
 		return
 	}
 	conn := c.connectionXML(c.resourcesXML, name, "60s")

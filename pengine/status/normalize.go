@@ -125,7 +125,8 @@ func splitRules(e *etree.Element) []*etree.Element {
 		n := 0
 		for j := 0; j < len(cp.Child); {
 			if k, ok := cp.Child[j].(*etree.Element); ok && k.Tag == "rule" {
-				if n++; n != i+1 {
+				n++
+				if n != i+1 {
 					cp.RemoveChildAt(j)
 					continue
 				}

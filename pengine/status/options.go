@@ -70,7 +70,8 @@ func (c *Cluster) unpackConfig(config *etree.Element) {
 	o.StartupFencing = o.FencingEnabled && o.Bool("startup-fencing")
 	c.unpackHealth()
 	o.Placement = o.Text("placement-strategy")
-	if o.ShutdownLock = o.Bool("shutdown-lock"); o.ShutdownLock {
+	o.ShutdownLock = o.Bool("shutdown-lock")
+	if o.ShutdownLock {
 		o.ShutdownLockLimitMS = o.millis("shutdown-lock-limit")
 	}
 	o.NodePendingTimeoutMS = o.millis("node-pending-timeout")

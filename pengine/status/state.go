@@ -123,7 +123,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 func (c *Cluster) online(e *etree.Element, n *Node) {
 	n.Join, n.Expected = document.Get(e, "join"), document.Get(e, "expected")
 	n.Member, n.Controller = c.memberSince(e), controllerSince(e)
-	if n.Shutdown = n.ShutdownRequested(); !n.Shutdown && n.Expected == "member" {
+	n.Shutdown = n.ShutdownRequested()
+	if !n.Shutdown && n.Expected == "member" {
 		n.ExpectedUp = true
 	}
 	if c.Options.FencingEnabled {

@@ -65,7 +65,8 @@ func TestXMLOutputMatchesAPISchema(t *testing.T) {
 	text, _ := exec.Command("xmllint", args...).CombinedOutput() //nolint:gosec // a test
 	good := 0
 	for line := range strings.Lines(string(text)) {
-		switch line = strings.TrimSpace(line); {
+		line = strings.TrimSpace(line)
+		switch {
 		case strings.HasSuffix(line, " validates"):
 			good++
 		case strings.HasSuffix(line, "fails to validate"), strings.Contains(line, "error"):

@@ -217,7 +217,8 @@ func (p *parser) token(tok xml.Token) error {
 	switch t := tok.(type) {
 	case xml.StartElement:
 		p.path = append(p.path, t.Name.Local)
-		if p.count++; p.count > MaxActions || len(p.path) > maxDepth {
+		p.count++
+		if p.count > MaxActions || len(p.path) > maxDepth {
 			return fmt.Errorf("too many elements: %w", ErrBadGraph)
 		}
 		return p.element(t)

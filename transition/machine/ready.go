@@ -70,13 +70,15 @@ func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
 	return func(yield func(*synapse) bool) {
 		for len(lanes) > 0 {
 			l := lanes[0]
-			if lanes = lanes[1:]; !may(l[0]) {
+			lanes = lanes[1:]
+			if !may(l[0]) {
 				continue
 			}
 			if !yield(l[0]) {
 				return
 			}
-			if l = l[1:]; len(l) > 0 {
+			l = l[1:]
+			if len(l) > 0 {
 				at, _ := slices.BinarySearchFunc(lanes, l, byFirst)
 				lanes = slices.Insert(lanes, at, l)
 			}

@@ -83,7 +83,8 @@ func (h *comparison) try(seed uint64, worker int) {
 	start := b.text
 	for round := range h.rounds {
 		t := &trial{base: b, h: h, seed: seed, round: round, start: start, worker: worker}
-		if start = t.run(); start == nil {
+		start = t.run()
+		if start == nil {
 			return
 		}
 	}

@@ -206,7 +206,8 @@ func setTicket(s *state) string {
 	id := pick(s, s.ticketIDs())
 	list := ensure(s.status, "tickets")
 	var t *etree.Element
-	if t = document.ChildWith(list, "ticket_state", "id", id); t == nil {
+	t = document.ChildWith(list, "ticket_state", "id", id)
+	if t == nil {
 		t = document.Add(list, "ticket_state", "id", id)
 	}
 	name, value := s.oneOf("granted", "granted", "standby"), s.oneOf("true", "false")
