@@ -141,7 +141,8 @@ func (a *Archive) Save(in Item) string {
 	if len(a.jobs) >= queueSize || in.Idle && len(a.jobs) >= queueSize/2 {
 		a.dropped++
 		if now := a.clock.Now(); a.warnedAt == 0 || now >= a.warnedAt+warnInterval {
-			a.log.Warn("dropping scheduler inputs because they arrive faster than they can be compressed", "inputs", a.dropped, "folder", a.dir)
+			a.log.Warn("dropping scheduler inputs because they arrive faster than they can be compressed", "inputs",
+				a.dropped, "folder", a.dir)
 			a.dropped, a.warnedAt = 0, max(now, 1)
 		}
 		return ""
@@ -160,7 +161,8 @@ func (a *Archive) guard(private bool) {
 		kept, _ := filepath.Glob(filepath.Join(a.dir, "pe-*-*.bz2")) // fails only for a bad pattern
 		for _, path := range kept {
 			if err := os.Chmod(path, 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				a.log.Warn("cannot restrict access to a scheduler input; the operators' group can still read it", "file", path, "error", err)
+				a.log.Warn("cannot restrict access to a scheduler input; the operators' group can still read it",
+					"file", path, "error", err)
 			}
 		}
 	}
@@ -184,7 +186,8 @@ func (a *Archive) readNext(s Series) int {
 	text, err := os.ReadFile(a.lastFile(s))
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			a.log.Warn("cannot read the sequence number of the input series; starting at 0", "series", string(s), "error", err)
+			a.log.Warn("cannot read the sequence number of the input series; starting at 0", "series", string(s),
+				"error", err)
 		}
 		return 0
 	}

@@ -36,13 +36,19 @@ func Dial(path string) (*Client, error) {
 
 // Compute implements [pengine.Engine].
 func (c *Client) Compute(ctx context.Context, req pengine.Request) (pengine.Reply, error) {
-	r, err := c.api.Compute(ctx, &penginev1.ComputeRequest{Cib: req.CIB, Now: timestamppb.New(req.Now), Reference: req.Reference})
+	r, err := c.api.Compute(ctx,
+		&penginev1.ComputeRequest{Cib: req.CIB, Now: timestamppb.New(req.Now), Reference: req.Reference})
 	if err != nil {
 		return pengine.Reply{}, c.errs.FromStatus(err)
 	}
 	out := pengine.Reply{
-		Graph: r.GetGraph(), InputFile: r.GetInputFile(), Actions: int(r.GetActions()), Warnings: r.GetWarnings(), Errors: r.GetErrors(),
-		FenceNodes: r.GetFenceNodes(), Elapsed: r.GetElapsed().AsDuration(),
+		Graph:      r.GetGraph(),
+		InputFile:  r.GetInputFile(),
+		Actions:    int(r.GetActions()),
+		Warnings:   r.GetWarnings(),
+		Errors:     r.GetErrors(),
+		FenceNodes: r.GetFenceNodes(),
+		Elapsed:    r.GetElapsed().AsDuration(),
 	}
 	if t := r.GetRecheckBy(); t != nil {
 		out.RecheckBy = t.AsTime()

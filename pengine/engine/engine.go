@@ -70,7 +70,8 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 		e.metrics.failures.Inc()
 		return pengine.Reply{}, fmt.Errorf("compute %s: %w: %w", req.Reference, pengine.ErrBadInput, err)
 	}
-	res, err := e.schedule(sched.Input{CIB: current, Now: req.Now, TransitionID: int(id), Canceled: ctx.Err}, req.Reference)
+	res, err := e.schedule(sched.Input{CIB: current, Now: req.Now, TransitionID: int(id), Canceled: ctx.Err},
+		req.Reference)
 	if ctx.Err() != nil {
 		e.cfg.Log.Debug("computation canceled", "reference", req.Reference, "elapsed", e.cfg.Clock.Now()-begin)
 		return pengine.Reply{}, fmt.Errorf("compute %s: %w", req.Reference, ctx.Err())
@@ -80,17 +81,23 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 		return pengine.Reply{}, fmt.Errorf("compute %s: %w: %w", req.Reference, pengine.ErrBadInput, err)
 	}
 	reply := pengine.Reply{
-		Graph: graph.Marshal(res.Graph), Actions: len(res.Graph.Synapses), Warnings: slices.Concat(res.Warnings, res.FencingCauses()), Errors: res.Errors,
-		RecheckBy: res.RecheckBy, FenceNodes: res.Fence,
+		Graph:      graph.Marshal(res.Graph),
+		Actions:    len(res.Graph.Synapses),
+		Warnings:   slices.Concat(res.Warnings, res.FencingCauses()),
+		Errors:     res.Errors,
+		RecheckBy:  res.RecheckBy,
+		FenceNodes: res.Fence,
 	}
 	series := seriesOf(res)
 	reply.InputFile = e.keep(req, series, res, reply.Graph, acl.Enabled(current))
 	reply.Elapsed = e.cfg.Clock.Now() - begin
 	e.metrics.count(res, series, reply.Elapsed)
-	e.cfg.Log.Info("transition computed", "transition", id, "reference", req.Reference, "actions", reply.Actions, "input", reply.InputFile,
-		"fenced", len(res.Fence), "errors", len(res.Errors), "warnings", len(res.Warnings), "elapsed", reply.Elapsed)
+	e.cfg.Log.Info("transition computed", "transition", id, "reference", req.Reference, "actions", reply.Actions,
+		"input", reply.InputFile, "fenced", len(res.Fence), "errors", len(res.Errors), "warnings", len(res.Warnings),
+		"elapsed", reply.Elapsed)
 	for _, c := range res.Changes {
-		e.cfg.Log.Debug("transition change", "transition", id, "verb", c.Verb, "node", c.Node, "resource", c.Resource, "from", c.From, "to", c.To, "reason", c.Reason)
+		e.cfg.Log.Debug("transition change", "transition", id, "verb", c.Verb, "node", c.Node, "resource", c.Resource,
+			"from", c.From, "to", c.To, "reason", c.Reason)
 	}
 	return reply, nil
 }
@@ -112,8 +119,10 @@ func (e *Engine) upgrade(root *etree.Element, reference string) (*etree.Element,
 func (e *Engine) schedule(in sched.Input, reference string) (res *sched.Result, err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			e.cfg.Log.Error("scheduler panicked", "reference", reference, "fault", fmt.Sprint(fault), "stack", string(debug.Stack()))
-			res, err = nil, fmt.Errorf("internal fault in the scheduler (see the pengined log for a stack trace): %v", fault)
+			e.cfg.Log.Error("scheduler panicked", "reference", reference, "fault", fmt.Sprint(fault), "stack",
+				string(debug.Stack()))
+			res, err = nil, fmt.Errorf("internal fault in the scheduler (see the pengined log for a stack trace): %v",
+				fault)
 		}
 	}()
 	return e.decide(in)
@@ -149,7 +158,9 @@ func (e *Engine) keep(req pengine.Request, s archive.Series, res *sched.Result, 
 	if idle && s == archive.Input {
 		return ""
 	}
-	return e.archive.Save(archive.Item{Series: s, Most: most, CIB: req.CIB, Graph: g, At: req.Now, Idle: idle, Private: private})
+	return e.archive.Save(archive.Item{
+		Series: s, Most: most, CIB: req.CIB, Graph: g, At: req.Now, Idle: idle, Private: private,
+	})
 }
 
 // Close implements [pengine.Engine]. It waits until all inputs have been written.

@@ -24,16 +24,31 @@ type metrics struct {
 
 func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
-		computations: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_pengine_computations_total", Help: "Transitions computed."}),
-		failures:     prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_pengine_failures_total", Help: "Inputs that could not be read."}),
+		computations: prometheus.NewCounter(
+			prometheus.CounterOpts{Name: "quorate_pengine_computations_total", Help: "Transitions computed."},
+		),
+		failures: prometheus.NewCounter(
+			prometheus.CounterOpts{Name: "quorate_pengine_failures_total", Help: "Inputs that could not be read."},
+		),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "quorate_pengine_duration_seconds", Help: "Time taken to compute a transition.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5},
 		}),
-		actions:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorate_pengine_actions_total", Help: "Actions scheduled, by operation."}, []string{"operation"}),
-		inputs:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorate_pengine_inputs_total", Help: "Inputs scheduled, by series."}, []string{"series"}),
-		fencings: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_pengine_fencings_total", Help: "Nodes scheduled to be fenced."}),
-		last:     prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorate_pengine_last_actions", Help: "Number of actions in the last transition."}),
+		actions: prometheus.NewCounterVec(
+			prometheus.CounterOpts{Name: "quorate_pengine_actions_total", Help: "Actions scheduled, by operation."},
+			[]string{"operation"},
+		),
+		inputs: prometheus.NewCounterVec(
+			prometheus.CounterOpts{Name: "quorate_pengine_inputs_total", Help: "Inputs scheduled, by series."},
+			[]string{"series"},
+		),
+		fencings: prometheus.NewCounter(
+			prometheus.CounterOpts{Name: "quorate_pengine_fencings_total", Help: "Nodes scheduled to be fenced."},
+		),
+		last: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "quorate_pengine_last_actions",
+			Help: "Number of actions in the last transition.",
+		}),
 	}
 	if reg != nil {
 		reg.MustRegister(m.computations, m.failures, m.duration, m.actions, m.inputs, m.fencings, m.last)
@@ -43,8 +58,18 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 
 // operations are the operations that get their own label value. The rest are counted as "other".
 var operations = map[string]bool{
-	"start": true, "stop": true, "monitor": true, "promote": true, "demote": true, "notify": true,
-	"migrate_to": true, "migrate_from": true, "stonith": true, "do_shutdown": true, "cancel": true, "clear_failcount": true,
+	"start":           true,
+	"stop":            true,
+	"monitor":         true,
+	"promote":         true,
+	"demote":          true,
+	"notify":          true,
+	"migrate_to":      true,
+	"migrate_from":    true,
+	"stonith":         true,
+	"do_shutdown":     true,
+	"cancel":          true,
+	"clear_failcount": true,
 }
 
 func (m *metrics) count(res *sched.Result, s archive.Series, took time.Duration) {

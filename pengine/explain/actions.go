@@ -24,7 +24,14 @@ func (x *search) whyBlocked(t *sched.ResourceTrace, depth int) {
 		}
 		x.noQuorum(t.Resource)
 		if len(a.Losses) == 0 && a.Reason != "" && !x.again("reason "+t.Resource.ID+a.Task, depth) {
-			x.add(finding{Cause: Cause{Kind: KindReason, Node: a.Node, With: x.other(t.Resource), Text: t.Resource.ID + ": the " + a.Task + " cannot run: " + a.Reason}})
+			x.add(finding{
+				Cause: Cause{
+					Kind: KindReason,
+					Node: a.Node,
+					With: x.other(t.Resource),
+					Text: t.Resource.ID + ": the " + a.Task + " cannot run: " + a.Reason,
+				},
+			})
 		}
 	}
 }
@@ -35,7 +42,12 @@ func (x *search) noQuorum(r *status.Resource) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: KindQuorum, ID: "no-quorum-policy", With: x.other(r), Text: "the cluster has no quorum and no-quorum-policy is " + c.Options.Text("no-quorum-policy")},
+		Cause{
+			Kind: KindQuorum,
+			ID:   "no-quorum-policy",
+			With: x.other(r),
+			Text: "the cluster has no quorum and no-quorum-policy is " + c.Options.Text("no-quorum-policy"),
+		},
 		[]Edit{{Kind: RegainQuorum}, {Kind: SetOption, Name: "no-quorum-policy", Value: "ignore"}},
 	})
 }
@@ -54,7 +66,8 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 		if other == nil {
 			continue
 		}
-		if other.Resource == t.Resource || other.Resource.Variant != status.Primitive && contains(other.Resource, t.Resource) {
+		if other.Resource == t.Resource ||
+			other.Resource.Variant != status.Primitive && contains(other.Resource, t.Resource) {
 			x.within(other, l, flag, depth)
 			continue
 		}
@@ -129,7 +142,12 @@ func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	switch {
 	case f.Now == "" && f.Next != "":
 		x.add(finding{
-			Cause{Kind: KindAction, With: t.Resource.ID, Node: f.Next, Text: t.Resource.ID + " will be started on " + f.Next},
+			Cause{
+				Kind: KindAction,
+				With: t.Resource.ID,
+				Node: f.Next,
+				Text: t.Resource.ID + " will be started on " + f.Next,
+			},
 			[]Edit{{Kind: SetMeta, Resource: configID(t.Resource), Name: "target-role", Value: "Stopped"}},
 		})
 		return
@@ -160,7 +178,9 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	r := t.Resource
 	x.failures(r, f.Now)
 	if len(r.ActiveOn) > 1 {
-		fd := finding{Cause: Cause{Kind: KindMultiple, With: x.other(r), Text: r.ID + " is active on more than one node"}}
+		fd := finding{
+			Cause: Cause{Kind: KindMultiple, With: x.other(r), Text: r.ID + " is active on more than one node"},
+		}
 		for _, n := range r.ActiveOn {
 			fd.edits = append(fd.edits, Edit{Kind: Forget, Resource: status.StripInstance(r.ID), Node: n.Name})
 		}
@@ -173,7 +193,8 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 		if !a.Required || a.Task == "monitor" {
 			continue
 		}
-		if strings.HasPrefix(a.Reason, "resource definition change") || strings.Contains(a.Reason, "changed") || t.Reloading {
+		if strings.HasPrefix(a.Reason, "resource definition change") || strings.Contains(a.Reason, "changed") ||
+			t.Reloading {
 			x.changed(r, f.Now)
 		}
 		x.actionLosses(t, a, "optional", depth)
@@ -201,7 +222,13 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 // changed records that the definition of a resource has changed since the resource was started.
 func (x *search) changed(r *status.Resource, node string) {
 	x.add(finding{
-		Cause{Kind: KindChanged, Node: node, ID: r.ID, With: x.other(r), Text: "the definition of " + r.ID + " has changed since it was started"},
+		Cause{
+			Kind: KindChanged,
+			Node: node,
+			ID:   r.ID,
+			With: x.other(r),
+			Text: "the definition of " + r.ID + " has changed since it was started",
+		},
 		[]Edit{{Kind: SetMeta, Resource: configID(r), Name: "is-managed", Value: "false"}},
 	})
 }
@@ -273,7 +300,11 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 	if role, ok := r.TargetRole(); ok {
 		h := holder(r, "target-role")
 		x.add(finding{
-			Cause{Kind: string(sched.CauseTargetRole), ID: configID(h), Text: "target-role of " + configID(h) + " is " + role.String()},
+			Cause{
+				Kind: string(sched.CauseTargetRole),
+				ID:   configID(h),
+				Text: "target-role of " + configID(h) + " is " + role.String(),
+			},
 			[]Edit{{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Promoted"}},
 		})
 	}
@@ -282,7 +313,13 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	if x.v.outcome(r, t.Assigned).Next != "" {
 		x.add(finding{
-			Cause{Kind: KindRole, Node: node, ID: r.ID, Score: t.Promotion.String(), Text: node + ": the promotion score of " + r.ID + " is " + t.Promotion.String()},
+			Cause{
+				Kind:  KindRole,
+				Node:  node,
+				ID:    r.ID,
+				Score: t.Promotion.String(),
+				Text:  node + ": the promotion score of " + r.ID + " is " + t.Promotion.String(),
+			},
 			x.promotionEdits(r, node, "INFINITY"),
 		})
 	}
@@ -294,7 +331,12 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	if promoted >= top.PromotedMax {
 		x.add(finding{
-			Cause{Kind: string(sched.CauseInstances), ID: "promoted-max", With: top.ID, Text: top.ID + " has reached promoted-max (promoted instances: " + strconv.Itoa(promoted) + ")"},
+			Cause{
+				Kind: string(sched.CauseInstances),
+				ID:   "promoted-max",
+				With: top.ID,
+				Text: top.ID + " has reached promoted-max (promoted instances: " + strconv.Itoa(promoted) + ")",
+			},
 			[]Edit{{Kind: SetMeta, Resource: configID(top), Name: "promoted-max", Value: strconv.Itoa(promoted + 1)}},
 		})
 	}
@@ -312,7 +354,11 @@ func (x *search) roleConstraints(r *status.Resource) {
 			continue
 		}
 		x.add(finding{
-			Cause{Kind: string(sched.CauseLocation), ID: k.id, Text: "constraint " + k.id + " applies to the promoted role"},
+			Cause{
+				Kind: string(sched.CauseLocation),
+				ID:   k.id,
+				Text: "constraint " + k.id + " applies to the promoted role",
+			},
 			[]Edit{{Kind: RemoveConstraint, ID: k.id}},
 		})
 	}
@@ -336,7 +382,13 @@ func (x *search) whyPromoted(t *sched.ResourceTrace, node string) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: KindRole, Node: node, ID: r.ID, Score: t.Promotion.String(), Text: node + ": the promotion score of " + r.ID + " is " + t.Promotion.String()},
+		Cause{
+			Kind:  KindRole,
+			Node:  node,
+			ID:    r.ID,
+			Score: t.Promotion.String(),
+			Text:  node + ": the promotion score of " + r.ID + " is " + t.Promotion.String(),
+		},
 		append(x.promotionEdits(r, node, "-INFINITY"), x.promotionEdits(r, node, "")...),
 	})
 	x.roleConstraints(r)
@@ -345,7 +397,14 @@ func (x *search) whyPromoted(t *sched.ResourceTrace, node string) {
 			continue
 		}
 		x.add(finding{
-			Cause{Kind: KindRole, Node: k.Assigned, ID: k.Resource.ID, With: k.Resource.ID, Score: k.Promotion.String(), Text: k.Assigned + ": the promotion score of " + k.Resource.ID + " is " + k.Promotion.String()},
+			Cause{
+				Kind:  KindRole,
+				Node:  k.Assigned,
+				ID:    k.Resource.ID,
+				With:  k.Resource.ID,
+				Score: k.Promotion.String(),
+				Text:  k.Assigned + ": the promotion score of " + k.Resource.ID + " is " + k.Promotion.String(),
+			},
 			x.promotionEdits(k.Resource, k.Assigned, "INFINITY"),
 		})
 	}

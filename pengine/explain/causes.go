@@ -122,19 +122,23 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 	}
 	switch {
 	case r.Is(status.Removed):
-		say(KindRemoved, r.ID, r.ID+" is no longer in the configuration", Edit{Kind: SetOption, Name: "stop-removed-resources", Value: "false"})
+		say(KindRemoved, r.ID, r.ID+" is no longer in the configuration",
+			Edit{Kind: SetOption, Name: "stop-removed-resources", Value: "false"})
 		return true
 	case c.Options.FencingEnabled && !c.HaveFencing:
-		say(KindNoFencing, "fencing-enabled", "no resource can start because fencing is enabled but no fence device is configured",
+		say(KindNoFencing, "fencing-enabled",
+			"no resource can start because fencing is enabled but no fence device is configured",
 			Edit{Kind: SetOption, Name: "fencing-enabled", Value: "false"})
 		return true
 	case c.Options.StopAll:
-		say(KindStopAll, "stop-all-resources", "the option stop-all-resources is set", Edit{Kind: SetOption, Name: "stop-all-resources", Value: "false"})
+		say(KindStopAll, "stop-all-resources", "the option stop-all-resources is set",
+			Edit{Kind: SetOption, Name: "stop-all-resources", Value: "false"})
 		return true
 	}
 	x.targetRole(r)
 	if !c.Quorate && (c.Options.NoQuorum != status.NoQuorumIgnore) {
-		say(KindQuorum, "no-quorum-policy", "the cluster has no quorum and no-quorum-policy is "+c.Options.Text("no-quorum-policy"),
+		say(KindQuorum, "no-quorum-policy",
+			"the cluster has no quorum and no-quorum-policy is "+c.Options.Text("no-quorum-policy"),
 			Edit{Kind: RegainQuorum}, Edit{Kind: SetOption, Name: "no-quorum-policy", Value: "ignore"})
 	}
 	return false
@@ -159,8 +163,16 @@ func (x *search) targetRole(r *status.Resource) {
 	}
 	h := holder(r, "target-role")
 	x.add(finding{
-		Cause{Kind: string(sched.CauseTargetRole), ID: configID(h), With: x.other(r), Text: "target-role of " + configID(h) + " is " + role.String()},
-		[]Edit{{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Started"}, {Kind: SetMeta, Resource: configID(r), Name: "target-role", Value: "Started"}},
+		Cause{
+			Kind: string(sched.CauseTargetRole),
+			ID:   configID(h),
+			With: x.other(r),
+			Text: "target-role of " + configID(h) + " is " + role.String(),
+		},
+		[]Edit{
+			{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Started"},
+			{Kind: SetMeta, Resource: configID(r), Name: "target-role", Value: "Started"},
+		},
 	})
 }
 
@@ -175,12 +187,19 @@ func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 	switch {
 	case r.Is(status.Removed) && !c.Options.StopRemovedResources:
 		x.add(finding{
-			Cause{Kind: KindRemoved, ID: r.ID, Text: r.ID + " is no longer in the configuration, and stop-removed-resources is false"},
+			Cause{
+				Kind: KindRemoved,
+				ID:   r.ID,
+				Text: r.ID + " is no longer in the configuration, and stop-removed-resources is false",
+			},
 			[]Edit{{Kind: SetOption, Name: "stop-removed-resources", Value: "true"}},
 		})
 		return true
 	case r.Is(status.Blocked):
-		x.add(finding{Cause{Kind: KindBlocked, ID: r.ID, Text: r.ID + " is blocked until its failure is cleaned up"}, x.cleanUps(r, "")})
+		x.add(finding{
+			Cause{Kind: KindBlocked, ID: r.ID, Text: r.ID + " is blocked until its failure is cleaned up"},
+			x.cleanUps(r, ""),
+		})
 		x.failures(r, "")
 		x.tickets(r)
 		return true
@@ -213,7 +232,11 @@ func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 		id = r.ID
 	}
 	if node != "" {
-		return []Edit{{Kind: CleanUp, Resource: id, Node: node}, {Kind: CleanUp, Resource: id}, {Kind: Forget, Resource: id, Node: node}}
+		return []Edit{
+			{Kind: CleanUp, Resource: id, Node: node},
+			{Kind: CleanUp, Resource: id},
+			{Kind: Forget, Resource: id, Node: node},
+		}
 	}
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
@@ -255,7 +278,13 @@ func (x *search) tickets(r *status.Resource) {
 
 func (x *search) ticket(r *status.Resource, id, node string) {
 	f := finding{
-		Cause{Kind: string(sched.CauseTicket), ID: id, With: x.other(r), Score: "-INFINITY", Text: r.ID + " needs ticket " + id + ", which is not granted or is in standby"},
+		Cause{
+			Kind:  string(sched.CauseTicket),
+			ID:    id,
+			With:  x.other(r),
+			Score: "-INFINITY",
+			Text:  r.ID + " needs ticket " + id + ", which is not granted or is in standby",
+		},
 		[]Edit{{Kind: GrantTicket, ID: id}},
 	}
 	for i := range x.constraints {
@@ -276,7 +305,8 @@ func (x *search) node(n *status.Node, depth int) bool {
 		x.add(finding{Cause{Kind: kind, Node: n.Name, Text: n.Name + ": " + text}, edits})
 	}
 	if n.Remote && n.Connection != nil && !n.Online {
-		say(KindOffline, "the node's connection resource "+n.Connection.ID+" is not running", Edit{Kind: CleanUp, Resource: n.Connection.ID})
+		say(KindOffline, "the node's connection resource "+n.Connection.ID+" is not running",
+			Edit{Kind: CleanUp, Resource: n.Connection.ID})
 		x.failures(n.Connection, "")
 		if t := x.v.trace(n.Connection); t != nil && !x.again("conn "+n.Name, depth) {
 			x.whyDown(t, depth+1)

@@ -83,12 +83,14 @@ func (e Edit) command() string {
 		}
 		if rest, ok := strings.CutPrefix(e.ID, "cli-ban-"); ok {
 			if i := strings.LastIndex(rest, "-on-"); i > 0 {
-				return "crm_resource --clear --resource " + quote.Shell(rest[:i]) + " --node " + quote.Shell(rest[i+len("-on-"):])
+				return "crm_resource --clear --resource " + quote.Shell(rest[:i]) + " --node " +
+					quote.Shell(rest[i+len("-on-"):])
 			}
 		}
 		return "cibadmin --delete --xpath " + quote.Shell(`//constraints/*[@id="`+e.ID+`"]`)
 	case SetScore:
-		return "cibadmin --modify --xpath " + quote.Shell(`//`+e.Name+`[@id="`+e.ID+`"]`) + " --xml-text " + quote.Shell(`<`+e.Name+` id="`+e.ID+`" score="`+e.Value+`"/>`)
+		return "cibadmin --modify --xpath " + quote.Shell(`//`+e.Name+`[@id="`+e.ID+`"]`) + " --xml-text " +
+			quote.Shell(`<`+e.Name+` id="`+e.ID+`" score="`+e.Value+`"/>`)
 	case SetMeta:
 		return "crm_resource --resource " + rsc + " --meta --set-parameter " + name + " --parameter-value " + value
 	case SetOption:
@@ -117,7 +119,9 @@ func (e Edit) command() string {
 			more = ` resource-discovery="` + e.Value + `"`
 		}
 		return "cibadmin --modify --allow-create --scope constraints --xml-text " +
-			quote.Shell(`<constraints><rsc_location id="allow-`+e.Resource+`-on-`+e.Node+`" rsc="`+e.Resource+`" node="`+e.Node+`" score="0"`+more+`/></constraints>`)
+			quote.Shell(
+				`<constraints><rsc_location id="allow-`+e.Resource+`-on-`+e.Node+`" rsc="`+e.Resource+`" node="`+e.Node+`" score="0"`+more+`/></constraints>`,
+			)
 	case GrantTicket:
 		// Omit --force, so that the tool first warns that another site may hold the ticket.
 		return "crm_ticket --ticket " + quote.Shell(e.ID) + " --activate --grant"

@@ -130,7 +130,8 @@ func pair(parent *etree.Element, tag, name, value string) bool {
 func (e Edit) setMeta(cib *etree.Element) bool {
 	list := document.At(cib, "configuration", "resources")
 	for r := range document.All(list, "") {
-		if document.ID(r) == e.Resource && (r.Tag == "primitive" || r.Tag == "group" || r.Tag == "clone" || r.Tag == "master" || r.Tag == "bundle") {
+		if document.ID(r) == e.Resource &&
+			(r.Tag == "primitive" || r.Tag == "group" || r.Tag == "clone" || r.Tag == "master" || r.Tag == "bundle") {
 			return pair(r, "meta_attributes", e.Name, e.Value)
 		}
 	}
@@ -155,7 +156,10 @@ func (e Edit) setOption(cib *etree.Element) bool {
 
 // oldOptions maps deprecated option names to current ones. Setting an option removes its deprecated
 // name so that the two cannot conflict.
-var oldOptions = map[string]string{"stonith-enabled": "fencing-enabled", "stop-orphan-resources": "stop-removed-resources"}
+var oldOptions = map[string]string{
+	"stonith-enabled":       "fencing-enabled",
+	"stop-orphan-resources": "stop-removed-resources",
+}
 
 func nodeElement(cib *etree.Element, name string) *etree.Element {
 	for n := range document.Children(document.At(cib, "configuration", "nodes"), "node") {
@@ -307,7 +311,8 @@ func (e Edit) bringUp(cib *etree.Element) bool {
 		}
 		st = document.Add(status, "node_state", "id", document.ID(n), "uname", e.Node)
 	}
-	if joined := document.Get(st, "in_ccm"); joined == "" || joined == "false" || joined == "0" || document.Get(st, "crmd") == "offline" {
+	if joined := document.Get(st, "in_ccm"); joined == "" || joined == "false" || joined == "0" ||
+		document.Get(st, "crmd") == "offline" {
 		for _, tag := range []string{"lrm", "transient_attributes"} { // a node that rejoins runs no resources
 			for k := document.Child(st, tag); k != nil; k = document.Child(st, tag) {
 				st.RemoveChild(k)

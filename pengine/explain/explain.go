@@ -220,7 +220,9 @@ func (x *search) outcomesAt(f Fate, node string) []Fate {
 func (x *search) add(f finding) {
 	for i := range x.found {
 		o := &x.found[i]
-		if o.Kind == f.Kind && (o.Text == f.Text || o.Kind == string(sched.CauseLocation) && o.Node == f.Node && o.ID == f.ID && o.Score == f.Score) {
+		if o.Kind == f.Kind &&
+			(o.Text == f.Text ||
+				o.Kind == string(sched.CauseLocation) && o.Node == f.Node && o.ID == f.ID && o.Score == f.Score) {
 			return
 		}
 	}

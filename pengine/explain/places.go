@@ -95,7 +95,14 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	if n.IsGuest() && n.Connection.Top(true) == b {
 		if l := x.v.trace(n.Connection.Launcher); l != nil {
 			if f := x.v.outcome(l.Resource, l.Assigned); f.Next == "" || f.Verb != "" {
-				x.add(finding{Cause: Cause{Kind: string(sched.CauseContainer), Node: n.Name, With: l.Resource.ID, Text: n.Name + ": its container " + l.Resource.ID + " " + shortOutcome(f)}})
+				x.add(finding{
+					Cause: Cause{
+						Kind: string(sched.CauseContainer),
+						Node: n.Name,
+						With: l.Resource.ID,
+						Text: n.Name + ": its container " + l.Resource.ID + " " + shortOutcome(f),
+					},
+				})
 				x.whyDown(l, depth+1)
 			}
 		}
@@ -104,7 +111,14 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	for _, k := range x.v.deciding(b) {
 		kt := x.v.trace(k)
 		if !n.IsGuest() && kt.Assigned != n.Name {
-			x.add(finding{Cause: Cause{Kind: string(sched.CauseContainer), Node: n.Name, With: k.ID, Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID}})
+			x.add(finding{
+				Cause: Cause{
+					Kind: string(sched.CauseContainer),
+					Node: n.Name,
+					With: k.ID,
+					Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID,
+				},
+			})
 			x.whyNot(kt, n.Name, depth+1)
 			return true
 		}
@@ -134,9 +148,18 @@ func (x *search) optIn(r *status.Resource, node string) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: KindOptIn, Node: node, ID: "symmetric-cluster", With: x.other(r), Text: node + ": no location constraint allows " + r.ID + " on this node " +
-			"(one is required if symmetric-cluster=false or resource-discovery=exclusive)"},
-		[]Edit{{Kind: Allow, Resource: topID(r), Node: node}, {Kind: SetOption, Name: "symmetric-cluster", Value: "true"}},
+		Cause{
+			Kind: KindOptIn,
+			Node: node,
+			ID:   "symmetric-cluster",
+			With: x.other(r),
+			Text: node + ": no location constraint allows " + r.ID + " on this node " +
+				"(one is required if symmetric-cluster=false or resource-discovery=exclusive)",
+		},
+		[]Edit{
+			{Kind: Allow, Resource: topID(r), Node: node},
+			{Kind: SetOption, Name: "symmetric-cluster", Value: "true"},
+		},
 	})
 }
 
@@ -206,7 +229,14 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 		tag := document.ByID(k.e, "", s.ID).Tag
 		e := Edit{Kind: SetScore, ID: s.ID, Name: tag, Value: (s.Score + need).String()}
 		x.add(finding{
-			Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: x.other(t.Resource), Score: s.Score.String(), Text: p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String()},
+			Cause{
+				Kind:  string(s.Kind),
+				Node:  p.Node,
+				ID:    s.ID,
+				With:  x.other(t.Resource),
+				Score: s.Score.String(),
+				Text:  p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String(),
+			},
 			[]Edit{e, {Kind: SetScore, ID: s.ID, Name: tag, Value: "INFINITY"}},
 		})
 	}
@@ -241,13 +271,18 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 	case sched.CauseStickiness:
 		f.Text = x.nameOf(r) + " is already running on this node (stickiness " + s.Score.String() + ")"
 		for _, h := range []*status.Resource{holder(r, "resource-stickiness"), r, r.Top(true)} {
-			f.edits = append(f.edits, Edit{Kind: SetMeta, Resource: configID(h), Name: "resource-stickiness", Value: "0"})
+			f.edits = append(f.edits,
+				Edit{Kind: SetMeta, Resource: configID(h), Name: "resource-stickiness", Value: "0"})
 		}
 	case sched.CauseFailCount:
 		f = x.failCount(f, r, p.Node)
 	case sched.CauseLock:
 		f.Text = who + "locked to " + s.ID + " by shutdown-lock until that node rejoins"
-		f.edits = []Edit{{Kind: SetOption, Name: "shutdown-lock", Value: "false"}, {Kind: BringUp, Node: s.ID}, {Kind: Forget, Resource: status.StripInstance(r.ID), Node: s.ID}}
+		f.edits = []Edit{
+			{Kind: SetOption, Name: "shutdown-lock", Value: "false"},
+			{Kind: BringUp, Node: s.ID},
+			{Kind: Forget, Resource: status.StripInstance(r.ID), Node: s.ID},
+		}
 	case sched.CauseTicket:
 		x.ticket(r, s.ID, p.Node)
 		return
@@ -312,7 +347,14 @@ func (x *search) nameOf(r *status.Resource) string {
 }
 
 // partner records a contribution to a score that comes from a colocation.
-func (x *search) partner(f finding, t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, partner *sched.ResourceTrace, depth int) {
+func (x *search) partner(
+	f finding,
+	t *sched.ResourceTrace,
+	p *sched.PlaceTrace,
+	s *sched.Contribution,
+	partner *sched.ResourceTrace,
+	depth int,
+) {
 	r := t.Resource
 	name := r.ID
 	if s.Kind == sched.CauseDependent {
@@ -376,7 +418,8 @@ func (x *search) failCount(f finding, r *status.Resource, node string) finding {
 	count, _ := x.v.c.FailCount(n, who, status.FailEffective|status.FailLaunched, nil)
 	f.Text = "fail count " + count.String() + " of " + who.ID + " reached migration-threshold " + who.MigrationThreshold.String()
 	f.edits = x.cleanUps(who, node)[:1]
-	f.edits = append(f.edits, Edit{Kind: SetMeta, Resource: configID(who), Name: "migration-threshold", Value: "INFINITY"})
+	f.edits = append(f.edits,
+		Edit{Kind: SetMeta, Resource: configID(who), Name: "migration-threshold", Value: "INFINITY"})
 	for _, l := range who.Launched {
 		f.edits = append(f.edits, x.cleanUps(l, node)[0])
 	}
@@ -434,7 +477,13 @@ func (x *search) utilized(r *status.Resource, node string) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: string(sched.CauseCapacity), Node: node, ID: "placement-strategy", With: x.other(r), Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity"},
+		Cause{
+			Kind: string(sched.CauseCapacity),
+			Node: node,
+			ID:   "placement-strategy",
+			With: x.other(r),
+			Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity",
+		},
 		x.capacityEdits(r, node),
 	})
 }
@@ -478,7 +527,8 @@ func sum(a, b string) string {
 // resource-discovery=exclusive, or "".
 func (x *search) exclusive(r *status.Resource) string {
 	for i := range x.constraints {
-		if k := &x.constraints[i]; k.tag == "rsc_location" && k.mentions(r) && document.Get(k.e, "resource-discovery") == "exclusive" {
+		if k := &x.constraints[i]; k.tag == "rsc_location" && k.mentions(r) &&
+			document.Get(k.e, "resource-discovery") == "exclusive" {
 			return k.id
 		}
 	}
@@ -489,7 +539,8 @@ func (x *search) exclusive(r *status.Resource) string {
 func (x *search) limits(t *sched.ResourceTrace, depth int) {
 	r := t.Resource
 	top := r.Top(false)
-	if top.Variant != status.Clone || t.Assigned != "" && !r.Is(status.Unique) && depth == 0 && len(x.subject.prims) == 1 {
+	if top.Variant != status.Clone ||
+		t.Assigned != "" && !r.Is(status.Unique) && depth == 0 && len(x.subject.prims) == 1 {
 		return
 	}
 	placed := 0
@@ -502,7 +553,11 @@ func (x *search) limits(t *sched.ResourceTrace, depth int) {
 		return
 	}
 	x.add(finding{
-		Cause{Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID, Text: "all " + strconv.Itoa(placed) + " instances of " + top.ID + " that clone-max allows are already assigned to nodes"},
+		Cause{
+			Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID,
+			Text: "all " + strconv.Itoa(placed) + " instances of " + top.ID +
+				" that clone-max allows are already assigned to nodes",
+		},
 		x.limitEdits(top),
 	})
 }
@@ -530,10 +585,13 @@ func (x *search) perNode(t *sched.ResourceTrace, node string) {
 	}
 	f := finding{Cause: Cause{
 		Kind: string(sched.CauseInstances), Node: node, ID: "clone-node-max", With: top.ID,
-		Text: node + ": " + top.ID + " has reached clone-node-max (instances on this node: " + strconv.Itoa(count) + ")",
+		Text: node + ": " + top.ID + " has reached clone-node-max (instances on this node: " + strconv.Itoa(count) +
+			")",
 	}}
 	if top.Is(status.Unique) {
-		f.edits = []Edit{{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)}}
+		f.edits = []Edit{
+			{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)},
+		}
 	}
 	x.add(f)
 }
@@ -543,5 +601,8 @@ func (x *search) limitEdits(top *status.Resource) []Edit {
 	if !top.Is(status.Unique) { // raising clone-node-max would make the clone globally unique
 		return []Edit{e}
 	}
-	return []Edit{e, {Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)}}
+	return []Edit{
+		e,
+		{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)},
+	}
 }

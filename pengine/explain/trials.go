@@ -72,7 +72,8 @@ func (e Edit) class() int {
 	case CleanUp, BringUp, GrantTicket, RegainQuorum, SetNodeAttr:
 		return 0
 	case SetMeta:
-		if e.Name == "target-role" && e.Value != "Stopped" || e.Name == "is-managed" && e.Value == "true" || e.Name == "maintenance" {
+		if e.Name == "target-role" && e.Value != "Stopped" || e.Name == "is-managed" && e.Value == "true" ||
+			e.Name == "maintenance" {
 			return 0
 		}
 		return 2
@@ -163,7 +164,8 @@ func (x *search) replay(edits ...Edit) *view {
 // managed returns changes that at least make the subject managed again.
 func (x *search) managed(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
-		return !slices.ContainsFunc(s.prims, func(t *sched.ResourceTrace) bool { return !t.Resource.Is(status.Managed) })
+		return !slices.ContainsFunc(s.prims,
+			func(t *sched.ResourceTrace) bool { return !t.Resource.Is(status.Managed) })
 	}
 	if isManaged(x.subject) {
 		return nil
@@ -207,7 +209,10 @@ func (x *search) lifted(edits []Edit) []Change {
 			continue
 		}
 		if s := v.refreshed(x.subject.name); s != nil && !banned(v, s) {
-			out = append(out, Change{Edits: []Edit{e}, Effect: Effect{Kind: EffectAllowed, Resource: x.subject.name, Node: x.goal.node}})
+			out = append(out, Change{
+				Edits:  []Edit{e},
+				Effect: Effect{Kind: EffectAllowed, Resource: x.subject.name, Node: x.goal.node},
+			})
 		}
 	}
 	return out
@@ -221,11 +226,20 @@ func (x *search) overrides() []Edit {
 	n := x.goal.node
 	switch x.goal.aim {
 	case aimLeave:
-		return []Edit{{Kind: Ban, Resource: top, Node: n}, {Kind: SetMeta, Resource: configID(r.Top(true)), Name: "target-role", Value: "Stopped"}}
+		return []Edit{
+			{Kind: Ban, Resource: top, Node: n},
+			{Kind: SetMeta, Resource: configID(r.Top(true)), Name: "target-role", Value: "Stopped"},
+		}
 	case aimUnpromote:
-		return []Edit{{Kind: SetMeta, Resource: configID(r.Top(true)), Name: "target-role", Value: "Unpromoted"}, {Kind: Ban, Resource: top, Node: n}}
+		return []Edit{
+			{Kind: SetMeta, Resource: configID(r.Top(true)), Name: "target-role", Value: "Unpromoted"},
+			{Kind: Ban, Resource: top, Node: n},
+		}
 	case aimKeep:
-		return []Edit{{Kind: SetMeta, Resource: configID(r.Top(true)), Name: "is-managed", Value: "false"}, {Kind: Prefer, Resource: top, Node: n}}
+		return []Edit{
+			{Kind: SetMeta, Resource: configID(r.Top(true)), Name: "is-managed", Value: "false"},
+			{Kind: Prefer, Resource: top, Node: n},
+		}
 	case aimRunAny:
 		out := []Edit{{Kind: SetMeta, Resource: configID(r.Top(true)), Name: "is-managed", Value: "false"}}
 		if n != "" {

@@ -139,7 +139,8 @@ func (v *view) subjects(name string) []subject {
 		found = v.deciding(t.Resource)
 	} else {
 		for _, t := range v.traces {
-			if r := t.Resource; r.Variant == status.Primitive && (status.StripInstance(r.ID) == name || r.XMLID() == name || r.HistoryID == name) {
+			if r := t.Resource; r.Variant == status.Primitive &&
+				(status.StripInstance(r.ID) == name || r.XMLID() == name || r.HistoryID == name) {
 				found = append(found, r)
 			}
 		}

@@ -275,7 +275,8 @@ func (r *rsc) findTask(task string, on *node, exact bool) []*action {
 // or a nil node matches any value.
 func (r *rsc) latest(key, task string, on *node) *action {
 	for _, a := range slices.Backward(r.actions) {
-		if (on == nil || a.node == on) && (task == "" || sameName(a.task, task)) && (key == "" || sameName(a.key, key)) {
+		if (on == nil || a.node == on) && (task == "" || sameName(a.task, task)) &&
+			(key == "" || sameName(a.key, key)) {
 			return a
 		}
 	}

@@ -52,7 +52,8 @@ func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 	if chosen == nil && best != nil {
 		chosen = best
 		uniqueClone := r.parent.isVariant(status.Clone) && r.parent.Is(status.Unique)
-		if !uniqueClone && chosen.score > 0 && available(chosen.node) && current != nil && available(current) && current.Base >= 0 {
+		if !uniqueClone && chosen.score > 0 && available(chosen.node) && current != nil && available(current) &&
+			current.Base >= 0 {
 			for _, a := range places[1:] {
 				if a.score != chosen.score {
 					break

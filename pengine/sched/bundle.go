@@ -29,7 +29,13 @@ func (s *scheduler) wrapBundle(r *rsc) {
 	b := r.Resource.Bundle
 	r.bundle = &bundle{limit: b.PerHost, child: s.of[b.Child]}
 	for _, rep := range b.Replicas {
-		w := &replica{BundleReplica: rep, container: s.of[rep.Container], ip: s.of[rep.IP], remote: s.of[rep.Remote], child: s.of[rep.Child]}
+		w := &replica{
+			BundleReplica: rep,
+			container:     s.of[rep.Container],
+			ip:            s.of[rep.IP],
+			remote:        s.of[rep.Remote],
+			child:         s.of[rep.Child],
+		}
 		if w.remote != nil {
 			w.remote.mark(nestingAllowed)
 		}
@@ -210,7 +216,9 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 		rep.ip.v.internalConstraints()
 		orderTasks(rep.ip, taskStart, c, taskStart, relUnrunnableFirstBlocks|relGuestAllowed)
 		orderTasks(c, taskStop, rep.ip, taskStop, relThenImpliesFirst|relGuestAllowed)
-		b.s.newColocation(colocation{id: "#ip-with-container", score: infinity, dependent: rep.ip, primary: c, influence: true})
+		b.s.newColocation(colocation{
+			id: "#ip-with-container", score: infinity, dependent: rep.ip, primary: c, influence: true,
+		})
 	}
 	if rep.remote != nil {
 		rep.remote.v.internalConstraints()

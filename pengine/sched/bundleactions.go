@@ -65,7 +65,13 @@ func (b bundleVariant) createProbe(n *node) bool {
 		}
 		if probe := rep.remote.latest(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
-			b.s.addOrdering(ordering{first: c, firstKey: c.key(taskStart), then: rep.remote, thenAction: probe, rel: relNestedRemoteProbe})
+			b.s.addOrdering(ordering{
+				first:      c,
+				firstKey:   c.key(taskStart),
+				then:       rep.remote,
+				thenAction: probe,
+				rel:        relNestedRemoteProbe,
+			})
 		}
 	}
 	return any

@@ -27,7 +27,16 @@ type Change struct {
 
 // result builds the Result of the scheduler run.
 func (s *scheduler) result() *Result {
-	r := &Result{Cluster: s.c, Graph: s.graph, Scores: s.scores, Notes: s.notes, RecheckBy: s.c.RecheckBy, Errors: s.c.Errors, Warnings: s.c.Warnings, s: s}
+	r := &Result{
+		Cluster:   s.c,
+		Graph:     s.graph,
+		Scores:    s.scores,
+		Notes:     s.notes,
+		RecheckBy: s.c.RecheckBy,
+		Errors:    s.c.Errors,
+		Warnings:  s.c.Warnings,
+		s:         s,
+	}
 	for _, a := range slices.Backward(s.actions) {
 
 		if a.rsc != nil || a.is(optional) {

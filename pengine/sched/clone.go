@@ -83,7 +83,10 @@ func (s *scheduler) interleaves(c *colocation) bool {
 		return false
 	}
 	if c.dependent.maxPerNode() != c.primary.maxPerNode() {
-		s.errorf("cannot interleave " + c.dependent.ID + " and " + c.primary.ID + " because they do not support the same number of instances per node")
+		s.errorf(
+			"cannot interleave " + c.dependent.ID + " and " + c.primary.ID +
+				" because they do not support the same number of instances per node",
+		)
 		return false
 	}
 	return true

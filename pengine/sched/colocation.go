@@ -181,7 +181,8 @@ func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
 		return affectsNothing
 	}
 	dep, pri := dependent.roleRsc(), primary.roleRsc()
-	if c.dependentRole >= status.RoleUnpromoted && dep.parent != nil && dep.parent.Is(status.Promotable) && !dep.has(unassigned) {
+	if c.dependentRole >= status.RoleUnpromoted && dep.parent != nil && dep.parent.Is(status.Promotable) &&
+		!dep.has(unassigned) {
 		return affectsRole
 	}
 	if !preview && !dependent.has(unassigned) {

@@ -144,7 +144,8 @@ func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, fac
 			continue
 		}
 		best := s.bestMatching(preferred, source, c.attr, a.node, target)
-		if factor < 0 && best < 0 && (c.primary.Stickiness >= -best || !c.influences(nil) || !c.dependent.allowedOnOne()) {
+		if factor < 0 && best < 0 &&
+			(c.primary.Stickiness >= -best || !c.influences(nil) || !c.dependent.allowedOnOne()) {
 			continue
 		}
 		if a.score == spent {

@@ -99,7 +99,8 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 			}
 			refs := s.tagRefs(id)
 			if len(refs) == 0 || n > maxSetRefs {
-				s.errorf("ignoring resource sets for constraint '" + document.ID(e) + "' because '" + id + "' is not a valid resource or tag")
+				s.errorf("ignoring resource sets for constraint '" + document.ID(e) + "' because '" + id +
+					"' is not a valid resource or tag")
 				return nil
 			}
 			any = true

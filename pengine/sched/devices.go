@@ -75,7 +75,8 @@ func takeTransientAttributes(c *status.Cluster) {
 			continue
 		}
 		attrs := map[string]string{}
-		rule.Blocks(document.Child(e, "transient_attributes"), "instance_attributes", "", &rule.Input{Now: c.Now}, attrs)
+		rule.Blocks(document.Child(e, "transient_attributes"), "instance_attributes", "", &rule.Input{Now: c.Now},
+			attrs)
 		maps.Copy(n.Attrs, attrs)
 	}
 }

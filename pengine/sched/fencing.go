@@ -200,11 +200,18 @@ func (s *scheduler) shutdownOp(n *node) *action {
 	a := s.plainAction(taskShutdown+"-"+n.Name, taskShutdown, n, false)
 	for _, stop := range slices.Backward(s.actions) {
 
-		if stop.node != n || stop.task != taskStop || stop.rsc.Is(status.InMaintenance) || n.Maintenance || !stop.rsc.Any(status.Managed|status.Blocked) {
+		if stop.node != n || stop.task != taskStop || stop.rsc.Is(status.InMaintenance) || n.Maintenance ||
+			!stop.rsc.Any(status.Managed|status.Blocked) {
 			continue
 		}
 		stop.clear(optional)
-		s.addOrdering(ordering{first: stop.rsc, firstAction: stop, thenKey: taskShutdown, thenAction: a, rel: relOrdered | relUnrunnableFirstBlocks})
+		s.addOrdering(ordering{
+			first:       stop.rsc,
+			firstAction: stop,
+			thenKey:     taskShutdown,
+			thenAction:  a,
+			rel:         relOrdered | relUnrunnableFirstBlocks,
+		})
 	}
 	if n.MigrationPending {
 		// A resource is about to arrive. The result of its migrate_to starts another transition.

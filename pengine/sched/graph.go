@@ -28,10 +28,12 @@ func (s *scheduler) makeGraph() {
 		{Name: "transition_id", Value: strconv.Itoa(max(1, s.in.TransitionID))},
 	}}
 	if o.Int("migration-limit") > 0 {
-		s.graph.Attributes = append(s.graph.Attributes, graph.Attr{Name: "migration-limit", Value: o.Text("migration-limit")})
+		s.graph.Attributes = append(s.graph.Attributes,
+			graph.Attr{Name: "migration-limit", Value: o.Text("migration-limit")})
 	}
 	if !s.c.RecheckBy.IsZero() {
-		s.graph.Attributes = append(s.graph.Attributes, graph.Attr{Name: "recheck-by", Value: strconv.FormatInt(s.c.RecheckBy.Unix(), 10)})
+		s.graph.Attributes = append(s.graph.Attributes,
+			graph.Attr{Name: "recheck-by", Value: strconv.FormatInt(s.c.RecheckBy.Unix(), 10)})
 	}
 	for _, r := range s.rscs {
 		if r.bundle != nil {
@@ -126,7 +128,8 @@ func (s *scheduler) wantedInput(a *action, in *related) bool {
 			in.rel = 0
 			return false
 		}
-	case b.rsc != nil && b.rsc != a.rsc && b.rsc.Is(status.Failed) && !b.rsc.Is(status.Managed) && strings.HasSuffix(b.key, "_stop_0") && a.rsc.isVariant(status.Clone):
+	case b.rsc != nil && b.rsc != a.rsc && b.rsc.Is(status.Failed) && !b.rsc.Is(status.Managed) &&
+		strings.HasSuffix(b.key, "_stop_0") && a.rsc.isVariant(status.Clone):
 		return false
 	case b.is(optional) && b.flags&(alwaysInGraph|inGraph) == 0 && !b.wanted():
 		return false
@@ -252,7 +255,8 @@ func (s *scheduler) graphInput(a *action) graph.Input {
 
 // shownOnNode reports whether the graph includes the action's node.
 func (a *action) shownOnNode() bool {
-	return a.node != nil && (!a.is(pseudo) || a.task == taskFence || a.task == taskShutdown || a.task == taskClear || a.task == taskLRMDelete)
+	return a.node != nil &&
+		(!a.is(pseudo) || a.task == taskFence || a.task == taskShutdown || a.task == taskClear || a.task == taskLRMDelete)
 }
 
 // graphAction fills in the graph element g from action a.
@@ -373,7 +377,8 @@ func (s *scheduler) graphParams(a *action, g *graph.Action) {
 // are written as child elements.
 func attributeName(k string) bool {
 	for i, c := range k {
-		letter := c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0xc0 && c <= 0x24f && c != 0xd7 && c != 0xf7
+		letter := c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' ||
+			c >= 0xc0 && c <= 0x24f && c != 0xd7 && c != 0xf7
 		if !letter && (i == 0 || c != '-' && c != '.' && (c < '0' || c > '9')) {
 			return false
 		}

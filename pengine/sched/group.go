@@ -76,7 +76,13 @@ func (g group) member(m, previous *rsc, lastActive **rsc) {
 			postDown = relFirstImpliesThen
 		}
 	} else if r.Colocated {
-		r.s.newColocation(colocation{id: "#group-members", score: infinity, dependent: m, primary: previous, influence: m.Is(status.Critical)})
+		r.s.newColocation(colocation{
+			id:        "#group-members",
+			score:     infinity,
+			dependent: m,
+			primary:   previous,
+			influence: m.Is(status.Critical),
+		})
 	}
 	done := relUnrunnableFirstBlocks | relFirstImpliesThen | relFirstImpliesThenGraphed
 	if promotable {
@@ -93,7 +99,8 @@ func (g group) member(m, previous *rsc, lastActive **rsc) {
 	if len(m.ActiveOn) == 0 {
 		return
 	}
-	if r.Ordered && previous != nil && len(previous.ActiveOn) == 0 && *lastActive != nil && len((*lastActive).ActiveOn) > 0 {
+	if r.Ordered && previous != nil && len(previous.ActiveOn) == 0 && *lastActive != nil &&
+		len((*lastActive).ActiveOn) > 0 {
 		orderTasks(m, taskStop, *lastActive, taskStop, relOrdered)
 	}
 	*lastActive = m
@@ -199,8 +206,19 @@ func (g group) actionFlags(a *action, n *node) actionFlags {
 func primitiveTask(r *rsc, task string) string {
 	if r.Variant != status.Primitive {
 		switch task {
-		case taskStop, taskStopped, taskStart, taskStarted, taskShutdown, taskFence, taskMonitor, taskNotify, taskNotified,
-			taskPromote, taskPromoted, taskDemote, taskDemoted:
+		case taskStop,
+			taskStopped,
+			taskStart,
+			taskStarted,
+			taskShutdown,
+			taskFence,
+			taskMonitor,
+			taskNotify,
+			taskNotified,
+			taskPromote,
+			taskPromoted,
+			taskDemote,
+			taskDemoted:
 			return task
 		}
 		return "no_action"

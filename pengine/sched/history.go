@@ -191,7 +191,8 @@ func (s *scheduler) checkParams() {
 			}
 			continue
 		}
-		if count, _ := s.c.FailCount(c.Node, c.Rsc, status.FailEffective, nil); r.checkConfig(c.Node, c.Op) && count != 0 {
+		if count, _ := s.c.FailCount(c.Node, c.Rsc, status.FailEffective, nil); r.checkConfig(c.Node, c.Op) &&
+			count != 0 {
 			s.clearFailCount(r, c.Node)
 		}
 	}

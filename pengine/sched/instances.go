@@ -401,7 +401,8 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 }
 
 func canInterleave(first, then *action) bool {
-	if first.rsc == nil || then.rsc == nil || first.rsc == then.rsc || first.rsc.Variant < status.Clone || then.rsc.Variant < status.Clone {
+	if first.rsc == nil || then.rsc == nil || first.rsc == then.rsc || first.rsc.Variant < status.Clone ||
+		then.rsc.Variant < status.Clone {
 		return false
 	}
 	r := then.rsc

@@ -108,13 +108,20 @@ func (s *scheduler) showCapacities(where string) {
 		if n.IsGuest() && s.of[n.Connection.Launcher].Is(status.ReplicaContainer) {
 			continue
 		}
-		s.scores = append(s.scores, Line{Kind: LineCapacity, Where: where, Node: n.Name, Values: copyMap(s.capacity[n.Index])})
+		s.scores = append(s.scores,
+			Line{Kind: LineCapacity, Where: where, Node: n.Name, Values: copyMap(s.capacity[n.Index])})
 	}
 }
 
 func (s *scheduler) showUtilization(r *rsc, n *node) {
 	if s.in.Utilization {
-		s.scores = append(s.scores, Line{Kind: LineUtilization, Where: "pcmk__assign_resource", Resource: r.ID, Node: n.Name, Values: copyMap(r.Utilization)})
+		s.scores = append(s.scores, Line{
+			Kind:     LineUtilization,
+			Where:    "pcmk__assign_resource",
+			Resource: r.ID,
+			Node:     n.Name,
+			Values:   copyMap(r.Utilization),
+		})
 	}
 }
 

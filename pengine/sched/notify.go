@@ -222,7 +222,8 @@ func (n *notification) addList(name string, list []notifyEntry) string {
 // environment builds the notify_* variables that are passed to agents.
 func (n *notification) environment(r *rsc) {
 	required := n.addList("stop", n.stop) != " " && n.task == taskStop
-	required = required || len(n.start) > 0 && n.task == taskStart || len(n.demote) > 0 && n.task == taskDemote || len(n.promote) > 0 && n.task == taskPromote
+	required = required || len(n.start) > 0 && n.task == taskStart || len(n.demote) > 0 && n.task == taskDemote ||
+		len(n.promote) > 0 && n.task == taskPromote
 	n.addList("start", n.start)
 	n.addList("demote", n.demote)
 	n.addList("promote", n.promote)
@@ -286,7 +287,9 @@ func (n *notification) create(r *rsc) {
 		}
 	}
 	switch {
-	case n.task == taskStart && len(n.start) == 0, n.task == taskPromote && len(n.promote) == 0, n.task == taskDemote && len(n.demote) == 0:
+	case n.task == taskStart && len(n.start) == 0,
+		n.task == taskPromote && len(n.promote) == 0,
+		n.task == taskDemote && len(n.demote) == 0:
 		return
 	}
 	if r.Role != status.RoleStopped && (n.task == taskStop || n.task == taskDemote) {
@@ -331,7 +334,8 @@ func (n *notification) notifyOn(r *rsc, on *node, op, done *action) *action {
 	if op == nil || done == nil || !on.Online || !op.is(runnable) {
 		return nil
 	}
-	a := r.s.opAction(r, graph.NotifyKey(r.ID, op.meta.get("notify_type"), op.meta.get("notify_operation")), op.task, on, op.is(optional))
+	a := r.s.opAction(r, graph.NotifyKey(r.ID, op.meta.get("notify_type"), op.meta.get("notify_operation")), op.task,
+		on, op.is(optional))
 	a.meta.addFrom(&op.meta)
 	n.putKeys(a)
 	order(op, a, relOrdered)

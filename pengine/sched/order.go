@@ -115,7 +115,8 @@ func (s *scheduler) unpackOrder(e *etree.Element) {
 			return
 		}
 		if last != nil {
-			if !s.orderSets(document.ID(x), last, set, kind, sym) || sym == symmetricOrder && !s.orderSets(document.ID(x), set, last, kind, inverseOrder) {
+			if !s.orderSets(document.ID(x), last, set, kind, sym) ||
+				sym == symmetricOrder && !s.orderSets(document.ID(x), set, last, kind, inverseOrder) {
 				return
 			}
 		}
@@ -147,7 +148,8 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 		orderTasks(first, firstTask, then, thenTask, rel)
 	}
 	if sym == symmetricOrder && inverse[firstTask] != "" && inverse[thenTask] != "" {
-		orderTasks(then, inverse[thenTask], first, inverse[firstTask], orderRelation(kind, inverse[firstTask], inverseOrder))
+		orderTasks(then, inverse[thenTask], first, inverse[firstTask],
+			orderRelation(kind, inverse[firstTask], inverseOrder))
 	}
 }
 
@@ -167,13 +169,22 @@ func (r *rsc) leastBefore(e *etree.Element) int {
 	return 0
 }
 
-func (s *scheduler) orderLeast(id string, first *rsc, firstTask string, then *rsc, thenTask string, rel relation, least int) {
+func (s *scheduler) orderLeast(
+	id string, first *rsc, firstTask string, then *rsc, thenTask string, rel relation, least int,
+) {
 	met := s.pseudoAction("clone-one-or-more:" + id)
 	met.wantRunnable = least
 	for _, k := range first.children {
-		s.addOrdering(ordering{first: k, firstKey: k.key(firstTask), thenAction: met, rel: relMinRunnable | relFirstImpliesThenGraphed})
+		s.addOrdering(ordering{
+			first:      k,
+			firstKey:   k.key(firstTask),
+			thenAction: met,
+			rel:        relMinRunnable | relFirstImpliesThenGraphed,
+		})
 	}
-	s.addOrdering(ordering{firstAction: met, then: then, thenKey: then.key(thenTask), rel: rel | relUnrunnableFirstBlocks})
+	s.addOrdering(ordering{
+		firstAction: met, then: then, thenKey: then.key(thenTask), rel: rel | relUnrunnableFirstBlocks,
+	})
 }
 
 // orderSet orders the members of a resource set.
@@ -243,10 +254,17 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 		any := s.pseudoAction("one-or-more:" + document.ID(set1))
 		any.wantRunnable = 1
 		for _, r := range list1 {
-			s.addOrdering(ordering{first: r, firstKey: r.key(task1), thenAction: any, rel: relMinRunnable | relFirstImpliesThenGraphed})
+			s.addOrdering(ordering{
+				first:      r,
+				firstKey:   r.key(task1),
+				thenAction: any,
+				rel:        relMinRunnable | relFirstImpliesThenGraphed,
+			})
 		}
 		for _, r := range list2 {
-			s.addOrdering(ordering{firstAction: any, then: r, thenKey: r.key(task2), rel: rel | relUnrunnableFirstBlocks})
+			s.addOrdering(ordering{
+				firstAction: any, then: r, thenKey: r.key(task2), rel: rel | relUnrunnableFirstBlocks,
+			})
 		}
 		return true
 	}

@@ -114,7 +114,8 @@ func (p primitive) createActions() {
 	needStop := moving
 	multiple := false
 	switch {
-	case r.MigrationSource != nil && r.MigrationTarget != nil && migrate && all == 2 && current == r.MigrationSource && r.node() == r.MigrationTarget:
+	case r.MigrationSource != nil && r.MigrationTarget != nil && migrate && all == 2 &&
+		current == r.MigrationSource && r.node() == r.MigrationTarget:
 		// Continue the partial migration.
 	case r.MigrationSource != nil || r.MigrationTarget != nil:
 		needStop, migrate = true, false
@@ -136,7 +137,8 @@ func (p primitive) createActions() {
 	}
 	// Ignore a start that is pending on a lost node if the resource is already active on its
 	// assigned node.
-	elsewhere := r.PendingAction == taskStart && r.PendingNode != r.node() && r.PendingNode.Unclean && r.activeOn(r.node())
+	elsewhere := r.PendingAction == taskStart && r.PendingNode != r.node() && r.PendingNode.Unclean &&
+		r.activeOn(r.node())
 	if r.Is(status.StartPending) && !elsewhere {
 		r.act(taskStart, r.node(), true).set(alwaysInGraph)
 	}
@@ -193,8 +195,20 @@ func (p primitive) internalConstraints() {
 	if !r.Is(status.FenceDevice) && s.c.EnableUnfencing && r.Is(status.NeedsUnfencing) {
 		for _, a := range r.allowed.list() {
 			u := s.fenceOp(a.node, "on", true, "", false)
-			s.addOrdering(ordering{first: r, firstKey: r.key(taskStop), thenKey: u.key, thenAction: u, rel: relOrdered | relIfOnSameNode})
-			s.addOrdering(ordering{firstKey: u.key, firstAction: u, then: r, thenKey: r.key(taskStart), rel: relFirstImpliesSameNodeThen | relIfOnSameNode})
+			s.addOrdering(ordering{
+				first:      r,
+				firstKey:   r.key(taskStop),
+				thenKey:    u.key,
+				thenAction: u,
+				rel:        relOrdered | relIfOnSameNode,
+			})
+			s.addOrdering(ordering{
+				firstKey:    u.key,
+				firstAction: u,
+				then:        r,
+				thenKey:     r.key(taskStart),
+				rel:         relFirstImpliesSameNodeThen | relIfOnSameNode,
+			})
 		}
 	}
 	if len(r.Utilization) > 0 && s.c.Options.Placement != "default" {

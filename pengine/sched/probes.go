@@ -68,7 +68,8 @@ func probeAll(list []*rsc, n *node) bool {
 
 func (p primitive) createProbe(n *node) bool {
 	r, s := p.rsc, p.s
-	if n.Remote && (r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil) {
+	if n.Remote &&
+		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil) {
 		return false
 	}
 	if len(r.children) > 0 {
@@ -76,7 +77,10 @@ func (p primitive) createProbe(n *node) bool {
 	}
 	top := r.top()
 	switch {
-	case !s.c.Options.StartupProbes, r.launcher != nil && !r.Is(status.IsConnection), r.Is(status.Removed), r.Probed.Has(n):
+	case !s.c.Options.StartupProbes,
+		r.launcher != nil && !r.Is(status.IsConnection),
+		r.Is(status.Removed),
+		r.Probed.Has(n):
 		return false
 	}
 	a := r.allowed.get(n)
@@ -158,7 +162,9 @@ func (s *scheduler) orderProbesOf(r *rsc) {
 
 func probeBeforeStarts(probe *action, after *related) {
 	b := after.action
-	if b.rsc == nil || b.rsc.Variant <= status.Group || probe.is(runnable) || after.rel.is(relUnrunnableFirstBlocks) || probe.rsc.top() != b.rsc || b.task != taskStart {
+	if b.rsc == nil || b.rsc.Variant <= status.Group || probe.is(runnable) || after.rel.is(relUnrunnableFirstBlocks) ||
+		probe.rsc.top() != b.rsc ||
+		b.task != taskStart {
 		return
 	}
 	for _, v := range slices.Backward(b.after) {
@@ -227,11 +233,13 @@ func (s *scheduler) probesBeforeStops() {
 		if o.rel == 0 || o.first == nil || o.first == o.then || o.thenAction == nil && o.thenKey == "" {
 			continue
 		}
-		if o.firstAction != nil && o.firstAction.task != taskStop || o.firstAction == nil && !strings.HasSuffix(o.firstKey, "_stop_0") {
+		if o.firstAction != nil && o.firstAction.task != taskStop ||
+			o.firstAction == nil && !strings.HasSuffix(o.firstKey, "_stop_0") {
 			continue
 		}
 		if o.then != nil && o.first.launcher == o.then {
-			if o.thenAction != nil && o.thenAction.task == taskStop || o.thenAction == nil && strings.HasSuffix(o.thenKey, "_stop_0") {
+			if o.thenAction != nil && o.thenAction.task == taskStop ||
+				o.thenAction == nil && strings.HasSuffix(o.thenKey, "_stop_0") {
 				continue
 			}
 		}

@@ -178,7 +178,8 @@ func (r *rsc) sortPromotable() {
 	}
 	for _, c := range r.withThisColocations() {
 		if c.primaryRole == status.RolePromoted && c.influences(nil) {
-			c.dependent.v.addColocatedScores(r, &r.allowed, c, float32(c.score)/float32(infinity), selectActive|selectNonNegative)
+			c.dependent.v.addColocatedScores(r, &r.allowed, c, float32(c.score)/float32(infinity),
+				selectActive|selectNonNegative)
 		}
 	}
 	r.requirePromotionTickets()

@@ -41,7 +41,8 @@ func (r *rsc) recurringOpOf(e *etree.Element) (op recurringOp, ok bool) {
 			continue
 		}
 		if first != "" {
-			r.s.errorf("operation " + document.ID(o) + " is duplicate of " + first + " (do not use same name and interval combination more than once per resource)")
+			r.s.errorf("operation " + document.ID(o) + " is duplicate of " + first +
+				" (do not use same name and interval combination more than once per resource)")
 			return op, false
 		}
 		first = document.ID(o)
@@ -123,9 +124,21 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	s.addOrdering(ordering{first: r, firstKey: r.key(taskStart), thenKey: m.key, thenAction: m, rel: rel})
 	s.addOrdering(ordering{first: r, firstKey: r.key(taskReload), thenKey: m.key, thenAction: m, rel: rel})
 	if r.NextRole == status.RolePromoted {
-		s.addOrdering(ordering{first: r, firstKey: r.key(taskPromote), then: r, thenAction: m, rel: relOrdered | relUnrunnableFirstBlocks})
+		s.addOrdering(ordering{
+			first:      r,
+			firstKey:   r.key(taskPromote),
+			then:       r,
+			thenAction: m,
+			rel:        relOrdered | relUnrunnableFirstBlocks,
+		})
 	} else if r.Role == status.RolePromoted {
-		s.addOrdering(ordering{first: r, firstKey: r.key(taskDemote), then: r, thenAction: m, rel: relOrdered | relUnrunnableFirstBlocks})
+		s.addOrdering(ordering{
+			first:      r,
+			firstKey:   r.key(taskDemote),
+			then:       r,
+			thenAction: m,
+			rel:        relOrdered | relUnrunnableFirstBlocks,
+		})
 	}
 }
 
@@ -145,7 +158,9 @@ func (r *rsc) cancelForRole(n *node, op recurringOp) {
 		after = taskDemote
 	}
 	if after != "" {
-		r.s.addOrdering(ordering{first: r, firstAction: c, then: r, thenKey: r.key(after), rel: relUnrunnableFirstBlocks})
+		r.s.addOrdering(ordering{
+			first: r, firstAction: c, then: r, thenKey: r.key(after), rel: relUnrunnableFirstBlocks,
+		})
 	}
 }
 
@@ -158,7 +173,13 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 			if len(r.findExact(op.key, n)) > 0 {
 				c := r.cancelAction(op.name, op.interval, n)
 				if r.NextRole == status.RoleStarted || r.NextRole == status.RoleUnpromoted {
-					r.s.addOrdering(ordering{first: r, firstAction: c, then: r, thenKey: r.key(taskStart), rel: relUnrunnableFirstBlocks})
+					r.s.addOrdering(ordering{
+						first:       r,
+						firstAction: c,
+						then:        r,
+						thenKey:     r.key(taskStart),
+						rel:         relUnrunnableFirstBlocks,
+					})
 				}
 			}
 			continue
@@ -186,7 +207,13 @@ func (r *rsc) afterStops(n *node, a *action) {
 			a.clear(runnable)
 		}
 		if r.Is(status.Managed) {
-			r.s.addOrdering(ordering{first: r, firstKey: r.key(taskStop), firstAction: stop, thenAction: a, rel: relFirstImpliesThen | relUnrunnableFirstBlocks})
+			r.s.addOrdering(ordering{
+				first:       r,
+				firstKey:    r.key(taskStop),
+				firstAction: stop,
+				thenAction:  a,
+				rel:         relFirstImpliesThen | relUnrunnableFirstBlocks,
+			})
 		}
 	}
 }

@@ -74,7 +74,9 @@ func (s *scheduler) addOrdering(o ordering) {
 
 // orderTasks orders a task of one resource before a task of another resource.
 func orderTasks(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
-	first.s.addOrdering(ordering{first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), rel: rel})
+	first.s.addOrdering(ordering{
+		first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), rel: rel,
+	})
 }
 
 // applyOrderings links the actions that the ordering constraints refer to. It then propagates
@@ -228,7 +230,8 @@ func (a *action) completed() *action {
 	}
 	done := map[string]string{
 		taskStop: taskStopped, taskStopped: taskStopped, taskStart: taskStarted, taskStarted: taskStarted,
-		taskNotified: taskNotified, taskPromote: taskPromoted, taskPromoted: taskPromoted, taskDemote: taskDemoted, taskDemoted: taskDemoted,
+		taskNotified: taskNotified, taskPromote: taskPromoted, taskPromoted: taskPromoted,
+		taskDemote: taskDemoted, taskDemoted: taskDemoted,
 	}[task]
 	if done == "" {
 		return a
@@ -397,8 +400,11 @@ func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *r
 	if in.rel.is(relThenImpliesFirstGraphed) && !tf.is(optional) {
 		first.set(alwaysInGraph)
 	}
-	if in.rel&(relFirstImpliesThen|relThenImpliesFirst|relIntermediateStop) != 0 && first.rsc != nil && !first.rsc.Is(status.Managed) &&
-		first.rsc.Is(status.Blocked) && !first.is(runnable) && first.task == taskStop && then.is(runnable) {
+	if in.rel&(relFirstImpliesThen|relThenImpliesFirst|relIntermediateStop) != 0 && first.rsc != nil &&
+		!first.rsc.Is(status.Managed) && first.rsc.Is(status.Blocked) &&
+		!first.is(runnable) &&
+		first.task == taskStop &&
+		then.is(runnable) {
 		then.clear(runnable)
 		if s.in.Trace {
 			s.noteLoss(then, loss{flag: runnable, cause: first})
@@ -423,7 +429,9 @@ func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags
 			first.lose(migratable, then)
 		}
 	}
-	if rel.is(relPromotedThenImpliesFirst) && then.rsc != nil && then.rsc.Role == status.RolePromoted && filter.is(optional) && !then.is(optional) {
+	if rel.is(relPromotedThenImpliesFirst) && then.rsc != nil && then.rsc.Role == status.RolePromoted &&
+		filter.is(optional) &&
+		!then.is(optional) {
 		first.lose(optional, then)
 		if first.is(migratable) && !then.is(migratable) {
 			first.lose(migratable, then)
@@ -445,7 +453,8 @@ func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags
 		then.lose(runnable, first)
 		then.lose(migratable, first)
 	}
-	if rel.is(relFirstImpliesThen) && filter.is(optional) && then.is(optional) && !flags.is(optional) && !first.is(migratable) {
+	if rel.is(relFirstImpliesThen) && filter.is(optional) && then.is(optional) && !flags.is(optional) &&
+		!first.is(migratable) {
 		then.lose(optional, first)
 	}
 	if rel.is(relIntermediateStop) {

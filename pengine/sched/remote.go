@@ -48,14 +48,26 @@ func (s *scheduler) failedRemote(n *node) bool {
 // afterStart orders an action after the start of a resource.
 func afterStart(first *rsc, a *action, extra relation) {
 	if first != nil {
-		first.s.addOrdering(ordering{first: first, firstKey: first.key(taskStart), then: a.rsc, thenAction: a, rel: relGuestAllowed | relUnrunnableFirstBlocks | extra})
+		first.s.addOrdering(ordering{
+			first:      first,
+			firstKey:   first.key(taskStart),
+			then:       a.rsc,
+			thenAction: a,
+			rel:        relGuestAllowed | relUnrunnableFirstBlocks | extra,
+		})
 	}
 }
 
 // beforeStop orders an action before the stop of a resource.
 func beforeStop(a *action, then *rsc, extra relation) {
 	if then != nil {
-		then.s.addOrdering(ordering{first: a.rsc, firstAction: a, then: then, thenKey: then.key(taskStop), rel: relGuestAllowed | extra})
+		then.s.addOrdering(ordering{
+			first:       a.rsc,
+			firstAction: a,
+			then:        then,
+			thenKey:     then.key(taskStop),
+			rel:         relGuestAllowed | extra,
+		})
 	}
 }
 
@@ -71,7 +83,9 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		if a.rsc.Is(status.IsConnection) && a.task == taskClear {
-			s.addOrdering(ordering{first: a.rsc, firstAction: a, then: a.rsc, thenKey: a.rsc.key(taskStart), rel: relOrdered})
+			s.addOrdering(ordering{
+				first: a.rsc, firstAction: a, then: a.rsc, thenKey: a.rsc.key(taskStart), rel: relOrdered,
+			})
 			continue
 		}
 		if a.node == nil || !a.node.Remote || a.is(pseudo) || a.node.Connection == nil {
@@ -85,7 +99,13 @@ func (s *scheduler) orderRemoteConnections() {
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
-					s.addOrdering(ordering{first: conn, firstKey: conn.key(taskStart), then: a.rsc, thenAction: b, rel: relOrdered})
+					s.addOrdering(ordering{
+						first:      conn,
+						firstKey:   conn.key(taskStart),
+						then:       a.rsc,
+						thenAction: b,
+						rel:        relOrdered,
+					})
 				}
 			}
 		}
@@ -111,7 +131,8 @@ func (s *scheduler) releaseStops() {
 		}
 		for _, in := range a.before {
 			start := in.action
-			if in.rel != relOrdered || start.task != taskStart || start.rsc == nil || !start.rsc.Is(status.IsConnection) {
+			if in.rel != relOrdered || start.task != taskStart || start.rsc == nil ||
+				!start.rsc.Is(status.IsConnection) {
 				continue
 			}
 			if s.waitsFor(start, a, map[*action]bool{}) {

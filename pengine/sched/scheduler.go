@@ -98,8 +98,14 @@ func (r *rsc) unmark(f schedFlags)   { r.sf &^= f }
 
 func newScheduler(c *status.Cluster, in Input) *scheduler {
 	s := &scheduler{
-		in: in, c: c, nodes: c.Nodes, of: map[*status.Resource]*rsc{}, singletons: map[string]*action{}, metas: map[metaKey]*opMeta{},
-		placed: make([]int, len(c.Nodes)), capacity: make([]map[string]string, len(c.Nodes)),
+		in:         in,
+		c:          c,
+		nodes:      c.Nodes,
+		of:         map[*status.Resource]*rsc{},
+		singletons: map[string]*action{},
+		metas:      map[metaKey]*opMeta{},
+		placed:     make([]int, len(c.Nodes)),
+		capacity:   make([]map[string]string, len(c.Nodes)),
 	}
 	for i, n := range c.Nodes {
 		s.capacity[i] = make(map[string]string, len(n.Utilization))
@@ -136,7 +142,14 @@ func plainNames(nodes []*node) bool {
 
 // wrap creates the scheduler's state for a resource and its descendants.
 func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
-	w := &rsc{Resource: r, s: s, parent: parent, sf: unassigned, number: instanceNumber(r.ID), allowed: newTable(s.nodes, &r.Allowed, s.in.Trace)}
+	w := &rsc{
+		Resource: r,
+		s:        s,
+		parent:   parent,
+		sf:       unassigned,
+		number:   instanceNumber(r.ID),
+		allowed:  newTable(s.nodes, &r.Allowed, s.in.Trace),
+	}
 	s.of[r] = w
 	switch r.Variant {
 	case status.Primitive:

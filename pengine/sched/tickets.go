@@ -60,7 +60,8 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 	}
 	r := s.resource(document.Get(x, "rsc"))
 	if r == nil {
-		s.errorf("ignoring constraint '" + document.ID(x) + "' because resource '" + document.Get(x, "rsc") + "' does not exist")
+		s.errorf("ignoring constraint '" + document.ID(x) + "' because resource '" + document.Get(x, "rsc") +
+			"' does not exist")
 		return
 	}
 	role, has := document.Lookup(x, "rsc-role")

@@ -188,7 +188,12 @@ func (r *Result) Trace() []ResourceTrace {
 }
 
 func (r *rsc) trace() ResourceTrace {
-	t := ResourceTrace{Resource: r.Resource, NextRoleWhy: r.NextRoleWhy, Promotion: r.promotionPriority, Reloading: r.has(reloading)}
+	t := ResourceTrace{
+		Resource:    r.Resource,
+		NextRoleWhy: r.NextRoleWhy,
+		Promotion:   r.promotionPriority,
+		Reloading:   r.has(reloading),
+	}
 	if r.parent != nil {
 		t.Parent = r.parent.ID
 	}
@@ -213,12 +218,21 @@ func (r *rsc) trace() ResourceTrace {
 }
 
 func (a *action) trace() ActionTrace {
-	t := ActionTrace{Task: a.task, Required: !a.is(optional), Runnable: a.is(runnable), Pseudo: a.is(pseudo), Reason: a.reason}
+	t := ActionTrace{
+		Task:     a.task,
+		Required: !a.is(optional),
+		Runnable: a.is(runnable),
+		Pseudo:   a.is(pseudo),
+		Reason:   a.reason,
+	}
 	if a.node != nil {
 		t.Node = a.node.Name
 	}
 	for _, l := range a.s.losses[a] {
-		x := LossTrace{Flag: map[actionFlags]string{optional: "optional", runnable: "runnable", migratable: "migratable"}[l.flag], Resource: l.with}
+		x := LossTrace{
+			Flag:     map[actionFlags]string{optional: "optional", runnable: "runnable", migratable: "migratable"}[l.flag],
+			Resource: l.with,
+		}
 		if c := l.cause; c != nil {
 			x.Task = c.task
 			if c.rsc != nil {

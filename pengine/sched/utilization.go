@@ -243,7 +243,9 @@ func (s *scheduler) loadStopped(n *node) *action {
 func (r *rsc) utilizationConstraints() {
 	s := r.s
 	for _, n := range r.ActiveOn {
-		s.addOrdering(ordering{first: r, firstKey: r.key(taskStop), thenAction: s.loadStopped(n), rel: relIfOnSameNodeOrTarget})
+		s.addOrdering(ordering{
+			first: r, firstKey: r.key(taskStop), thenAction: s.loadStopped(n), rel: relIfOnSameNodeOrTarget,
+		})
 	}
 	for _, a := range r.allowed.list() {
 		l := s.loadStopped(a.node)

@@ -31,7 +31,8 @@ var ErrNoNode = errors.New("simulate: there is no such node")
 
 // Any reports whether there is any injection other than Quorum.
 func (i *Injections) Any() bool {
-	return i.Watchdog != "" || len(i.Up)+len(i.Down)+len(i.Fail)+len(i.Grant)+len(i.Revoke)+len(i.TicketStandby)+len(i.TicketOn)+len(i.Ops) > 0
+	return i.Watchdog != "" ||
+		len(i.Up)+len(i.Down)+len(i.Fail)+len(i.Grant)+len(i.Revoke)+len(i.TicketStandby)+len(i.TicketOn)+len(i.Ops) > 0
 }
 
 // An injector applies injections to a CIB and reports each of them.
@@ -210,7 +211,10 @@ func (j *injector) op(spec string) error {
 	}
 	fatal := task == "stop" || task == "start" && j.c.Options.StartFailureIsFatal
 	j.failure(n, rsc, task, interval, rc, fatal)
-	h, call := newNodeHistory(n).resource(rsc, &graph.Primitive{ID: rsc, Class: document.Get(r.XML, "class"), Provider: document.Get(r.XML, "provider"), Type: document.Get(r.XML, "type")})
+	h, call := newNodeHistory(n).resource(rsc, &graph.Primitive{
+		ID: rsc, Class: document.Get(r.XML, "class"),
+		Provider: document.Get(r.XML, "provider"), Type: document.Get(r.XML, "type"),
+	})
 	Record(h, Op{
 		Resource: document.ID(h), Task: task, IntervalMS: interval, RC: rc, CallID: call, Node: node, At: j.now,
 		Reason: "Simulated action result",

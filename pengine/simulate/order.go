@@ -32,7 +32,18 @@ func newOrder(cib *etree.Element) order {
 // is its hash modulo the largest prime below the table size.
 const minSlots = 8
 
-var primes = map[int]uint32{8: 7, 16: 13, 32: 31, 64: 61, 128: 127, 256: 251, 512: 509, 1024: 1021, 2048: 2039, 4096: 4093}
+var primes = map[int]uint32{
+	8:    7,
+	16:   13,
+	32:   31,
+	64:   61,
+	128:  127,
+	256:  251,
+	512:  509,
+	1024: 1021,
+	2048: 2039,
+	4096: 4093,
+}
 
 // maxSlots limits the table size. If there are too many names, they are listed in document order.
 const maxSlots = 4096

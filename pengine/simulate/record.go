@@ -71,9 +71,31 @@ func update(cib, e *etree.Element, pairs ...string) {
 // stateOf returns the node_state attributes of a node that is up or down.
 func stateOf(up bool, origin string) []string {
 	if up {
-		return []string{"in_ccm", "true", "crmd", "online", "join", "member", "expected", "member", "crm-debug-origin", origin}
+		return []string{
+			"in_ccm",
+			"true",
+			"crmd",
+			"online",
+			"join",
+			"member",
+			"expected",
+			"member",
+			"crm-debug-origin",
+			origin,
+		}
 	}
-	return []string{"in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down", "crm-debug-origin", origin}
+	return []string{
+		"in_ccm",
+		"false",
+		"crmd",
+		"offline",
+		"join",
+		"down",
+		"expected",
+		"down",
+		"crm-debug-origin",
+		origin,
+	}
 }
 
 // An Op is the result of a simulated operation.

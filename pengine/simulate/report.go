@@ -208,7 +208,14 @@ func (s *simulation) current(c *status.Cluster) {
 
 func (s *simulation) inject(c *status.Cluster) error {
 	s.space()
-	j := injector{cib: s.cib, c: c, now: s.Clock, newNodes: len(s.Inject.Up) > 0, report: s.report, reportError: s.out.Error}
+	j := injector{
+		cib:         s.cib,
+		c:           c,
+		now:         s.Clock,
+		newNodes:    len(s.Inject.Up) > 0,
+		report:      s.report,
+		reportError: s.out.Error,
+	}
 	if !s.Quiet {
 		s.out.Begin(partModifications)
 	}

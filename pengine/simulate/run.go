@@ -137,7 +137,8 @@ func dropHistory(cib, n *etree.Element) {
 func (r *Run) operate(a *graph.Action) {
 	p := a.Primitive
 	name := p.ID
-	if r.Cluster.FindResource(name, status.MatchHistory) == nil && p.LongID != "" && r.Cluster.FindResource(p.LongID, status.MatchHistory) != nil {
+	if r.Cluster.FindResource(name, status.MatchHistory) == nil && p.LongID != "" &&
+		r.Cluster.FindResource(p.LongID, status.MatchHistory) != nil {
 		name = p.LongID
 	}
 	if a.Operation == "delete" || a.Operation == "meta-data" {
@@ -186,7 +187,12 @@ func parameters(a *graph.Action) map[string]string {
 
 // recordedMeta are the meta-attributes that affect a history entry.
 var recordedMeta = map[string]bool{
-	"interval": true, "timeout": true, "notify_type": true, "notify_operation": true, "migrate_source": true, "migrate_target": true,
+	"interval":         true,
+	"timeout":          true,
+	"notify_type":      true,
+	"notify_operation": true,
+	"migrate_source":   true,
+	"migrate_target":   true,
 }
 
 // failure looks up whether a failure was injected for an action and, if so, returns its exit code.

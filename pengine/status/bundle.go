@@ -275,7 +275,8 @@ func (s *bundleSpec) inside() error {
 		return nil
 	}
 	if !s.validNetwork() {
-		s.c.errorf("cannot control %s inside %s without either ip-range-start or control-port", document.ID(prim), s.r.ID)
+		s.c.errorf("cannot control %s inside %s without either ip-range-start or control-port", document.ID(prim),
+			s.r.ID)
 		return errInvalid
 	}
 	child, err := s.c.unpackResource(s.cloneXML(prim), s.r, "")
@@ -346,7 +347,12 @@ func (s *bundleSpec) nextAddress(offset int) string {
 		s.lastIP = nextIP(s.lastIP)
 	}
 	if s.lastIP == "" {
-		s.c.errorf("ip-range-start=%s of %s has no address for replica %d: multiple replicas require an IPv4 address range", start, s.r.ID, offset)
+		s.c.errorf(
+			"ip-range-start=%s of %s has no address for replica %d: multiple replicas require an IPv4 address range",
+			start,
+			s.r.ID,
+			offset,
+		)
 		return ""
 	}
 	name := s.r.ID + "-" + strconv.Itoa(offset)

@@ -40,7 +40,8 @@ func hasCap(class string, c capability) bool {
 // isConnection reports whether an element configures an ocf:pacemaker:remote resource.
 func isConnection(e *etree.Element) bool {
 	return strings.EqualFold(document.Get(e, "type"), "remote") &&
-		strings.EqualFold(document.Get(e, "class"), "ocf") && strings.EqualFold(document.Get(e, "provider"), "pacemaker")
+		strings.EqualFold(document.Get(e, "class"), "ocf") &&
+		strings.EqualFold(document.Get(e, "provider"), "pacemaker")
 }
 
 var errInvalid = errors.New("status: the resource's configuration is invalid")
@@ -75,7 +76,9 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	}
 	c.sortTops()
 	if c.Options.FencingEnabled && !c.HaveFencing {
-		c.errorf("resource start-up disabled since no fencing resources have been defined. Either configure some or disable fencing with the fencing-enabled option. NOTE: Clusters with shared data need fencing to ensure data integrity.")
+		c.errorf(
+			"resource start-up disabled since no fencing resources have been defined. Either configure some or disable fencing with the fencing-enabled option. NOTE: Clusters with shared data need fencing to ensure data integrity.",
+		)
 	}
 }
 
@@ -197,7 +200,8 @@ func (c *Cluster) metaAttributes(r *Resource) {
 		add(a.Key, a.Value)
 	}
 	in := c.ruleInput()
-	in.Class, in.Provider, in.Type = document.Get(r.XML, "class"), document.Get(r.XML, "provider"), document.Get(r.XML, "type")
+	in.Class, in.Provider, in.Type = document.Get(r.XML, "class"), document.Get(r.XML, "provider"),
+		document.Get(r.XML, "type")
 	rule.Blocks(r.XML, "meta_attributes", "", in, r.Meta)
 	held := map[string]string{}
 	for p := r.Parent; p != nil; p = p.Parent {
@@ -389,7 +393,8 @@ func (c *Cluster) unpackClone(r *Resource) error {
 	r.CloneMax = number(max(1, len(c.Nodes)), "clone-max")
 	r.Ordered = value.True(r.Meta["ordered"])
 	if !r.Is(Unique) && r.CloneNodeMax > 1 {
-		c.errorf("ignoring clone-node-max of %d for %s because anonymous clones support only one instance per node", r.CloneNodeMax, r.ID)
+		c.errorf("ignoring clone-node-max of %d for %s because anonymous clones support only one instance per node",
+			r.CloneNodeMax, r.ID)
 		r.CloneNodeMax = 1
 	}
 	for e := range document.Children(r.XML, "") {

@@ -62,7 +62,9 @@ type digestKey struct {
 // parameters returns all parameters that go into an operation's digest, and separately the
 // resource's own parameters. The overrides take precedence over configured values. The result
 // operation is true if the operation has instance attributes of its own.
-func (c *Cluster) parameters(r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string) (all, own map[string]string, operation bool) {
+func (c *Cluster) parameters(
+	r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string,
+) (all, own map[string]string, operation bool) {
 	all = copyMap(overrides)
 	add := func(m map[string]string, meta bool) {
 		for k, v := range m { // any order: names that could collide are filtered out below

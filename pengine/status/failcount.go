@@ -150,7 +150,9 @@ func (c *Cluster) blocksFailure(n *Node, r *Resource, op *etree.Element) bool {
 				continue
 			}
 			for h := range document.Children(c.History(n.Name, id), "lrm_rsc_op") {
-				if document.Get(h, "operation") == document.Get(conf, "name") && uintAttr(h, "interval") == IntervalMS(conf) && failedAs(id, conf, h) {
+				if document.Get(h, "operation") == document.Get(conf, "name") &&
+					uintAttr(h, "interval") == IntervalMS(conf) &&
+					failedAs(id, conf, h) {
 					return true
 				}
 			}

@@ -297,7 +297,8 @@ func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resour
 	if found == nil && !skipIdle {
 		found = idle
 	}
-	if found != nil && !found.Is(NeedsFencing) && (!n.Online || n.Unclean) && !n.IsGuest() && clone.CloneMax != len(c.Nodes) {
+	if found != nil && !found.Is(NeedsFencing) && (!n.Online || n.Unclean) && !n.IsGuest() &&
+		clone.CloneMax != len(c.Nodes) {
 		found = nil
 	}
 	if found == nil {

@@ -31,7 +31,8 @@ func (c *Cluster) onlyOp(rsc, task, node, other string, done ExitCode) *etree.El
 		}
 		only = op
 	}
-	if only != nil && done >= 0 && (ExitCode(intAttr(only, "rc-code", 1)) != done || ExecStatus(intAttr(only, "op-status", 4)) != ExecDone) {
+	if only != nil && done >= 0 &&
+		(ExitCode(intAttr(only, "rc-code", 1)) != done || ExecStatus(intAttr(only, "op-status", 4)) != ExecDone) {
 		return nil
 	}
 	return only

@@ -124,7 +124,14 @@ func (c *Cluster) findNodeAny(id, name string) *Node {
 
 // createNode creates a node and inserts it into the sorted node list.
 func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
-	n := &Node{ID: NodeID(id), Name: name, serial: len(c.Nodes), Base: score, Attrs: map[string]string{}, Utilization: map[string]string{}}
+	n := &Node{
+		ID:          NodeID(id),
+		Name:        name,
+		serial:      len(c.Nodes),
+		Base:        score,
+		Attrs:       map[string]string{},
+		Utilization: map[string]string{},
+	}
 	switch strings.ToLower(typ) {
 	case "", "member":
 		n.Attrs["#kind"] = "cluster"
@@ -214,7 +221,8 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 // survives the loss of the status section, so the controller must write it before it runs anything
 // on a remote node. Pacemaker fences such a node.
 func (c *Cluster) neverThere(n *Node) bool {
-	if n.Connection == nil || document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {
+	if n.Connection == nil ||
+		document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {
 		return false
 	}
 	for state := range document.Children(c.statusXML, "node_state") {

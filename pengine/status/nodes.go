@@ -113,7 +113,8 @@ func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 		}
 	}
 	name := meta["remote-node"]
-	if name == "" || c.FindResource(name, MatchHistory) != nil || document.ChildWith(c.resourcesXML, "", "id", name) != nil {
+	if name == "" || c.FindResource(name, MatchHistory) != nil ||
+		document.ChildWith(c.resourcesXML, "", "id", name) != nil {
 		return
 	}
 	c.remoteNode(name)

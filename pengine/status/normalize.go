@@ -165,7 +165,8 @@ func foldLifetime(e *etree.Element) *etree.Element {
 		both.AddChild(own)
 	} else {
 		document.Set(both, "score", document.Get(e, "score"))
-		document.Add(both, "expression", "id", id+"-node", "attribute", "#uname", "operation", "eq", "value", document.Get(e, "node"))
+		document.Add(both, "expression", "id", id+"-node", "attribute", "#uname", "operation", "eq", "value",
+			document.Get(e, "node"))
 		document.Unset(e, "score")
 		document.Unset(e, "node")
 	}

@@ -213,7 +213,8 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 	case "stop":
 		switch strings.ToLower(v) {
 		case "standby", "demote", "stop":
-			c.errorf("resetting 'on-fail' for %s stop action to default value because '%s' is not allowed for stop", r.ID, v)
+			c.errorf("resetting 'on-fail' for %s stop action to default value because '%s' is not allowed for stop",
+				r.ID, v)
 			delete(meta, "on-fail")
 		}
 		return
@@ -232,13 +233,15 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 		return
 	}
 	if strings.EqualFold(v, "demote") && document.Get(op, "name") != "promote" && !isPromotedMonitor(op) {
-		c.errorf("resetting 'on-fail' for %s %s action to default value because 'demote' is not allowed for it", r.ID, task)
+		c.errorf("resetting 'on-fail' for %s %s action to default value because 'demote' is not allowed for it", r.ID,
+			task)
 		delete(meta, "on-fail")
 	}
 }
 
 func isPromotedMonitor(op *etree.Element) bool {
-	return document.Get(op, "name") == "monitor" && ParseRole(document.Get(op, "role")) == RolePromoted && IntervalMS(op) > 0
+	return document.Get(op, "name") == "monitor" && ParseRole(document.Get(op, "role")) == RolePromoted &&
+		IntervalMS(op) > 0
 }
 
 // ActionRequires returns what the cluster needs before it may run the task. Only start and promote

@@ -73,8 +73,13 @@ func (s *bundleSpec) guestNode(rep *BundleReplica) (name string) {
 	}
 	rep.Node = n
 	rep.Child.Allowed = Places{}
-	rep.Child.Allowed.put(n, Allowed{Score: 500, Probe: ProbeExclusive, Why: []Reason{{500, "this node is the replica's container"}}})
-	rep.Child.Parent.Allowed.put(n, Allowed{Score: -Infinity, Probe: ProbeExclusive, Why: []Reason{{-Infinity, "bundle replicas are assigned individually"}}})
+	rep.Child.Allowed.put(n,
+		Allowed{Score: 500, Probe: ProbeExclusive, Why: []Reason{{500, "this node is the replica's container"}}})
+	rep.Child.Parent.Allowed.put(n, Allowed{
+		Score: -Infinity,
+		Probe: ProbeExclusive,
+		Why:   []Reason{{-Infinity, "bundle replicas are assigned individually"}},
+	})
 	return name
 }
 
@@ -99,7 +104,8 @@ func (s *bundleSpec) remoteXML(rep *BundleReplica, name string) *etree.Element {
 	}
 	pair(p, "addr", addr)
 	pair(p, "port", s.remotePort())
-	document.Add(document.Add(e, "operations"), "op", "id", name+"-monitor-30s", "interval", "30s", "name", "monitor", "timeout", "30s")
+	document.Add(document.Add(e, "operations"), "op", "id", name+"-monitor-30s", "interval", "30s", "name", "monitor",
+		"timeout", "30s")
 	return e
 }
 

@@ -33,14 +33,23 @@ func maskedFailure(op *etree.Element) bool {
 		return false
 	}
 	rc := ExitCode(intAttr(op, "rc-code", 0))
-	return rc == ExitNotInstalled || rc == ExitInvalidParam || ExecStatus(intAttr(op, "op-status", -2)) == ExecNotInstalled
+	return rc == ExitNotInstalled || rc == ExitInvalidParam ||
+		ExecStatus(intAttr(op, "op-status", -2)) == ExecNotInstalled
 }
 
 func (h *entry) masked() bool { return !h.r.InBundle() && maskedFailure(h.xml) }
 
 // newEntry parses a history entry. If the entry should be ignored, ok is false.
 func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok bool) {
-	h = entry{c: c, r: r, n: n, xml: op, id: document.ID(op), task: document.Get(op, "operation"), intervalMS: uintAttr(op, "interval")}
+	h = entry{
+		c:          c,
+		r:          r,
+		n:          n,
+		xml:        op,
+		id:         document.ID(op),
+		task:       document.Get(op, "operation"),
+		intervalMS: uintAttr(op, "interval"),
+	}
 	if h.id == "" || h.task == "" {
 		c.errorf("ignoring resource history entry '%s' for %s on %s without id or operation", h.id, r.ID, n.Name)
 		return h, false
@@ -157,8 +166,16 @@ func (h *entry) recordFailure() {
 		}
 	}
 	h.c.Failed = append(h.c.Failed, &FailedOp{
-		XML: h.xml, Node: h.n, Rsc: h.r, Key: h.key, Task: h.task, IntervalMS: h.intervalMS,
-		CallID: h.callID, Exit: ExitCode(intAttr(h.xml, "rc-code", 0)), Status: ExecStatus(intAttr(h.xml, "op-status", 0)), Reason: document.Get(h.xml, "exit-reason"),
+		XML:        h.xml,
+		Node:       h.n,
+		Rsc:        h.r,
+		Key:        h.key,
+		Task:       h.task,
+		IntervalMS: h.intervalMS,
+		CallID:     h.callID,
+		Exit:       ExitCode(intAttr(h.xml, "rc-code", 0)),
+		Status:     ExecStatus(intAttr(h.xml, "op-status", 0)),
+		Reason:     document.Get(h.xml, "exit-reason"),
 	})
 }
 
@@ -333,7 +350,13 @@ func (h *entry) expired() bool {
 		clear = "resource parameters have changed"
 	}
 	if clear != "" {
-		c.intend(Intent{Kind: IntentClearFailCount, Rsc: r, Node: h.n, Reason: clear, AfterRemoteFencing: c.Options.FencingEnabled && r.ReconnectMS > 0})
+		c.intend(Intent{
+			Kind:               IntentClearFailCount,
+			Rsc:                r,
+			Node:               h.n,
+			Reason:             clear,
+			AfterRemoteFencing: c.Options.FencingEnabled && r.ReconnectMS > 0,
+		})
 	}
 	if expired && IsProbe(h.task, h.intervalMS) {
 		switch h.exit {
@@ -404,7 +427,8 @@ func (h *entry) maskProbe(lastFailure *etree.Element, onFail *OnFail) {
 	}
 	h.success(h.target, lastFailure, onFail)
 	h.recordFailure()
-	b.Ban(h.n, -Infinity, "the probe showed that the resource cannot run on this node: "+ExitCode(intAttr(h.xml, "rc-code", 0)).String())
+	b.Ban(h.n, -Infinity,
+		"the probe showed that the resource cannot run on this node: "+ExitCode(intAttr(h.xml, "rc-code", 0)).String())
 }
 
 // success updates the resource's state after an operation that succeeded or whose failure is

@@ -71,7 +71,10 @@ const (
 
 // String returns the name of the policy as used in transition summaries.
 func (o OnFail) String() string {
-	return [...]string{"ignore", "demote", "recover", "reset-remote", "restart-container", "migrate", "block", "stop", "standby", "fence"}[o]
+	return [...]string{
+		"ignore", "demote", "recover", "reset-remote", "restart-container",
+		"migrate", "block", "stop", "standby", "fence",
+	}[o]
 }
 
 // Requires is the condition that must be met before an action may run.

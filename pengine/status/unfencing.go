@@ -60,7 +60,8 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	default:
 		d.Result = DigestChanged
 		if c.Sanitized {
-			d.Notes = append(d.Notes, "Parameters to "+r.ID+" for unfencing "+n.Name+" changed, try '"+d.SecureSummary+"'")
+			d.Notes = append(d.Notes,
+				"Parameters to "+r.ID+" for unfencing "+n.Name+" changed, try '"+d.SecureSummary+"'")
 		}
 		d.Notes = append(d.Notes, "notice: Unfencing node "+n.Name+" because the definition of "+r.ID+" changed")
 	}

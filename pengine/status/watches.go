@@ -14,7 +14,14 @@ import (
 // watched lists the node attributes that the scheduler reads in every cluster, and watchedPrefixes
 // lists the prefixes of further such attributes.
 var (
-	watched         = []string{"standby", "maintenance", "shutdown", "terminate", "resource-discovery-enabled", "site-name"}
+	watched = []string{
+		"standby",
+		"maintenance",
+		"shutdown",
+		"terminate",
+		"resource-discovery-enabled",
+		"site-name",
+	}
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 

@@ -41,20 +41,30 @@ func (c *Client) Begin(ctx context.Context, g *graph.Graph, opts transition.Opti
 	ctx, cancel := context.WithCancel(ctx)
 	st, err := c.svc.Run(ctx)
 	if err == nil {
-		err = st.Send(&transitionv1.RunRequest{Kind: &transitionv1.RunRequest_Begin{Begin: wire.FromOptions(graph.Marshal(g), opts)}})
+		err = st.Send(&transitionv1.RunRequest{
+			Kind: &transitionv1.RunRequest_Begin{Begin: wire.FromOptions(graph.Marshal(g), opts)},
+		})
 	}
 	var first *transitionv1.RunResponse
 	if err == nil || st != nil {
 		first, err = st.Recv() // if Send failed, Recv returns the reason
 	}
 	if err == nil && !first.GetBegun() {
-		err = fmt.Errorf("%w: transitiond sent a step before it acknowledged the start of the run", transition.ErrClosed)
+		err = fmt.Errorf("%w: transitiond sent a step before it acknowledged the start of the run",
+			transition.ErrClosed)
 	}
 	if err != nil {
 		cancel()
 		return nil, c.errs.FromStatus(err)
 	}
-	r := &run{c: c, st: st, cancel: cancel, actions: map[int32]*graph.Action{}, steps: make(chan step, 1), done: ctx.Done()}
+	r := &run{
+		c:       c,
+		st:      st,
+		cancel:  cancel,
+		actions: map[int32]*graph.Action{},
+		steps:   make(chan step, 1),
+		done:    ctx.Done(),
+	}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			r.actions[int32(a.ID)] = a //nolint:gosec // action IDs fit in 32 bits

@@ -40,11 +40,26 @@ func chain() *graph.Graph {
 		Attributes: []graph.Attr{{Name: "CRM_meta_timeout", Value: "20000"}},
 	}
 	monitor := &graph.Action{
-		ID: 2, Kind: graph.RscOp, Operation: "monitor", OperationKey: "a_monitor_10000", OnNode: "n1", OnNodeUUID: "1",
-		Primitive:  start.Primitive,
-		Attributes: []graph.Attr{{Name: "CRM_meta_interval", Value: "10000"}, {Name: "CRM_meta_timeout", Value: "20000"}},
+		ID:           2,
+		Kind:         graph.RscOp,
+		Operation:    "monitor",
+		OperationKey: "a_monitor_10000",
+		OnNode:       "n1",
+		OnNodeUUID:   "1",
+		Primitive:    start.Primitive,
+		Attributes: []graph.Attr{
+			{Name: "CRM_meta_interval", Value: "10000"},
+			{Name: "CRM_meta_timeout", Value: "20000"},
+		},
 	}
-	in := graph.Input{ActionID: 1, Kind: graph.RscOp, Operation: "start", OperationKey: "a_start_0", OnNode: "n1", OnNodeUUID: "1"}
+	in := graph.Input{
+		ActionID:     1,
+		Kind:         graph.RscOp,
+		Operation:    "start",
+		OperationKey: "a_start_0",
+		OnNode:       "n1",
+		OnNodeUUID:   "1",
+	}
 	return &graph.Graph{
 		Attributes: []graph.Attr{{Name: "cluster-delay", Value: "60s"}, {Name: "transition_id", Value: "4"}},
 		Synapses: []*graph.Synapse{
@@ -107,7 +122,8 @@ func completes(t *testing.T, e transition.Engine) {
 		t.Fatalf("fired %d", a.ID)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 2})
-	if d := done(t, r); !d.Complete || d.Aborted || d.Status != "Complete" || d.Completed != 2 || d.Follow != transition.FollowDone {
+	if d := done(t, r); !d.Complete || d.Aborted || d.Status != "Complete" || d.Completed != 2 ||
+		d.Follow != transition.FollowDone {
 		t.Errorf("%+v", *d)
 	}
 	if _, err := r.Next(t.Context()); !errors.Is(err, transition.ErrClosed) {
@@ -118,12 +134,17 @@ func completes(t *testing.T, e transition.Engine) {
 func abort(t *testing.T, e transition.Engine) {
 	r := begin(t, e, chain())
 	fired(t, r)
-	if err := r.Abort(t.Context(), transition.Abort{Priority: transition.Infinity, Follow: transition.FollowRestart, Why: "because"}); err != nil {
+	if err := r.Abort(t.Context(), transition.Abort{
+		Priority: transition.Infinity, Follow: transition.FollowRestart,
+		Why: "because",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 1})
 	d := done(t, r)
-	if d.Complete || !d.Aborted || d.Why != "because" || d.Follow != transition.FollowRestart || d.Status != "Stopped" || d.Skipped != 1 {
+	if d.Complete || !d.Aborted || d.Why != "because" || d.Follow != transition.FollowRestart ||
+		d.Status != "Stopped" ||
+		d.Skipped != 1 {
 		t.Errorf("%+v", *d)
 	}
 }

@@ -65,7 +65,15 @@ func (w *writer) close(depth int, tag string) {
 // indent is long enough for the most deeply nested element.
 const indent = "          "
 
-var escapes = map[rune]string{'<': "&lt;", '>': "&gt;", '&': "&amp;", '"': "&quot;", '\t': "&#9;", '\n': "&#10;", '\r': "&#13;"}
+var escapes = map[rune]string{
+	'<':  "&lt;",
+	'>':  "&gt;",
+	'&':  "&amp;",
+	'"':  "&quot;",
+	'\t': "&#9;",
+	'\n': "&#10;",
+	'\r': "&#13;",
+}
 
 // plain reports whether a string can be written without escaping.
 func plain(s string) bool {
@@ -110,7 +118,13 @@ func (w *writer) synapse(s *Synapse) {
 	w.open(2, "inputs", nil, len(s.Inputs) == 0)
 	for _, in := range s.Inputs {
 		w.open(3, "trigger", nil, false)
-		w.open(4, string(in.Kind), header(in.ActionID, "", in.Operation, in.OperationKey, in.InternalKey, in.OnNode, in.OnNodeUUID, in.RouterNode, ""), true)
+		w.open(
+			4,
+			string(in.Kind),
+			header(in.ActionID, "", in.Operation, in.OperationKey, in.InternalKey, in.OnNode, in.OnNodeUUID,
+				in.RouterNode, ""),
+			true,
+		)
 		w.close(3, "trigger")
 	}
 	if len(s.Inputs) > 0 {
@@ -141,7 +155,8 @@ func header(id int, mode, op, key, internal, node, uuid, router, lock string) []
 }
 
 func (w *writer) action(a *Action) {
-	attrs := header(a.ID, a.Mode, a.Operation, a.OperationKey, a.InternalKey, a.OnNode, a.OnNodeUUID, a.RouterNode, a.ShutdownLock)
+	attrs := header(a.ID, a.Mode, a.Operation, a.OperationKey, a.InternalKey, a.OnNode, a.OnNodeUUID, a.RouterNode,
+		a.ShutdownLock)
 	w.open(3, string(a.Kind), attrs, false)
 	if p := a.Primitive; p != nil {
 		var pa []Attr
@@ -269,8 +284,16 @@ func (p *parser) newAction(tag string, at map[string]string) error {
 		return err
 	}
 	p.action = &Action{
-		Kind: kind, ID: id, Operation: at["operation"], OperationKey: at["operation_key"], InternalKey: at["internal_operation_key"],
-		OnNode: at["on_node"], OnNodeUUID: at["on_node_uuid"], RouterNode: at["router_node"], Mode: at["mode"], ShutdownLock: at["shutdown-lock"],
+		Kind:         kind,
+		ID:           id,
+		Operation:    at["operation"],
+		OperationKey: at["operation_key"],
+		InternalKey:  at["internal_operation_key"],
+		OnNode:       at["on_node"],
+		OnNodeUUID:   at["on_node_uuid"],
+		RouterNode:   at["router_node"],
+		Mode:         at["mode"],
+		ShutdownLock: at["shutdown-lock"],
 	}
 	p.synapse.Actions = append(p.synapse.Actions, p.action)
 	return nil
@@ -287,8 +310,14 @@ func (p *parser) newInput(tag string, at map[string]string) error {
 	}
 	p.action = nil
 	p.synapse.Inputs = append(p.synapse.Inputs, Input{
-		ActionID: id, Kind: kind, Operation: at["operation"], OperationKey: at["operation_key"],
-		InternalKey: at["internal_operation_key"], OnNode: at["on_node"], OnNodeUUID: at["on_node_uuid"], RouterNode: at["router_node"],
+		ActionID:     id,
+		Kind:         kind,
+		Operation:    at["operation"],
+		OperationKey: at["operation_key"],
+		InternalKey:  at["internal_operation_key"],
+		OnNode:       at["on_node"],
+		OnNodeUUID:   at["on_node_uuid"],
+		RouterNode:   at["router_node"],
 	})
 	return nil
 }
@@ -301,7 +330,13 @@ func (p *parser) detail(parent string, e xml.StartElement, at map[string]string)
 	case e.Name.Local == "attributes":
 		a.Attributes = attrList(e)
 	case e.Name.Local == "primitive":
-		a.Primitive = &Primitive{ID: at["id"], LongID: at["long-id"], Class: at["class"], Provider: at["provider"], Type: at["type"]}
+		a.Primitive = &Primitive{
+			ID:       at["id"],
+			LongID:   at["long-id"],
+			Class:    at["class"],
+			Provider: at["provider"],
+			Type:     at["type"],
+		}
 	case parent == "downed":
 		a.Downed = append(a.Downed, Downed{Node: at["id"]})
 	case parent == "maintenance":

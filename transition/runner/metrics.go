@@ -36,7 +36,9 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "quorate_transition_actions_total", Help: "Actions of transitions, by operation and result.",
 		}, []string{"operation", "result"}),
 		action: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "quorate_transition_action_seconds", Help: "Time from firing an action to its result.", Buckets: buckets,
+			Name:    "quorate_transition_action_seconds",
+			Help:    "Time from firing an action to its result.",
+			Buckets: buckets,
 		}, []string{"operation"}),
 	}
 	reg.MustRegister(m.runs, m.took, m.actions, m.action)

@@ -79,7 +79,9 @@ func send(st stream, step transition.Step) (done bool, err error) {
 	case *transition.Fire:
 		resp.Kind = &transitionv1.RunResponse_Fire{Fire: int32(x.Action.ID)} //nolint:gosec // action IDs fit in 32 bits
 	case *transition.Timeout:
-		resp.Kind = &transitionv1.RunResponse_Timeout{Timeout: int32(x.Action.ID)} //nolint:gosec // action IDs fit in 32 bits
+		resp.Kind = &transitionv1.RunResponse_Timeout{
+			Timeout: int32(x.Action.ID),
+		} //nolint:gosec // action IDs fit in 32 bits
 	case *transition.Done:
 		resp.Kind = &transitionv1.RunResponse_Done{Done: wire.FromDone(x)}
 		done = true

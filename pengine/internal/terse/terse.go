@@ -30,7 +30,8 @@ type writer struct {
 // CIB builds a CIB from text in the terse notation.
 func CIB(text string) (*etree.Element, error) {
 	w := &writer{calls: map[string]int{}}
-	w.root = document.New("cib", "crm_feature_set", "3.20.5", "validate-with", "pacemaker-4.0", "epoch", "1", "num_updates", "0", "admin_epoch", "0", "have-quorum", "1", "dc-uuid", "1")
+	w.root = document.New("cib", "crm_feature_set", "3.20.5", "validate-with", "pacemaker-4.0", "epoch", "1",
+		"num_updates", "0", "admin_epoch", "0", "have-quorum", "1", "dc-uuid", "1")
 	w.config = document.Add(w.root, "configuration")
 	document.Add(w.config, "crm_config")
 	w.nodes = document.Add(w.config, "nodes")
@@ -173,7 +174,8 @@ func (w *writer) node(args []string) error {
 			return ErrWord
 		}
 	}
-	st := document.Add(w.status, "node_state", "id", id, "uname", name, "in_ccm", member, "crmd", crmd, "join", join, "expected", expected)
+	st := document.Add(w.status, "node_state", "id", id, "uname", name, "in_ccm", member, "crmd", crmd, "join", join,
+		"expected", expected)
 	w.attrs(st, by["state"])
 	w.transient(st, by["transient"])
 	return nil
@@ -296,9 +298,10 @@ func (w *writer) ran(args []string) error {
 	if old := document.ChildWith(h, "lrm_rsc_op", "id", id); old != nil {
 		h.RemoveChild(old)
 	}
-	op := document.Add(h, "lrm_rsc_op", "id", id, "operation_key", fmt.Sprintf("%s_%s_%d", rsc, task, interval), "operation", task,
-		"crm_feature_set", "3.20.5", "transition-key", key, "transition-magic", status+":"+rc+";"+key, "on_node", node,
-		"call-id", call, "rc-code", rc, "op-status", status, "interval", strconv.FormatUint(uint64(interval), 10))
+	op := document.Add(h, "lrm_rsc_op", "id", id, "operation_key", fmt.Sprintf("%s_%s_%d", rsc, task, interval),
+		"operation", task, "crm_feature_set", "3.20.5", "transition-key", key, "transition-magic",
+		status+":"+rc+";"+key, "on_node", node, "call-id", call, "rc-code", rc, "op-status", status, "interval",
+		strconv.FormatUint(uint64(interval), 10))
 	params := map[string]string{}
 	if interval > 0 {
 		params["CRM_meta_interval"], params["CRM_meta_timeout"] = strconv.FormatUint(uint64(interval), 10), "20000"

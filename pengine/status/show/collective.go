@@ -64,7 +64,10 @@ func clone(t List, r *status.Resource, o Options) bool {
 	if r.Is(status.Unique) {
 		words = append(words, "unique")
 	}
-	l := lazy{List: t, header: "Clone Set: " + r.ID + " [" + document.ID(r.ChildXML) + "]" + remarks(r, words...) + o.description(r)}
+	l := lazy{
+		List:   t,
+		header: "Clone Set: " + r.ID + " [" + document.ID(r.ChildXML) + "]" + remarks(r, words...) + o.description(r),
+	}
 	inside := o
 	inside.Resources = Choice{} // the instances have already been filtered
 	for _, k := range in.full {
@@ -83,7 +86,9 @@ func clone(t List, r *status.Resource, o Options) bool {
 func (in *instances) sort(r, k *status.Resource, o Options) {
 	part := k.Active(false)
 	switch {
-	case o.Detail, r.Is(status.Unique) && (part || !r.Is(status.Removed)), o.Pending && !r.Is(status.Unique) && k.PendingAction != "" && k.PendingAction != "probe":
+	case o.Detail,
+		r.Is(status.Unique) && (part || !r.Is(status.Removed)),
+		o.Pending && !r.Is(status.Unique) && k.PendingAction != "" && k.PendingAction != "probe":
 		in.full = append(in.full, k)
 	case r.Is(status.Unique):
 	case !part:
@@ -165,7 +170,8 @@ func (in *instances) lists(t List, r *status.Resource, o Options) {
 func stoppedOn(r *status.Resource, o Options) map[string]string {
 	out := map[string]string{}
 	for _, n := range r.Cluster.Nodes {
-		if r.Allowed.On(n) == nil && (r.Allowed.Len() > 0 || !r.Probed.Has(n)) || slices.Contains(r.ActiveOn, n) || !o.Nodes.Has(n.Name) {
+		if r.Allowed.On(n) == nil && (r.Allowed.Len() > 0 || !r.Probed.Has(n)) || slices.Contains(r.ActiveOn, n) ||
+			!o.Nodes.Has(n.Name) {
 			continue
 		}
 		out[n.Name] = "Stopped"
@@ -187,7 +193,10 @@ func bundle(t List, r *status.Resource, o Options) bool {
 	if r.Is(status.Unique) {
 		unique = " (unique)"
 	}
-	l := lazy{List: t, header: fmt.Sprintf("Container bundle%s: %s [%s]%s%s", set, r.ID, r.Bundle.Image, unique, o.description(r))}
+	l := lazy{
+		List:   t,
+		header: fmt.Sprintf("Container bundle%s: %s [%s]%s%s", set, r.ID, r.Bundle.Image, unique, o.description(r)),
+	}
 	if r.Is(status.InMaintenance) {
 		l.header += " (maintenance)"
 	} else if !r.Is(status.Managed) {

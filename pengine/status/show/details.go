@@ -160,7 +160,8 @@ func Failures(c *status.Cluster) []NodeFailures {
 				continue
 			}
 			if count, last := c.FailCount(n, r, status.FailAll, nil); count > 0 {
-				f.List = append(f.List, FailCount{ID: id, Resource: r, Count: count, Last: last, Threshold: r.MigrationThreshold})
+				f.List = append(f.List,
+					FailCount{ID: id, Resource: r, Count: count, Last: last, Threshold: r.MigrationThreshold})
 			}
 		}
 		out = append(out, f)
@@ -197,8 +198,9 @@ func MigrationSummary(t *Text, c *status.Cluster) {
 func ShownFailures(c *status.Cluster) []*status.FailedOp {
 	var out []*status.FailedOp
 	for _, f := range c.Failed {
-		if !status.IsProbe(f.Task, f.IntervalMS) || f.Exit != status.ExitNotInstalled && f.Exit != status.ExitInvalidParam &&
-			f.Status != status.ExecNotInstalled {
+		if !status.IsProbe(f.Task, f.IntervalMS) ||
+			f.Exit != status.ExitNotInstalled && f.Exit != status.ExitInvalidParam &&
+				f.Status != status.ExecNotInstalled {
 			out = append(out, f)
 		}
 	}
@@ -241,7 +243,8 @@ func FailureText(f *status.FailedOp) string {
 	if call == "" {
 		call = "unknown"
 	}
-	line := fmt.Sprintf("%s on %s '%s' (%d): call=%s, status='%s'", f.Key, f.Node.Name, f.Exit, f.Exit, call, execText(f.Status))
+	line := fmt.Sprintf("%s on %s '%s' (%d): call=%s, status='%s'", f.Key, f.Node.Name, f.Exit, f.Exit, call,
+		execText(f.Status))
 	if f.Reason != "" {
 		line += ", exitreason='" + f.Reason + "'"
 	}

@@ -181,8 +181,9 @@ func groupXML(r *status.Resource, o Options) *etree.Element {
 	if len(shown) == 0 {
 		return nil
 	}
-	e := element("group", "id", r.ID, "number_resources", len(r.Children)-slices.Index(r.Children, shown[0]), "maintenance",
-		r.Is(status.InMaintenance), "managed", r.Is(status.Managed), "disabled", r.Disabled(), "description", o.descriptionXML(r))
+	e := element("group", "id", r.ID, "number_resources", len(r.Children)-slices.Index(r.Children, shown[0]),
+		"maintenance", r.Is(status.InMaintenance), "managed", r.Is(status.Managed), "disabled", r.Disabled(),
+		"description", o.descriptionXML(r))
 	for _, k := range shown {
 		add(e, ResourceXML(k, o))
 	}

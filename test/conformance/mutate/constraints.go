@@ -25,8 +25,12 @@ var constraintKinds = []Kind{
 	}},
 	{"location-pattern", func(s *state) string {
 		id := s.resourceID()
-		pattern := s.oneOf(".*", "^"+regexp.QuoteMeta(id), "!"+regexp.QuoteMeta(id), regexp.QuoteMeta(id)+"$", "(.)"+regexp.QuoteMeta(strings.TrimLeft(id, "abcdefr")))
-		return s.constrain(document.New("rsc_location", "id", s.id(), "rsc-pattern", pattern, "node", s.nodeName(), "score", s.score()))
+		pattern := s.oneOf(".*", "^"+regexp.QuoteMeta(id), "!"+regexp.QuoteMeta(id), regexp.QuoteMeta(id)+"$",
+			"(.)"+regexp.QuoteMeta(strings.TrimLeft(id, "abcdefr")))
+		return s.constrain(
+			document.New("rsc_location", "id", s.id(), "rsc-pattern", pattern, "node", s.nodeName(), "score",
+				s.score()),
+		)
 	}},
 	{"colocation", func(s *state) string {
 		c := document.New("rsc_colocation", "id", s.id(), "rsc", s.topID(), "with-rsc", s.topID(), "score", s.score())
@@ -80,7 +84,8 @@ var constraintKinds = []Kind{
 	{"constraint-score", func(s *state) string {
 		var list []*etree.Element
 		for e := range document.All(s.constraints, "") {
-			if (e.Tag == "rsc_location" || e.Tag == "rsc_colocation" || e.Tag == "rule") && e.SelectAttr("score") != nil {
+			if (e.Tag == "rsc_location" || e.Tag == "rsc_colocation" || e.Tag == "rule") &&
+				e.SelectAttr("score") != nil {
 				list = append(list, e)
 			}
 		}
@@ -252,7 +257,8 @@ var setKinds = []Kind{
 		return s.constrain(c)
 	}},
 	{"ticket-set", func(s *state) string {
-		c := document.New("rsc_ticket", "id", s.id(), "ticket", pick(s, s.ticketIDs()), "loss-policy", s.oneOf("stop", "demote", "fence", "freeze"))
+		c := document.New("rsc_ticket", "id", s.id(), "ticket", pick(s, s.ticketIDs()), "loss-policy",
+			s.oneOf("stop", "demote", "fence", "freeze"))
 		if set := s.resourceSet(c); s.chance(30) {
 			document.Set(set, "role", s.role())
 		}
@@ -411,7 +417,8 @@ func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
 }
 
 func (s *state) expression(r *etree.Element) {
-	e := document.Add(r, "expression", "id", s.id(), "attribute", s.oneOf("#uname", "#id", "#kind", "#is_dc", "mut-attr", "site", "pingd", "cpu"))
+	e := document.Add(r, "expression", "id", s.id(), "attribute",
+		s.oneOf("#uname", "#id", "#kind", "#is_dc", "mut-attr", "site", "pingd", "cpu"))
 	op := s.oneOf("eq", "ne", "lt", "gt", "lte", "gte", "defined", "not_defined")
 	document.Set(e, "operation", op)
 	if !strings.HasSuffix(op, "defined") {
@@ -441,7 +448,8 @@ func (s *state) dateExpression(r *etree.Element) {
 		if s.chance(50) {
 			document.Set(e, "end", s.oneOf("2005-01-01", "2026-08-01", "2039-01-01"))
 		} else {
-			document.Add(e, "duration", "id", s.id(), s.oneOf("hours", "days", "months", "years", "weeks"), s.oneOf("1", "5", "12", "30"))
+			document.Add(e, "duration", "id", s.id(), s.oneOf("hours", "days", "months", "years", "weeks"),
+				s.oneOf("1", "5", "12", "30"))
 		}
 	default:
 		document.Set(e, "operation", "date_spec")

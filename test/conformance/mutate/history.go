@@ -26,7 +26,8 @@ var historyKinds = []Kind{
 		if op == nil {
 			return ""
 		}
-		return setResult(op, s.oneOf("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "190", "191", "193", "194", "198"), "")
+		return setResult(op,
+			s.oneOf("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "190", "191", "193", "194", "198"), "")
 	}},
 	{"result-status", func(s *state) string {
 		op := pick(s, s.results())
@@ -132,7 +133,8 @@ var historyKinds = []Kind{
 			return ""
 		}
 		id := "mutorphan" + s.oneOf("", ":0", ":1")
-		h := document.Add(s.historyList(to), "lrm_resource", "id", id, "class", "ocf", "provider", "pacemaker", "type", s.oneOf("Dummy", "remote", "Stateful"))
+		h := document.Add(s.historyList(to), "lrm_resource", "id", id, "class", "ocf", "provider", "pacemaker", "type",
+			s.oneOf("Dummy", "remote", "Stateful"))
 		s.addResult(h, to, s.oneOf("start", "monitor", "stop", "promote"), 0, s.oneOf("0", "7", "1", "8"), "0", "10")
 		return id + " on " + document.Get(to, "uname")
 	}},
@@ -249,10 +251,11 @@ func (s *state) addResult(h, node *etree.Element, task string, intervalMS int, r
 	for old := document.ChildWith(h, "lrm_rsc_op", "id", name); old != nil; old = document.ChildWith(h, "lrm_rsc_op", "id", name) {
 		h.RemoveChild(old)
 	}
-	return document.Add(h, "lrm_rsc_op", "id", name, "operation_key", fmt.Sprintf("%s_%s_%d", id, task, intervalMS), "operation", task,
-		"crm-debug-origin", "mutate", "crm_feature_set", "3.20.5", "transition-key", key, "transition-magic", status+":"+rc+";"+key,
-		"on_node", document.Get(node, "uname"), "call-id", call, "rc-code", rc, "op-status", status, "interval", strconv.Itoa(intervalMS),
-		"last-rc-change", s.ago(), "exec-time", "1", "queue-time", "0", "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8")
+	return document.Add(h, "lrm_rsc_op", "id", name, "operation_key", fmt.Sprintf("%s_%s_%d", id, task, intervalMS),
+		"operation", task, "crm-debug-origin", "mutate", "crm_feature_set", "3.20.5", "transition-key", key,
+		"transition-magic", status+":"+rc+";"+key, "on_node", document.Get(node, "uname"), "call-id", call, "rc-code",
+		rc, "op-status", status, "interval", strconv.Itoa(intervalMS), "last-rc-change", s.ago(), "exec-time", "1",
+		"queue-time", "0", "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8")
 }
 
 // migrate adds the history of a live migration that is pending, successful or failed.
@@ -283,9 +286,15 @@ func migrate(s *state) string {
 		document.Set(op, "migrate_source", source)
 		document.Set(op, "migrate_target", target)
 	}
-	mark(s.addResult(make1(from), from, "migrate_to", 0, s.oneOf("0", "0", "1", "193"), s.oneOf("0", "0", "4", "-1"), s.oneOf("30", "998")))
+	mark(
+		s.addResult(make1(from), from, "migrate_to", 0, s.oneOf("0", "0", "1", "193"), s.oneOf("0", "0", "4", "-1"),
+			s.oneOf("30", "998")),
+	)
 	if s.chance(70) {
-		mark(s.addResult(make1(to), to, "migrate_from", 0, s.oneOf("0", "1", "193"), s.oneOf("0", "4", "-1"), s.oneOf("31", "999")))
+		mark(
+			s.addResult(make1(to), to, "migrate_from", 0, s.oneOf("0", "1", "193"), s.oneOf("0", "4", "-1"),
+				s.oneOf("31", "999")),
+		)
 	}
 	return id + " from " + source + " to " + target
 }
@@ -369,5 +378,6 @@ func (s *state) fail(task, rc string, intervalMS int) string {
 		s.transientOn(n, "fail-count-"+suffix, s.oneOf("1", "2", "INFINITY"))
 		s.transientOn(n, "last-failure-"+suffix, document.Get(op, "last-rc-change"))
 	}
-	return fmt.Sprintf("%s %s rc=%s status=%s on %s", document.ID(h), document.Get(op, "operation_key"), rc, status, document.Get(n, "uname"))
+	return fmt.Sprintf("%s %s rc=%s status=%s on %s", document.ID(h), document.Get(op, "operation_key"), rc, status,
+		document.Get(n, "uname"))
 }

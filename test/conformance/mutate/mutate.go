@@ -211,7 +211,8 @@ func (s *state) nodeName() string {
 func (s *state) nodeStates() []*etree.Element { return children(s.status, "node_state") }
 
 func (s *state) score() string {
-	return s.oneOf("INFINITY", "-INFINITY", "0", "1", "-1", "10", "100", "-100", "500", "1000", "-1000", "999999", "+INFINITY", "2000000")
+	return s.oneOf("INFINITY", "-INFINITY", "0", "1", "-1", "10", "100", "-100", "500", "1000", "-1000", "999999",
+		"+INFINITY", "2000000")
 }
 
 func (s *state) role() string {

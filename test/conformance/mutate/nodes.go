@@ -13,7 +13,10 @@ import (
 
 // nodeKinds change the configuration of nodes.
 var nodeKinds = []Kind{
-	{"node-standby", func(s *state) string { return s.nodeAttr("standby", s.oneOf("on", "off", "true", "false", "yes")) }},
+	{
+		"node-standby",
+		func(s *state) string { return s.nodeAttr("standby", s.oneOf("on", "off", "true", "false", "yes")) },
+	},
 	{"node-maintenance", func(s *state) string { return s.nodeAttr("maintenance", s.oneOf("true", "false", "on")) }},
 	{"node-attribute", func(s *state) string { return s.nodeAttr(s.attrName(), s.attrValue()) }},
 	{"node-attribute-removed", func(s *state) string {
@@ -21,7 +24,8 @@ var nodeKinds = []Kind{
 	}},
 	{"node-utilization", func(s *state) string {
 		if n := pick(s, children(s.nodes, "node")); n != nil {
-			return s.setPair(n, "utilization", s.oneOf("cpu", "memory", "size"), s.oneOf("0", "1", "2", "4", "10", "1000", "-1"))
+			return s.setPair(n, "utilization", s.oneOf("cpu", "memory", "size"),
+				s.oneOf("0", "1", "2", "4", "10", "1000", "-1"))
 		}
 		return ""
 	}},
@@ -32,7 +36,10 @@ var nodeKinds = []Kind{
 		}
 		return s.nodeAttr("#health-"+s.oneOf("disk", "cpu"), value)
 	}},
-	{"node-no-discovery", func(s *state) string { return s.nodeAttr("resource-discovery-enabled", s.oneOf("false", "true", "0")) }},
+	{
+		"node-no-discovery",
+		func(s *state) string { return s.nodeAttr("resource-discovery-enabled", s.oneOf("false", "true", "0")) },
+	},
 	{"node-removed", func(s *state) string { return remove(pick(s, children(s.nodes, "node"))) }},
 	{"node-added", addNode},
 	{"node-type", func(s *state) string {
@@ -92,16 +99,19 @@ func (s *state) transient(name, value string) string {
 // addNode adds a node that is online, offline or unseen.
 func addNode(s *state) string {
 	id, name := strconv.Itoa(900+s.IntN(90)), "mutnode"+strconv.Itoa(s.IntN(10))
-	if document.ChildWith(s.nodes, "node", "uname", name) != nil || document.ChildWith(s.nodes, "node", "id", id) != nil {
+	if document.ChildWith(s.nodes, "node", "uname", name) != nil ||
+		document.ChildWith(s.nodes, "node", "id", id) != nil {
 		return ""
 	}
 	document.Add(s.nodes, "node", "id", id, "uname", name)
 	switch s.IntN(4) {
 	case 0:
 	case 1:
-		document.Add(s.status, "node_state", "id", id, "uname", name, "in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down")
+		document.Add(s.status, "node_state", "id", id, "uname", name, "in_ccm", "false", "crmd", "offline", "join",
+			"down", "expected", "down")
 	default:
-		document.Add(s.status, "node_state", "id", id, "uname", name, "in_ccm", "true", "crmd", "online", "join", "member", "expected", "member")
+		document.Add(s.status, "node_state", "id", id, "uname", name, "in_ccm", "true", "crmd", "online", "join",
+			"member", "expected", "member")
 	}
 	return name
 }
@@ -110,10 +120,14 @@ func addNode(s *state) string {
 var stateKinds = []Kind{
 	{"node-down", func(s *state) string { return s.setState("false", "offline", "down", "down") }},
 	{"node-lost", func(s *state) string { return s.setState("false", "offline", s.oneOf("member", "down"), "member") }},
-	{"controller-lost", func(s *state) string { return s.setState("true", "offline", s.oneOf("member", "down"), "member") }},
+	{
+		"controller-lost",
+		func(s *state) string { return s.setState("true", "offline", s.oneOf("member", "down"), "member") },
+	},
 	{"node-up", func(s *state) string { return s.setState("true", "online", "member", "member") }},
 	{"node-pending", func(s *state) string {
-		return s.setState("true", "online", s.oneOf("pending", "banned", "nack", ""), s.oneOf("member", "down", "pending"))
+		return s.setState("true", "online", s.oneOf("pending", "banned", "nack", ""),
+			s.oneOf("member", "down", "pending"))
 	}},
 	{"node-times", func(s *state) string {
 		up := s.oneOf(s.ago(), "0")

@@ -35,7 +35,8 @@ var remoteKinds = []Kind{
 	{"remote-parameter", func(s *state) string {
 		for _, r := range s.primitives() {
 			if document.Get(r, "type") == "remote" && s.chance(50) {
-				return s.setPair(r, "instance_attributes", s.oneOf("reconnect_interval", "server", "port"), s.oneOf("60s", "0", "3121"))
+				return s.setPair(r, "instance_attributes", s.oneOf("reconnect_interval", "server", "port"),
+					s.oneOf("60s", "0", "3121"))
 			}
 		}
 		return ""
@@ -58,7 +59,8 @@ var remoteKinds = []Kind{
 	}},
 	{"fencing-level", func(s *state) string {
 		top := ensure(s.config, "fencing-topology")
-		l := document.Add(top, "fencing-level", "id", s.id(), "index", s.oneOf("1", "2", "9"), "devices", "mut-device,other")
+		l := document.Add(top, "fencing-level", "id", s.id(), "index", s.oneOf("1", "2", "9"), "devices",
+			"mut-device,other")
 		switch s.IntN(3) {
 		case 0:
 			document.Set(l, "target", s.nodeName())
@@ -78,9 +80,11 @@ func (s *state) remoteRunning(id string) {
 	if n == nil || s.chance(40) {
 		return
 	}
-	h := document.Add(s.historyList(n), "lrm_resource", "id", id, "class", "ocf", "provider", "pacemaker", "type", "remote")
+	h := document.Add(s.historyList(n), "lrm_resource", "id", id, "class", "ocf", "provider", "pacemaker", "type",
+		"remote")
 	s.addResult(h, n, s.oneOf("start", "monitor"), 0, s.oneOf("0", "0", "1"), s.oneOf("0", "4"), "40")
 	if s.chance(60) {
-		document.Add(s.status, "node_state", "id", id, "uname", id, "remote_node", "true", "in_ccm", s.oneOf("true", "false"), "crm-debug-origin", "mutate")
+		document.Add(s.status, "node_state", "id", id, "uname", id, "remote_node", "true", "in_ccm",
+			s.oneOf("true", "false"), "crm-debug-origin", "mutate")
 	}
 }

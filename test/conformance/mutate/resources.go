@@ -82,7 +82,8 @@ var resourceKinds = []Kind{
 		document.Add(ia, "nvpair", "id", s.id(), "name", s.oneOf("pcmk_host_list", "provides"), "value", s.nodeName())
 		if s.chance(50) {
 			ma := document.Add(r, "meta_attributes", "id", s.id())
-			document.Add(ma, "nvpair", "id", s.id(), "name", s.oneOf("provides", "target-role"), "value", s.oneOf("unfencing", "Stopped"))
+			document.Add(ma, "nvpair", "id", s.id(), "name", s.oneOf("provides", "target-role"), "value",
+				s.oneOf("unfencing", "Stopped"))
 		}
 		s.resources.AddChild(r)
 		return document.ID(r)
@@ -129,9 +130,11 @@ var resourceKinds = []Kind{
 			}
 		}
 		if s.chance(50) {
-			document.Add(s.constraints, "rsc_location", "id", s.id(), "rsc", document.ID(t), "node", s.nodeName(), "score", s.score())
+			document.Add(s.constraints, "rsc_location", "id", s.id(), "rsc", document.ID(t), "node", s.nodeName(),
+				"score", s.score())
 		} else {
-			document.Add(s.constraints, "rsc_colocation", "id", s.id(), "rsc", document.ID(t), "with-rsc", s.topID(), "score", s.score())
+			document.Add(s.constraints, "rsc_colocation", "id", s.id(), "rsc", document.ID(t), "with-rsc", s.topID(),
+				"score", s.score())
 		}
 		return document.ID(t)
 	}},
@@ -154,7 +157,8 @@ func resourceChildren(e *etree.Element) []*etree.Element {
 }
 
 func (s *state) newPrimitive() *etree.Element {
-	r := document.New("primitive", "id", s.id()+"-rsc", "class", "ocf", "provider", "pacemaker", "type", s.oneOf("Dummy", "Stateful"))
+	r := document.New("primitive", "id", s.id()+"-rsc", "class", "ocf", "provider", "pacemaker", "type",
+		s.oneOf("Dummy", "Stateful"))
 	if s.chance(50) {
 		ops := document.Add(r, "operations")
 		document.Add(ops, "op", "id", s.id(), "name", "monitor", "interval", s.oneOf("10s", "30s"))
@@ -191,7 +195,8 @@ func makeTemplate(s *state) string {
 	}
 	s.resources.InsertChildAt(0, t)
 	if s.chance(30) {
-		document.Add(s.constraints, "rsc_location", "id", s.id(), "rsc", document.ID(t), "node", s.nodeName(), "score", s.score())
+		document.Add(s.constraints, "rsc_location", "id", s.id(), "rsc", document.ID(t), "node", s.nodeName(), "score",
+			s.score())
 	}
 	return document.ID(r)
 }
@@ -293,7 +298,8 @@ var collectiveKinds = []Kind{
 		for k := range document.Children(b, "") {
 			switch k.Tag {
 			case "docker", "podman", "rkt":
-				name := s.oneOf("replicas", "replicas-per-host", "promoted-max", "image", "options", "network", "run-command")
+				name := s.oneOf("replicas", "replicas-per-host", "promoted-max", "image", "options", "network",
+					"run-command")
 				if name == "promoted-max" && !s.schemaAtLeast(3, 0) {
 					return ""
 				}
@@ -381,7 +387,8 @@ var operationKinds = []Kind{
 		if op == nil || op.SelectAttr("id-ref") != nil {
 			return ""
 		}
-		return s.setPair(op, "instance_attributes", s.oneOf("depth", "OCF_CHECK_LEVEL", "mut-param"), s.oneOf("0", "10", "20"))
+		return s.setPair(op, "instance_attributes", s.oneOf("depth", "OCF_CHECK_LEVEL", "mut-param"),
+			s.oneOf("0", "10", "20"))
 	}},
 }
 
@@ -397,7 +404,8 @@ func addOperation(s *state) string {
 	if ops.SelectAttr("id-ref") != nil {
 		return ""
 	}
-	name := s.oneOf("monitor", "monitor", "monitor", "start", "stop", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload-agent", "delete")
+	name := s.oneOf("monitor", "monitor", "monitor", "start", "stop", "promote", "demote", "notify", "migrate_to",
+		"migrate_from", "reload-agent", "delete")
 	interval := "0"
 	if name == "monitor" {
 		interval = s.oneOf("10s", "20s", "31s", "60s", "0")
@@ -405,7 +413,8 @@ func addOperation(s *state) string {
 	op := document.Add(ops, "op", "id", s.id(), "name", name, "interval", interval)
 	for range s.IntN(3) {
 		o := pick(s, operationOptions[1:])
-		if o.name == "start-delay" && op.SelectAttr("interval-origin") != nil || o.name == "interval-origin" && op.SelectAttr("start-delay") != nil {
+		if o.name == "start-delay" && op.SelectAttr("interval-origin") != nil ||
+			o.name == "interval-origin" && op.SelectAttr("start-delay") != nil {
 			continue
 		}
 		document.Set(op, o.name, pick(s, o.values))

@@ -99,7 +99,8 @@ func (c *call) await(ctx context.Context, w lrmd.Watch, id int) error {
 		if r.Status == outcome.Done {
 			ended = "Done" // the name that Pacemaker 3 uses
 		}
-		event := fmt.Sprintf("NEW_EVENT event_type:exec_complete rsc_id:%s action:%s rc:%s op_status:%s", r.Op.Resource, r.Op.Action, r.ExitCode, ended)
+		event := fmt.Sprintf("NEW_EVENT event_type:exec_complete rsc_id:%s action:%s rc:%s op_status:%s", r.Op.Resource,
+			r.Op.Action, r.ExitCode, ended)
 		fmt.Println(event)
 		switch {
 		case strings.EqualFold(event, c.awaited):

@@ -79,7 +79,10 @@ func ToAbort(a *transitionv1.Abort) transition.Abort {
 // FromOptions builds a Begin message from a marshaled graph and the options of a run.
 func FromOptions(graph []byte, o transition.Options) *transitionv1.Begin {
 	b := &transitionv1.Begin{
-		Graph: graph, BatchLimit: clamp(o.BatchLimit), NodeLimit: clamp(o.NodeLimit), MigrationLimit: clamp(o.MigrationLimit),
+		Graph:          graph,
+		BatchLimit:     clamp(o.BatchLimit),
+		NodeLimit:      clamp(o.NodeLimit),
+		MigrationLimit: clamp(o.MigrationLimit),
 	}
 	if len(o.NodeLimits) > 0 {
 		b.NodeLimits = make(map[string]int32, len(o.NodeLimits))
@@ -96,7 +99,9 @@ func FromOptions(graph []byte, o transition.Options) *transitionv1.Begin {
 // ToOptions extracts the options of a run from a Begin message.
 func ToOptions(b *transitionv1.Begin) transition.Options {
 	o := transition.Options{
-		BatchLimit: int(b.GetBatchLimit()), NodeLimit: int(b.GetNodeLimit()), MigrationLimit: int(b.GetMigrationLimit()),
+		BatchLimit:     int(b.GetBatchLimit()),
+		NodeLimit:      int(b.GetNodeLimit()),
+		MigrationLimit: int(b.GetMigrationLimit()),
 	}
 	if len(b.GetNodeLimits()) > 0 {
 		o.NodeLimits = make(map[string]int, len(b.GetNodeLimits()))
@@ -107,7 +112,8 @@ func ToOptions(b *transitionv1.Begin) transition.Options {
 	for _, r := range b.GetRunning() {
 		// Cap the value at a year, which exceeds any timeout and cannot overflow.
 		ms := min(max(r.GetForMs(), 0), (365 * 24 * time.Hour).Milliseconds())
-		o.Running = append(o.Running, transition.Running{ActionID: int(r.GetActionId()), For: time.Duration(ms) * time.Millisecond})
+		o.Running = append(o.Running,
+			transition.Running{ActionID: int(r.GetActionId()), For: time.Duration(ms) * time.Millisecond})
 	}
 	return o
 }
