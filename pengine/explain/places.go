@@ -270,10 +270,7 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 		f.edits = x.healthEdits(p.Node)
 	case sched.CauseStickiness:
 		f.Text = x.nameOf(r) + " is already running on this node (stickiness " + s.Score.String() + ")"
-		for _, h := range []*status.Resource{holder(r, "resource-stickiness"), r, r.Top(true)} {
-			f.edits = append(f.edits,
-				Edit{Kind: SetMeta, Resource: configID(h), Name: "resource-stickiness", Value: "0"})
-		}
+		f.edits = stickinessEdits(r)
 	case sched.CauseFailCount:
 		f = x.failCount(f, r, p.Node)
 	case sched.CauseLock:
@@ -325,6 +322,15 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 		f.Text = p.Node + ": " + f.Text
 		x.add(f)
 	}
+}
+
+// stickinessEdits returns edits that set the stickiness of the resource or of an ancestor to 0.
+func stickinessEdits(r *status.Resource) []Edit {
+	var out []Edit
+	for _, h := range []*status.Resource{holder(r, "resource-stickiness"), r, r.Top(true)} {
+		out = append(out, Edit{Kind: SetMeta, Resource: configID(h), Name: "resource-stickiness", Value: "0"})
+	}
+	return out
 }
 
 // scoreVerb returns the word that describes the effect of a score.
@@ -533,76 +539,4 @@ func (x *search) exclusive(r *status.Resource) string {
 		}
 	}
 	return ""
-}
-
-// limits records clone-max as a cause if all instances of the clone are already assigned.
-func (x *search) limits(t *sched.ResourceTrace, depth int) {
-	r := t.Resource
-	top := r.Top(false)
-	if top.Variant != status.Clone ||
-		t.Assigned != "" && !r.Is(status.Unique) && depth == 0 && len(x.subject.prims) == 1 {
-		return
-	}
-	placed := 0
-	for _, k := range top.Children {
-		if x.runsSomewhere(k) {
-			placed++
-		}
-	}
-	if placed < top.CloneMax && placed < len(top.Children) {
-		return
-	}
-	x.add(finding{
-		Cause{
-			Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID,
-			Text: "all " + strconv.Itoa(placed) + " instances of " + top.ID +
-				" that clone-max allows are already assigned to nodes",
-		},
-		x.limitEdits(top),
-	})
-}
-
-func (x *search) runsSomewhere(r *status.Resource) bool {
-	for _, t := range x.v.primitives(r) {
-		if t.Assigned != "" {
-			return true
-		}
-	}
-	return false
-}
-
-// perNode records clone-node-max as a cause if the node already has that many instances.
-func (x *search) perNode(t *sched.ResourceTrace, node string) {
-	top := t.Resource.Top(false)
-	count := 0
-	for _, o := range x.v.primitives(top) {
-		if o.Assigned == node && o != t && (o.Resource.Parent == top || x.v.equivalent(o.Resource, t.Resource)) {
-			count++
-		}
-	}
-	if top.Variant != status.Clone || count < top.CloneNodeMax {
-		return
-	}
-	f := finding{Cause: Cause{
-		Kind: string(sched.CauseInstances), Node: node, ID: "clone-node-max", With: top.ID,
-		Text: node + ": " + top.ID + " has reached clone-node-max (instances on this node: " + strconv.Itoa(count) +
-			")",
-	}}
-	if top.Is(status.Unique) {
-		f.edits = []Edit{
-			{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)},
-		}
-	}
-	x.add(f)
-}
-
-func (x *search) limitEdits(top *status.Resource) []Edit {
-	e := Edit{Kind: SetMeta, Resource: configID(top), Name: "clone-max", Value: strconv.Itoa(top.CloneMax + 1)}
-	if !top.Is(status.Unique) { // raising clone-node-max would make the clone globally unique
-		return []Edit{e}
-	}
-	return []Edit{
-		e,
-		{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)},
-	}
 }

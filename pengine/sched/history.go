@@ -82,7 +82,7 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 			continue
 		}
 		if started := status.StartedWith(op); started != nil {
-			op = started // a promotion or demotion does not make the agent take new parameters
+			op = started // a promotion or demotion does not apply new parameters
 		}
 		task, interval := document.Get(op, "operation"), status.HistoryInterval(op)
 		if interval > 0 && (r.Is(status.InMaintenance) || n.Maintenance) {
