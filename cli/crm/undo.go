@@ -61,7 +61,7 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 		return
 	}
 	if left := time.Until(t.Deadline).Round(time.Second); left >= 0 {
-		sh.warn("The cluster takes back the commit of epoch %d at %s (in %s) unless `crm configure confirm` comes first",
+		sh.warn("The cluster will roll back the commit of epoch %d at %s (in %s) unless you run `crm configure confirm` first",
 			t.Epoch, t.Deadline.Local().Format(time.TimeOnly), left)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/merge"
 )
 
-// Records gives access to the cluster's records with one user's permissions. Its methods return the errors defined
+// Records provides access to the cluster's records with one user's permissions. Its methods return the errors defined
 // in package crmd.
 type Records interface {
 	// Access returns the user's restrictions.

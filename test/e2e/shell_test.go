@@ -268,7 +268,7 @@ func (p typist) findOutWhy() {
 func (p typist) confirmedCommit() {
 	p.enter("configure")
 	p.enter("property batch-limit=7")
-	p.enter("commit --confirm 5m", "takes back the commit")
+	p.enter("commit --confirm 5m", "will roll back the commit")
 	p.run(p.Node(2), "crm", "configure", "confirm")
 	p.enter("get-property batch-limit", "^7\n")
 	p.run(p.Node(2), "crm", "configure", "undo")

@@ -61,7 +61,7 @@ type bareNode struct {
 // process reads a pipe from this program, so it exits when this program does.
 type box struct {
 	cmd    *exec.Cmd
-	life   io.Closer
+	stdin  io.Closer
 	stderr *bytes.Buffer
 	pid    int // PID of the first process inside
 }
@@ -89,7 +89,7 @@ func newBox(group string, flags []string, argv ...string) (*box, error) {
 	join := `[ -z "$0" ] || echo $$ >"$0/cgroup.procs"; exec unshare "$@"`
 	args := append([]string{"-c", join, group}, flags...)
 	cmd := exec.Command("/bin/sh", append(args, argv...)...)
-	life, err := cmd.StdinPipe()
+	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
@@ -99,13 +99,13 @@ func newBox(group string, flags []string, argv ...string) (*box, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	return &box{cmd: cmd, life: life, stderr: stderr, pid: cmd.Process.Pid}, nil
+	return &box{cmd: cmd, stdin: stdin, stderr: stderr, pid: cmd.Process.Pid}, nil
 }
 
 // kill kills all processes in the box at once.
 func (b *box) kill() {
 	_ = syscall.Kill(b.pid, syscall.SIGKILL)
-	_ = b.life.Close()
+	_ = b.stdin.Close()
 	_ = b.cmd.Process.Kill()
 	_ = b.cmd.Wait()
 }

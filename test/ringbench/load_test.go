@@ -156,7 +156,7 @@ func (k kind) runtime() []string {
 func busy(t *testing.T, group string) {
 	t.Helper()
 	cmd := exec.Command("/bin/sh", "-c", `echo $$ >"$0/cgroup.procs"; (while :; do :; done) & loop=$!; cat; kill $loop`, group)
-	life, err := cmd.StdinPipe()
+	stdin, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
@@ -164,7 +164,7 @@ func busy(t *testing.T, group string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = life.Close()
+		_ = stdin.Close()
 		_ = cmd.Wait()
 	})
 }

@@ -245,7 +245,7 @@ func TestEveryLossIsSurvived(t *testing.T) {
 		wg.Wait()
 		runs := s.singles.Load() + s.pairs.Load() + s.triples.Load() + s.late.Load()
 		total += runs
-		t.Logf("%d nodes, %s: %d packets until all is settled; lost: %d single ones, %d pairs, %d triples; late: %d", d.nodes, d.what, packets, s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
+		t.Logf("%d nodes, %s: %d packets until the ring is stable; lost: %d single ones, %d pairs, %d triples; late: %d", d.nodes, d.what, packets, s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
 		if s.bad.Load() > 0 && maxFailures() == 1 {
 			return
 		}

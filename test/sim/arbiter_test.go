@@ -35,9 +35,9 @@ type arbiter struct {
 
 // A conn is a connection between a node and the server.
 type conn struct {
-	id   qnetd.Client
-	n    *node
-	life int
+	id          qnetd.Client
+	n           *node
+	incarnation int
 	// dead means that the connection silently drops everything.
 	dead           bool
 	client, server bool          // which sides consider it open
@@ -107,7 +107,7 @@ func (k *conn) toClient(c *cluster, m *qnet.Message) {
 			return
 		}
 		k.n.host.Do(func() {
-			if !k.client || k.n.life != k.life || k.n.groups == nil || k.n.groups.votes.device.conn != k {
+			if !k.client || k.n.incarnation != k.incarnation || k.n.groups == nil || k.n.groups.votes.device.conn != k {
 				return
 			}
 			d := &k.n.groups.votes.device
@@ -320,7 +320,7 @@ func (d *device) dial() {
 			return
 		}
 		a.last++
-		d.conn = &conn{id: a.last, n: n, life: n.life, client: true, server: true}
+		d.conn = &conn{id: a.last, n: n, incarnation: n.incarnation, client: true, server: true}
 		a.conns[a.last] = d.conn
 		a.step(&qnetd.Opened{Client: a.last})
 		d.step(&qdevice.Connected{})

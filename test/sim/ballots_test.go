@@ -36,7 +36,7 @@ type ballots struct {
 	ring     messaging.RingID // ring of the last view
 	members  []messaging.NodeID
 	ops      int              // ordered operations since that view
-	ever     messaging.RingID // the last quorate ring of this life
+	ever     messaging.RingID // the last quorate ring of this incarnation
 	tracked  uint32           // highest expected votes before this start
 	moving   bool             // the transitional configuration has been delivered
 	standing bool             // the node was quorate on ring stood at the last check

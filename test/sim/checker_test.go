@@ -13,21 +13,21 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// lifeID identifies one incarnation of a node, from its start to its crash.
-type lifeID struct {
-	node messaging.NodeID
-	life int
+// incarnationID identifies one run of a node, from its start to its crash.
+type incarnationID struct {
+	node        messaging.NodeID
+	incarnation int
 }
 
 // A stream is a sequence of one sender's messages that must stay in order. Sync
 // messages overtake other messages, and small messages overtake those of other flows.
 type stream struct {
-	from lifeID
+	from incarnationID
 	sync bool
 	flow uint64
 }
 
-// A stay is what one life saw in one regular configuration: the messages before and
+// A stay is what one incarnation saw in one regular configuration: the messages before and
 // after the transitional configuration that ended it.
 type stay struct {
 	ring      messaging.RingID
@@ -41,9 +41,9 @@ type stay struct {
 	next      messaging.RingID   // the following ring, if there was one
 }
 
-// history is everything that one life saw.
+// history is everything that one incarnation saw.
 type history struct {
-	id      lifeID
+	id      incarnationID
 	stays   []*stay
 	seen    []int32           // by message number: its ring number plus 1, or 0 if not delivered
 	last    map[stream]uint64 // highest message count delivered per stream
@@ -60,13 +60,13 @@ func (h *history) stay() *stay {
 // A checker records what applications see and detects violations of the rules.
 // Violations found during the run and at its end go into the same list.
 type checker struct {
-	sent    []sent
-	lives   map[lifeID]*history
-	order   []lifeID
-	rings   map[messaging.RingID][]messaging.NodeID // regular configurations by id
-	names   []messaging.RingID                      // ring IDs by the checker's ring number
-	numbers map[messaging.RingID]int32
-	ringSeq map[messaging.NodeID]uint64 // each node's newest ring, across all its lives
+	sent         []sent
+	incarnations map[incarnationID]*history
+	order        []incarnationID
+	rings        map[messaging.RingID][]messaging.NodeID // regular configurations by id
+	names        []messaging.RingID                      // ring IDs by the checker's ring number
+	numbers      map[messaging.RingID]int32
+	ringSeq      map[messaging.NodeID]uint64 // each node's newest ring, across all its incarnations
 	// versions holds the protocol version of each ring.
 	versions map[messaging.RingID]protocol.Version
 	// holdSync is true if ordinary messages must wait for the synchronization.
@@ -111,7 +111,7 @@ const maxFaults = 10
 
 func newChecker() *checker {
 	return &checker{
-		numbers: map[messaging.RingID]int32{}, spans: newSpans(), tables: map[messaging.RingID]uint64{}, lives: map[lifeID]*history{}, rings: map[messaging.RingID][]messaging.NodeID{},
+		numbers: map[messaging.RingID]int32{}, spans: newSpans(), tables: map[messaging.RingID]uint64{}, incarnations: map[incarnationID]*history{}, rings: map[messaging.RingID][]messaging.NodeID{},
 		ringSeq: map[messaging.NodeID]uint64{}, checks: map[string]uint64{},
 		versions: map[messaging.RingID]protocol.Version{},
 	}
@@ -125,20 +125,22 @@ func (k *checker) expect(rule string, ok bool, format string, args ...any) {
 	}
 }
 
-func (k *checker) started(n messaging.NodeID, life int) *history {
-	id := lifeID{n, life}
-	k.lives[id] = &history{id: id, last: map[stream]uint64{}}
+func (k *checker) started(n messaging.NodeID, incarnation int) *history {
+	id := incarnationID{n, incarnation}
+	k.incarnations[id] = &history{id: id, last: map[stream]uint64{}}
 	k.order = append(k.order, id)
-	return k.lives[id]
+	return k.incarnations[id]
 }
 
-func (k *checker) crashed(n messaging.NodeID, life int) { k.lives[lifeID{n, life}].crashed = true }
+func (k *checker) crashed(n messaging.NodeID, incarnation int) {
+	k.incarnations[incarnationID{n, incarnation}].crashed = true
+}
 
 func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sent{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// saw returns the number of the ring in which this life delivered message m, plus 1, or
+// saw returns the number of the ring in which this incarnation delivered message m, plus 1, or
 // 0 if it did not.
 func (h *history) saw(m int) int32 {
 	if m >= len(h.seen) {
@@ -160,9 +162,9 @@ func (k *checker) number(r messaging.RingID) int32 {
 
 // synced checks that all nodes have the same process groups at the end of a
 // synchronization.
-func (k *checker) synced(n messaging.NodeID, life int, ring messaging.RingID, table uint64) {
+func (k *checker) synced(n messaging.NodeID, incarnation int, ring messaging.RingID, table uint64) {
 	if other, ok := k.tables[ring]; ok {
-		k.expect("groups agree", other == table, "node %d life %d: its groups differ from the other nodes' after the synchronization on ring %v", n, life, ring)
+		k.expect("groups agree", other == table, "node %d incarnation %d: its groups differ from the other nodes' after the synchronization on ring %v", n, incarnation, ring)
 	}
 	k.tables[ring] = table
 }
@@ -171,7 +173,7 @@ func (k *checker) synced(n messaging.NodeID, life int, ring messaging.RingID, ta
 func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync, ok bool) {
 	rule := func(r often, ok bool, format string, args ...any) {
 		if k.often[r]++; !ok {
-			who := fmt.Sprintf("node %d life %d message %v on ring %v: ", h.id.node, h.id.life, id, d.Ring)
+			who := fmt.Sprintf("node %d incarnation %d message %v on ring %v: ", h.id.node, h.id.incarnation, id, d.Ring)
 			k.expect(oftenNames[r], false, "%s", who+fmt.Sprintf(format, args...))
 		}
 	}
@@ -197,7 +199,7 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 		h.seen = append(h.seen, make([]int32, max(m+1, len(k.sent))-len(h.seen))...)
 	}
 	h.seen[m] = ring
-	origin := stream{lifeID{id.node, id.life}, sync, was.flow}
+	origin := stream{incarnationID{id.node, id.incarnation}, sync, was.flow}
 	if last := h.last[origin]; last >= id.count {
 		rule(fifo, false, "after #%d of the same sender and flow", last)
 	}
@@ -246,10 +248,10 @@ func (k *checker) counts() map[string]uint64 {
 
 // configured checks a configuration change, on its own and against the node's previous
 // one.
-func (k *checker) configured(n messaging.NodeID, life int, c *totem.ConfChange) {
-	h := k.lives[lifeID{n, life}]
+func (k *checker) configured(n messaging.NodeID, incarnation int, c *totem.ConfChange) {
+	h := k.incarnations[incarnationID{n, incarnation}]
 	s := h.stay()
-	who := fmt.Sprintf("node %d life %d %v", n, life, c)
+	who := fmt.Sprintf("node %d incarnation %d %v", n, incarnation, c)
 	k.expect("member of my configuration", slices.Contains(c.Members, n), "%s", who)
 	if c.Kind == totem.Transitional {
 		if s == nil || s.inTrans {
@@ -280,10 +282,10 @@ func (k *checker) configured(n messaging.NodeID, life int, c *totem.ConfChange) 
 
 // finish checks the agreement between nodes, which needs the complete histories.
 func (k *checker) finish() {
-	byRing := map[messaging.RingID][]lifeID{}
+	byRing := map[messaging.RingID][]incarnationID{}
 	var rings []messaging.RingID
 	for _, id := range k.order {
-		for _, s := range k.lives[id].stays {
+		for _, s := range k.incarnations[id].stays {
 			if byRing[s.ring] == nil {
 				rings = append(rings, s.ring)
 			}
@@ -291,12 +293,12 @@ func (k *checker) finish() {
 		}
 	}
 	for _, ring := range rings {
-		lives := byRing[ring]
-		for _, id := range lives {
+		incarnations := byRing[ring]
+		for _, id := range incarnations {
 			k.comeAlong(ring, id, byRing)
 		}
-		for i, a := range lives {
-			for _, b := range lives[i+1:] {
+		for i, a := range incarnations {
+			for _, b := range incarnations[i+1:] {
 				k.pair(ring, k.at(a, ring), k.at(b, ring), a, b)
 			}
 		}
@@ -306,7 +308,7 @@ func (k *checker) finish() {
 
 // comeAlong checks a transitional configuration against the rings that the next ring's
 // members really came from.
-func (k *checker) comeAlong(ring messaging.RingID, id lifeID, byRing map[messaging.RingID][]lifeID) {
+func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.closed(id, s) {
 		return
@@ -319,8 +321,8 @@ func (k *checker) comeAlong(ring messaging.RingID, id lifeID, byRing map[messagi
 }
 
 // before returns the configuration that an incarnation was in before the given one.
-func (k *checker) before(id lifeID, ring messaging.RingID) (r messaging.RingID) {
-	for _, s := range k.lives[id].stays {
+func (k *checker) before(id incarnationID, ring messaging.RingID) (r messaging.RingID) {
+	for _, s := range k.incarnations[id].stays {
 		if s.ring == ring {
 			return r
 		}
@@ -329,8 +331,8 @@ func (k *checker) before(id lifeID, ring messaging.RingID) (r messaging.RingID) 
 	return r
 }
 
-func (k *checker) at(id lifeID, ring messaging.RingID) *stay {
-	for _, s := range k.lives[id].stays {
+func (k *checker) at(id incarnationID, ring messaging.RingID) *stay {
+	for _, s := range k.incarnations[id].stays {
 		if s.ring == ring {
 			return s
 		}
@@ -339,7 +341,7 @@ func (k *checker) at(id lifeID, ring messaging.RingID) *stay {
 }
 
 // pair compares what two nodes saw in one regular configuration.
-func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y lifeID) {
+func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y incarnationID) {
 	who := fmt.Sprintf("ring %v nodes %v and %v", ring, x, y)
 	n := min(len(a.regular), len(b.regular))
 	k.expect("total order", slices.Equal(a.regular[:n], b.regular[:n]), "%s: %v and %v", who, a.regular, b.regular)
@@ -357,8 +359,8 @@ func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y lifeID) {
 	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
-// closed reports whether a life installed the configuration that followed this stay.
-func (k *checker) closed(id lifeID, s *stay) bool {
+// closed reports whether an incarnation installed the configuration that followed this stay.
+func (k *checker) closed(id incarnationID, s *stay) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
@@ -367,7 +369,7 @@ func (k *checker) closed(id lifeID, s *stay) bool {
 func (k *checker) selfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]
-		sender := k.lives[lifeID{from.id.node, from.id.life}]
+		sender := k.incarnations[incarnationID{from.id.node, from.id.incarnation}]
 		if from.ring == 0 {
 			continue // nobody delivered it
 		}
@@ -384,7 +386,7 @@ func (k *checker) selfDelivery() {
 func (k *checker) everythingArrived() {
 	for m := range k.sent {
 		from := &k.sent[m]
-		h := k.lives[lifeID{from.id.node, from.id.life}]
+		h := k.incarnations[incarnationID{from.id.node, from.id.incarnation}]
 		if h.crashed || from.sync {
 			continue
 		}
@@ -394,7 +396,7 @@ func (k *checker) everythingArrived() {
 		}
 		ring := k.names[number-1]
 		for _, id := range k.order {
-			o := k.lives[id]
+			o := k.incarnations[id]
 			if s := k.at(id, ring); s == nil || o.crashed || s.inTrans {
 				continue
 			}

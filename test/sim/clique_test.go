@@ -153,7 +153,7 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 				if n == sleeper {
 					continue
 				}
-				for _, s := range c.check.lives[lifeID{n.id, n.life}].stays[1:] {
+				for _, s := range c.check.incarnations[incarnationID{n.id, n.incarnation}].stays[1:] {
 					for _, o := range c.nodes {
 						if o != sleeper && !slices.Contains(s.members, o.id) {
 							t.Errorf("seed %d: node %d was on a ring %v of %v without %d after a pause of %v of node %d", seed, n.id, s.ring, s.members, o.id, pause, sleeper.id)

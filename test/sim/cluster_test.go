@@ -17,14 +17,14 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// msgID identifies a submitted message by its sender, the sender's life and a counter.
+// msgID identifies a submitted message by its sender, the sender's incarnation and a counter.
 type msgID struct {
-	node  messaging.NodeID
-	life  int
-	count uint64
+	node        messaging.NodeID
+	incarnation int
+	count       uint64
 }
 
-func (m msgID) String() string { return fmt.Sprintf("%d.%d#%d", m.node, m.life, m.count) }
+func (m msgID) String() string { return fmt.Sprintf("%d.%d#%d", m.node, m.incarnation, m.count) }
 
 // A message body is a header that identifies the message, followed by filler or a
 // process group message.
@@ -33,7 +33,7 @@ const bodyHead = 4 + 4 + 8 + 1 + 4
 func makeBody(id msgID, number int, sync bool, contents []byte) []byte {
 	b := make([]byte, bodyHead, bodyHead+len(contents))
 	binary.LittleEndian.PutUint32(b, uint32(id.node))
-	binary.LittleEndian.PutUint32(b[4:], uint32(id.life))
+	binary.LittleEndian.PutUint32(b[4:], uint32(id.incarnation))
 	binary.LittleEndian.PutUint64(b[8:], id.count)
 	if sync {
 		b[16] = 1
@@ -46,7 +46,7 @@ func makeBody(id msgID, number int, sync bool, contents []byte) []byte {
 // detected.
 func filler(id msgID, size int) []byte {
 	b := make([]byte, (max(size, 0)+7)/8*8)
-	x := uint64(id.node)*0x9e3779b97f4a7c15 ^ id.count ^ uint64(id.life)<<32
+	x := uint64(id.node)*0x9e3779b97f4a7c15 ^ id.count ^ uint64(id.incarnation)<<32
 	for i := 0; i < len(b); i += 8 {
 		x = x*6364136223846793005 + 1442695040888963407
 		binary.LittleEndian.PutUint64(b[i:], x)
@@ -60,7 +60,7 @@ func readBody(b []byte) (id msgID, number int, sync, ok bool) {
 		return id, 0, false, false
 	}
 	id = msgID{
-		node: messaging.NodeID(binary.LittleEndian.Uint32(b)), life: int(binary.LittleEndian.Uint32(b[4:])),
+		node: messaging.NodeID(binary.LittleEndian.Uint32(b)), incarnation: int(binary.LittleEndian.Uint32(b[4:])),
 		count: binary.LittleEndian.Uint64(b[8:]),
 	}
 	return id, int(binary.LittleEndian.Uint32(b[17:])), b[16] == 1, true
@@ -68,13 +68,13 @@ func readBody(b []byte) (id msgID, number int, sync, ok bool) {
 
 // A node is one core on one host, with its disk.
 type node struct {
-	c     *cluster
-	index int
-	id    messaging.NodeID
-	host  *sim.Host
-	core  *totem.Core
-	life  int
-	disk  uint64 // persisted ring sequence
+	c           *cluster
+	index       int
+	id          messaging.NodeID
+	host        *sim.Host
+	core        *totem.Core
+	incarnation int
+	disk        uint64 // persisted ring sequence
 	// tracked is the highest expected votes, as stored on disk.
 	tracked  uint32
 	highest  uint32        // highest expected votes since the disk was last lost
@@ -82,7 +82,7 @@ type node struct {
 	wall     time.Duration // offset of the node's wall clock
 	// diskFree is when the last write ends.
 	diskFree time.Duration
-	count    uint64 // messages submitted in this life
+	count    uint64 // messages submitted in this incarnation
 	gen      [16]int
 	left     bool
 
@@ -95,7 +95,7 @@ type node struct {
 
 	history *history
 	digests []uint64
-	writes  uint64 // ring number writes in this life
+	writes  uint64 // ring number writes in this incarnation
 	tape    *tape.Tape
 	groups  *groups     // nil unless the application uses process groups
 	wire    *sealedWire // nil if packets are not encrypted
@@ -122,8 +122,8 @@ type cluster struct {
 	diskDelay time.Duration
 	cover     *coverage
 	watch     watcher
-	// record gives each node a recorder, grouped gives it process groups, and sealed
-	// gives it encryption and a link layer.
+	// record adds a recorder to each node, grouped adds process groups, and sealed adds encryption and a link
+	// layer.
 	record, grouped, sealed bool
 	link                    link.Config // used if sealed is set
 	lateLinks               bool        // nodes bring up their last link after a delay
@@ -151,7 +151,7 @@ func newCluster(seed uint64, n int, cfg totem.Config) *cluster {
 
 // start boots a node. If its disk was lost, it derives its ring number from the clock.
 func (n *node) start(lostDisk bool) {
-	n.life++
+	n.incarnation++
 	n.count = 0
 	n.left = false
 	n.synced = nil
@@ -183,8 +183,8 @@ func (n *node) start(lostDisk bool) {
 	if n.c.sealed {
 		links = newLinks(n)
 	}
-	n.history = n.c.check.started(n.id, n.life)
-	n.tracef("start life %d", n.life)
+	n.history = n.c.check.started(n.id, n.incarnation)
+	n.tracef("start incarnation %d", n.incarnation)
 	n.step(&totem.Start{SavedRingSeq: n.disk})
 	if n.c.sealed {
 		n.wire = newSealedWire(n, links)
@@ -193,7 +193,7 @@ func (n *node) start(lostDisk bool) {
 
 func (n *node) crash() {
 	n.tracef("crash")
-	n.c.check.crashed(n.id, n.life)
+	n.c.check.crashed(n.id, n.incarnation)
 	if d := n.device(); d != nil {
 		d.crash()
 	}
@@ -218,7 +218,7 @@ func (n *node) submit(size int) bool {
 		return false
 	}
 	count := n.count + 1
-	n.step(n.message(&totem.Submit{Flow: count % flows, Body: filler(msgID{n.id, n.life, count}, size-bodyHead)}))
+	n.step(n.message(&totem.Submit{Flow: count % flows, Body: filler(msgID{n.id, n.incarnation, count}, size-bodyHead)}))
 	return true
 }
 
@@ -229,7 +229,7 @@ const flows = 4
 // checker.
 func (n *node) message(ev *totem.Submit) *totem.Submit {
 	n.count++
-	id := msgID{n.id, n.life, n.count}
+	id := msgID{n.id, n.incarnation, n.count}
 	ev.Body = makeBody(id, len(n.c.check.sent), ev.Sync, ev.Body)
 	n.c.check.submitted(id, ev)
 	return ev
@@ -283,8 +283,8 @@ func (n *node) step(ev totem.Event) {
 			later = append(later, n.deliver(a)...)
 		case *totem.ConfChange:
 			c.w.Mix(a.Ring.Seq<<8 | uint64(a.Kind))
-			c.check.configured(n.id, n.life, a)
-			c.check.expect("ring number durable", a.Ring.Seq <= n.disk, "node %d life %d %v: durable is %x", n.id, n.life, a, n.disk)
+			c.check.configured(n.id, n.incarnation, a)
+			c.check.expect("ring number durable", a.Ring.Seq <= n.disk, "node %d incarnation %d %v: durable is %x", n.id, n.incarnation, a, n.disk)
 			if n.groups != nil && a.Kind == totem.Transitional {
 				n.groups.transitional(a)
 			}

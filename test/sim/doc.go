@@ -15,6 +15,6 @@
 // The main checkers see only deliveries and configuration changes, and know nothing
 // about the protocol. A failing seed prints the command that replays it.
 //
-// In this package, a life is one incarnation of a node, from its start to its crash,
-// and a rule is a named invariant.
+// In this package, an incarnation is one run of a node, from its start to its crash, and a rule is a named
+// invariant.
 package sim

@@ -33,7 +33,7 @@ var groupNames = []string{"cib", "crmd", "web"}
 
 func newGroups(n *node) *groups {
 	g := &groups{
-		n: n, core: n.tape.Groups(cpg.New(n.id)), next: uint64(n.life) << 32,
+		n: n, core: n.tape.Groups(cpg.New(n.id)), next: uint64(n.incarnation) << 32,
 		clients: map[uint64][]messaging.MemberID{}, left: map[uint64]bool{}, table: map[messaging.MemberID]messaging.Reason{},
 	}
 	g.votes = newBallots(n, g)
@@ -67,7 +67,7 @@ func (g *groups) work(size int) {
 		body = g.core.Leave(client, messaging.ReasonLeave)
 	default:
 		client = clients[r.IntN(len(clients))]
-		body, err = g.core.Multicast(client, filler(msgID{n.id, n.life, n.count}, size), false)
+		body, err = g.core.Multicast(client, filler(msgID{n.id, n.incarnation, n.count}, size), false)
 	}
 	if err != nil {
 		n.c.check.expect("groups", false, "%v", err)
@@ -105,12 +105,12 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 		case *cpg.Service:
 			g.votes.service(a)
 		case *cpg.SyncDone:
-			k.synced(n.id, n.life, n.ring, g.digest())
+			k.synced(n.id, n.incarnation, n.ring, g.digest())
 			out = append(out, &totem.SyncDone{})
 		case *cpg.Refused:
 			out = append(out, g.refuse(a))
 		case *cpg.Protest:
-			k.expect("groups agree", false, "node %d life %d ring %v: against %d: %s", n.id, n.life, n.ring, a.From, a.What)
+			k.expect("groups agree", false, "node %d incarnation %d ring %v: against %d: %s", n.id, n.incarnation, n.ring, a.From, a.What)
 		}
 	}
 	return out

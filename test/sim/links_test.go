@@ -23,7 +23,7 @@ type cabling struct {
 	late bool
 }
 
-// onlyLinks gives every seed several links. It is set by QUORATE_SIM_LINKS.
+// onlyLinks makes every seed use several links. It is set by QUORATE_SIM_LINKS.
 var onlyLinks = os.Getenv("QUORATE_SIM_LINKS") != ""
 
 // maxCabled limits the number of nodes in such a seed, because every pair exchanges

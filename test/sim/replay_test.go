@@ -34,7 +34,7 @@ func player(show func(tape.Played)) *tape.Player { return &tape.Player{Show: sho
 func (n *node) replay() {
 	if rec := n.recording(); rec != nil {
 		_, err := player(nil).Replay(rec)
-		n.c.check.expect("replay", err == nil, "node %d life %d: %v", n.id, n.life, err)
+		n.c.check.expect("replay", err == nil, "node %d incarnation %d: %v", n.id, n.incarnation, err)
 	}
 }
 
@@ -96,8 +96,8 @@ func TestARunIsReplayedBitForBit(t *testing.T) {
 // A single divergence in any core must be detected, either in its next output or in the
 // state at the end of the segment.
 func TestReplayDetectsInjectedDifference(t *testing.T) {
-	planted := map[string]int{}
-	plants := map[string]func(*tape.Cores){
+	injected := map[string]int{}
+	injections := map[string]func(*tape.Cores){
 		"ring":   func(c *tape.Cores) { c.Ring.Step(0, &totem.Leave{}) },
 		"groups": func(c *tape.Cores) { c.Groups.Transitional(nil) },
 		"votes":  func(c *tape.Cores) { c.Votes.SetExpected(99) },
@@ -106,7 +106,7 @@ func TestReplayDetectsInjectedDifference(t *testing.T) {
 	}
 	recorded(2, func(seed uint64, c *cluster) {
 		for _, n := range c.nodes {
-			for name, plant := range plants {
+			for name, inject := range injections {
 				rec := n.recording()
 				if rec == nil || n.c.options.cfg.Off || len(c.nodes) < 2 {
 					continue
@@ -115,17 +115,17 @@ func TestReplayDetectsInjectedDifference(t *testing.T) {
 				i := 0
 				_, err := player(func(p tape.Played) {
 					if i++; i == at {
-						plant(p.Cores)
+						inject(p.Cores)
 					}
 				}).Replay(rec)
 				if !errors.Is(err, tape.ErrDiffers) && !errors.Is(err, tape.ErrPanicked) {
 					t.Errorf("seed %d node %d, %s: %v", seed, n.id, name, err)
 				}
-				planted[name]++
+				injected[name]++
 			}
 		}
 	})
-	if len(planted) != len(plants) {
-		t.Errorf("planted: %v", planted)
+	if len(injected) != len(injections) {
+		t.Errorf("not every kind of difference was injected: %v", injected)
 	}
 }

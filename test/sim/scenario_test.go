@@ -353,9 +353,9 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 		c.w.After(some(s.cfg.Token), func() { c.net.Cut(n.index, other.index, false) })
 	case "pause":
 		n.host.Pause()
-		life := n.life
+		incarnation := n.incarnation
 		c.w.After(some(s.cfg.Token), func() {
-			if n.life == life {
+			if n.incarnation == incarnation {
 				s.resume(n)
 			}
 		})
@@ -414,7 +414,7 @@ func (s *scenario) deafen(c *cluster, n *node, d time.Duration) {
 	}
 }
 
-// reconfigure gives all nodes new settings, at different times.
+// reconfigure applies new settings to all nodes, at different times.
 func (s *scenario) reconfigure(c *cluster) {
 	cfg := s.cfg
 	cfg.Window = 1 + c.w.Rand().IntN(60)

@@ -20,13 +20,13 @@ import (
 // A sealedWire connects a node's core to the network in seeds with encryption. It
 // combines the real guard and link layer as the engine does.
 type sealedWire struct {
-	n      *node
-	life   int
-	guard  *auth.Guard
-	links  *tape.Links
-	open   int // number of links that are up
-	hellos map[messaging.NodeID]int
-	period time.Duration
+	n           *node
+	incarnation int
+	guard       *auth.Guard
+	links       *tape.Links
+	open        int // number of links that are up
+	hellos      map[messaging.NodeID]int
+	period      time.Duration
 }
 
 // seededReader is a deterministic random source.
@@ -62,7 +62,7 @@ func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	if err != nil {
 		panic(err)
 	}
-	w := &sealedWire{n: n, life: n.life, guard: guard, links: links, hellos: map[messaging.NodeID]int{}}
+	w := &sealedWire{n: n, incarnation: n.incarnation, guard: guard, links: links, hellos: map[messaging.NodeID]int{}}
 	first := n.ports
 	if n.c.lateLinks && n.ports > 1 {
 		first--
@@ -174,7 +174,7 @@ func (w *sealedWire) act(as []link.Action) {
 			w.n.step(&totem.SuspectCleared{Node: a.Peer})
 		}
 	}
-	if len(down) > 0 && w.life == w.n.life {
+	if len(down) > 0 && w.incarnation == w.n.incarnation {
 		w.n.step(&totem.SuspectDown{Nodes: down})
 	}
 }

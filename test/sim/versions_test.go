@@ -8,10 +8,10 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// release returns the protocol versions of the node's current life, which can change
+// release returns the protocol versions of the node's current incarnation, which can change
 // with each start. All releases support version 2.
 func (n *node) release() protocol.Range {
-	at := int(n.id) + n.life
+	at := int(n.id) + n.incarnation
 	return protocol.Range{Oldest: protocol.Version(1 + at%2), Newest: protocol.Version(2 + at/2%2)}
 }
 
@@ -19,10 +19,10 @@ func (n *node) release() protocol.Range {
 // this node supports it.
 func (k *checker) versioned(n *node, a *totem.ConfChange) {
 	was, known := k.versions[a.Ring]
-	k.expect("one version on a ring", !known || was == a.Version, "node %d life %d %v: elsewhere %d", n.id, n.life, a, was)
+	k.expect("one version on a ring", !known || was == a.Version, "node %d incarnation %d %v: elsewhere %d", n.id, n.incarnation, a, was)
 	k.versions[a.Ring] = a.Version
 	r := n.release()
-	k.expect("one version on a ring", a.Version >= r.Oldest && a.Version <= r.Newest, "node %d life %d %v: it speaks %v", n.id, n.life, a, r)
+	k.expect("one version on a ring", a.Version >= r.Oldest && a.Version <= r.Newest, "node %d incarnation %d %v: it speaks %v", n.id, n.incarnation, a, r)
 }
 
 // upgraded checks that the ring of all nodes uses the highest version that they all

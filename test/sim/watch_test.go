@@ -32,13 +32,13 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// written checks that a life wrote its ring number only at its start and when other
+// written checks that an incarnation wrote its ring number only at its start and when other
 // nodes restarted, not for every ring.
 func (n *node) written() {
 	starts := 0
 	for _, o := range n.c.nodes {
-		starts += o.life
+		starts += o.incarnation
 	}
 	bound := uint64(2 + starts + len(n.c.check.rings)/200)
-	n.c.check.expect("ring numbers are written rarely", n.writes <= bound, "node %d life %d wrote %d times, %d starts and %d rings", n.id, n.life, n.writes, starts, len(n.c.check.rings))
+	n.c.check.expect("ring numbers are written rarely", n.writes <= bound, "node %d incarnation %d wrote %d times, %d starts and %d rings", n.id, n.incarnation, n.writes, starts, len(n.c.check.rings))
 }

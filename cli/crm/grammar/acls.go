@@ -15,7 +15,7 @@ import (
 
 // A shortcut is an abbreviation for an XPath expression in an ACL. In path, an @ before a quote is
 // a placeholder for a name that the user types after a colon. The suffix more is appended if the
-// user gives one more name than path needs.
+// user types one more name than path needs.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"

@@ -213,8 +213,8 @@ func (h *Hub) forward(from Port, frame []byte) {
 		if to == from || s.group != h.sockets[from].group || !s.takes(frame) {
 			continue
 		}
-		out, fate := h.model.Step(now, Pair{from, to}, frame)
-		h.keep(Frame{At: now, Pair: Pair{from, to}, Fate: fate, Data: frame})
+		out, outcome := h.model.Step(now, Pair{from, to}, frame)
+		h.keep(Frame{At: now, Pair: Pair{from, to}, Fate: outcome, Data: frame})
 		for _, d := range out {
 			h.pass(now, d)
 		}

@@ -99,18 +99,18 @@ func (m *Model) Faults(p Pair) Faults { return m.direction(p).faults }
 func (m *Model) Step(now time.Duration, p Pair, frame []byte) ([]Delivery, Fate) {
 	d := m.direction(p)
 	f := &d.faults
-	if lost, fate := d.lost(now, frame); lost {
-		return nil, fate
+	if lost, outcome := d.lost(now, frame); lost {
+		return nil, outcome
 	}
-	fate := Carried
+	outcome := Carried
 	if d.hit(f.Corrupt) {
 		if changed := corrupt(frame, d.rand); changed != nil {
-			frame, fate = changed, Corrupted
+			frame, outcome = changed, Corrupted
 		}
 	}
 	if d.hit(f.Truncate) {
 		if changed := truncate(frame, d.rand); changed != nil {
-			frame, fate = changed, Truncated
+			frame, outcome = changed, Truncated
 		}
 	}
 	at := now
@@ -126,11 +126,11 @@ func (m *Model) Step(now time.Duration, p Pair, frame []byte) ([]Delivery, Fate)
 	out := []Delivery{{At: d.due(at), To: p.To, Frame: frame}}
 	if d.hit(f.Duplicate) {
 		out = append(out, Delivery{At: d.due(at), To: p.To, Frame: slices.Clone(frame)})
-		if fate == Carried {
-			fate = Doubled
+		if outcome == Carried {
+			outcome = Doubled
 		}
 	}
-	return out, fate
+	return out, outcome
 }
 
 func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {

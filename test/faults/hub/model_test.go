@@ -22,21 +22,21 @@ func testFrame(payload int) []byte {
 }
 
 // run sends n frames, one per millisecond.
-func run(m *Model, n int, frame []byte) (out []Delivery, fates map[Fate]int) {
-	fates = map[Fate]int{}
+func run(m *Model, n int, frame []byte) (out []Delivery, outcomes map[Fate]int) {
+	outcomes = map[Fate]int{}
 	for i := range n {
-		d, fate := m.Step(time.Duration(i)*time.Millisecond, there, frame)
+		d, outcome := m.Step(time.Duration(i)*time.Millisecond, there, frame)
 		out = append(out, d...)
-		fates[fate]++
+		outcomes[outcome]++
 	}
-	return out, fates
+	return out, outcomes
 }
 
 func TestWithoutFaultsFramesPassAtOnce(t *testing.T) {
 	frame := testFrame(100)
-	d, fate := NewModel(1).Step(5, there, frame)
-	if diff := cmp.Diff([]Delivery{{At: 5, To: 1, Frame: frame}}, d); diff != "" || fate != Carried {
-		t.Errorf("fate %s\n%s", fate, diff)
+	d, outcome := NewModel(1).Step(5, there, frame)
+	if diff := cmp.Diff([]Delivery{{At: 5, To: 1, Frame: frame}}, d); diff != "" || outcome != Carried {
+		t.Errorf("got outcome %s\n%s", outcome, diff)
 	}
 }
 
@@ -61,9 +61,9 @@ func TestSeedDeterminesSchedule(t *testing.T) {
 func TestFaultRates(t *testing.T) {
 	const n = 4000
 	for _, c := range []struct {
-		faults Faults
-		fate   Fate
-		share  float64
+		faults  Faults
+		outcome Fate
+		share   float64
 	}{
 		{Faults{Loss: 0.3}, Lost, 0.3},
 		{Faults{Duplicate: 0.5}, Doubled, 0.5},
@@ -77,12 +77,12 @@ func TestFaultRates(t *testing.T) {
 	} {
 		m := NewModel(3)
 		m.Set(there, c.faults)
-		_, fates := run(m, n, testFrame(100))
-		if got := float64(fates[c.fate]) / n; got < c.share-0.03 || got > c.share+0.03 {
-			t.Errorf("%+v: %.3f of the frames %s, want %.2f", c.faults, got, c.fate, c.share)
+		_, outcomes := run(m, n, testFrame(100))
+		if got := float64(outcomes[c.outcome]) / n; got < c.share-0.03 || got > c.share+0.03 {
+			t.Errorf("%+v: %.3f of the frames %s, want %.2f", c.faults, got, c.outcome, c.share)
 		}
-		if _, fate := m.Step(0, Pair{1, 0}, testFrame(100)); fate != Carried {
-			t.Errorf("%+v: the other direction: %s", c.faults, fate)
+		if _, outcome := m.Step(0, Pair{1, 0}, testFrame(100)); outcome != Carried {
+			t.Errorf("%+v: the other direction: %s", c.faults, outcome)
 		}
 	}
 }
@@ -118,11 +118,11 @@ func TestRateLimitQueuesFrames(t *testing.T) {
 	var at []time.Duration
 	full := 0
 	for range 15 {
-		d, fate := m.Step(0, there, testFrame(100))
+		d, outcome := m.Step(0, there, testFrame(100))
 		for _, x := range d {
 			at = append(at, x.At)
 		}
-		if fate == QueueFull {
+		if outcome == QueueFull {
 			full++
 		}
 	}

@@ -61,7 +61,7 @@ func TestValidRecordingsPass(t *testing.T) {
 func TestInjectedViolationsAreFound(t *testing.T) {
 	for _, tc := range []struct {
 		name, want string
-		plant      func(r []Recording)
+		inject     func(r []Recording)
 	}{
 		{"a corrupt message", "E9 node 2", func(r []Recording) { r[1].Memberships[0].Events[2].Message.Broken = "wrong checksum" }},
 		{"a duplicate message", "E1 node 3", func(r []Recording) {
@@ -96,7 +96,7 @@ func TestInjectedViolationsAreFound(t *testing.T) {
 		}},
 	} {
 		r := validRecordings()
-		tc.plant(r)
+		tc.inject(r)
 		if f := Check(r); !slices.ContainsFunc(f, func(s string) bool { return strings.HasPrefix(s, tc.want) }) {
 			t.Errorf("%s: found %q, want %s", tc.name, f, tc.want)
 		}
