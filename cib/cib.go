@@ -16,22 +16,22 @@ type Version struct {
 	AdminEpoch, Epoch, NumUpdates uint64
 }
 
-// String gives the version as Pacemaker prints it: three numbers with points.
+// String formats the version as Pacemaker does: three numbers separated by dots.
 func (v Version) String() string {
 	return fmt.Sprintf("%d.%d.%d", v.AdminEpoch, v.Epoch, v.NumUpdates)
 }
 
-// Op is the kind of a request, in the words of Pacemaker's CIB operations.
+// Op is the kind of a request. Its values are the names of Pacemaker's CIB operations.
 type Op string
 
-// The operations.
+// The operations that a [Request] can ask for.
 const (
 	OpQuery      Op = "cib_query"
 	OpCreate     Op = "cib_create"
 	OpModify     Op = "cib_modify"
 	OpReplace    Op = "cib_replace"
 	OpDelete     Op = "cib_delete"
-	OpDeleteAll  Op = "cib_delete_alt" // every match of an XPath
+	OpDeleteAll  Op = "cib_delete_alt" // deletes every match of an XPath expression
 	OpErase      Op = "cib_erase"
 	OpBump       Op = "cib_bump"
 	OpUpgrade    Op = "cib_upgrade"
@@ -43,36 +43,35 @@ const (
 // in the same order.
 type Request struct {
 	Op      Op
-	Section string // "" is the whole document; else resources, constraints, status, …
-	XPath   string // an XPath 1.0 expression, instead of Section
+	Section string // a section such as "resources" or "status"; "" means the whole document
+	XPath   string // an XPath 1.0 expression, used instead of Section
 	Data    []byte // XML text of the operand
-	// CanCreate lets a modify create what is missing (cibadmin -c).
+	// CanCreate lets a modify operation create a missing element (cibadmin -c).
 	CanCreate bool
-	// NoChildren makes a query answer without the children (cibadmin -n).
+	// NoChildren omits child elements from the result of a query (cibadmin -n).
 	NoChildren bool
-	// NodePath makes an XPath query answer the paths of the matches (cibadmin -e).
+	// NodePath makes an XPath query return the paths of the matches (cibadmin -e).
 	NodePath bool
-	// Score lets value++ and value+=n in attributes compute (crm_attribute -v n++).
+	// Score evaluates "value++" and "value+=n" in attribute values as increments.
 	Score bool
-	// Force skips the validation of an upgrade and the check of older versions.
+	// Force skips the validation of an upgrade and the check that rejects an older version.
 	Force bool
-	// DryRun computes the answer and changes nothing.
+	// DryRun computes the result without changing the document.
 	DryRun bool
-	// User is the requester for access control, "" the daemon's own. Groups are those
-	// that the operating system has him in; they come from the daemon that he is
-	// connected to, never from him.
+	// User is the user whose ACLs apply; "" means the daemon itself. Groups are the user's operating system
+	// groups. The daemon determines them from the connection and never takes them from the client.
 	User   string
 	Groups []string
-	// Client names the program that asks; it becomes update-client.
+	// Client is the name of the requesting program. It is recorded in the update-client attribute.
 	Client string
-	// ID is the client's name for a write, at most MaxID bytes and another one for
-	// each. A write that is sent again under its ID, to any node, is carried out
-	// once and answered with the first result (without an output of more than 16
-	// KiB). The latest ten thousand or so are remembered, as long as a replica runs
-	// and all nodes are of a release that does. "" is never compared.
+	// ID identifies a write so that it can be retried safely. It must be unique and at most MaxID bytes
+	// long. A write that is sent again with the same ID, to any node, is applied only once and returns the
+	// first result (without its output, if that exceeds 16 KiB). The latest 4096 IDs are remembered as long
+	// as any replica runs and all nodes run a release that supports IDs. An empty ID disables
+	// deduplication.
 	ID string
-	// HeldOnly has a write answered when it is applied and a majority of the
-	// replicas has it, although it may not be on this node's disk yet.
+	// HeldOnly acknowledges a write as soon as a majority of the replicas have applied it, without waiting
+	// for any disk.
 	HeldOnly bool
 }
 
@@ -81,73 +80,72 @@ type Request struct {
 type Result struct {
 	Output  []byte // XML text, or nil
 	Version Version
-	// Applied tells whether the document changed.
+	// Applied reports whether the document changed.
 	Applied bool
 }
 
-// A Change is one step of the document: its patchset (Pacemaker's format 2,
-// <diff format="2">) and what the document is afterwards.
+// A Change describes one change of the document: the resulting version and a patchset in Pacemaker's format
+// 2 (<diff format="2">).
 type Change struct {
 	Version  Version
 	Patchset []byte
-	// Client is the origin of the change (update-client).
+	// Client is the program that made the change (update-client).
 	Client string
-	// Snapshot is set instead of Patchset where the document was replaced as a
-	// whole (join, merge), and in the first change of a watch.
+	// Snapshot holds the whole document. It is set instead of Patchset in the first change of a watch, and
+	// when a join or merge has replaced the document.
 	Snapshot []byte
-	// Line names the line of documents in which a version stands for one document. It
-	// is for WatchAfter; "" where a watch cannot go on from the change.
+	// Line identifies a sequence of documents within which each version number is unique. [WatchAfter] uses
+	// it to resume a watch. It is "" if a watch cannot be resumed from this change.
 	Line string
 }
 
 // A Store is a node's CIB daemon as its local clients see it. It is safe for
 // concurrent use.
 type Store interface {
-	// Do carries out one request. A write of the configuration returns when it is
-	// applied and durable on this node and on a majority of the replicas, one of
-	// the status section when it is applied and held; its place in the order is the
-	// same on all nodes.
+	// Do executes one request. All nodes apply writes in the same order. A configuration write returns once
+	// it is applied and durable on this node and on a majority of the replicas. A status write returns once
+	// this node and a majority of the replicas have applied it.
 	//
-	// An error says what became of a write: see [OutcomeOf]. Where that is open, send
-	// the same request again under the same ID:
+	// If a write fails, [OutcomeOf] reports whether it took effect. If the outcome is unknown, send the
+	// request again with the same ID:
 	//
 	//	for {
-	//		res, err := store.Do(ctx, req) // with an ID
+	//		res, err := store.Do(ctx, req) // req.ID is set
 	//		if out := cib.OutcomeOf(err); out != cib.OutcomeOpen && out != cib.OutcomeLater {
 	//			return res, err
 	//		}
-	//		… // wait a little, watch the context
+	//		… // back off, and check the context
 	//	}
 	Do(ctx context.Context, req Request) (Result, error)
-	// Watch gives a snapshot, then each change in order. A reader that does not
-	// keep up is cut off (ErrCutOff) and watches anew.
+	// Watch delivers a snapshot followed by each change in order. A reader that falls too far behind gets
+	// ErrCutOff and must start a new watch.
 	Watch(ctx context.Context) (Watch, error)
 	// SetAttr sets, changes or deletes a node attribute.
 	SetAttr(ctx context.Context, up AttrUpdate) error
-	// Attrs lists transient attributes. Empty name or node match all.
+	// Attrs lists transient attributes. An empty name or node matches all.
 	Attrs(ctx context.Context, name, node string) ([]Attr, error)
 	Close() error
 }
 
-// A Resumer is a Store whose watches can go on from a change.
+// A Resumer is a Store that can resume a watch after a given change.
 type Resumer interface {
-	// WatchAfter watches as Watch does, but begins with the changes behind the one that
-	// its caller had last, where the store still has them. Else a snapshot comes first.
+	// WatchAfter is like Watch, but starts with the changes that follow last. If the store no longer has
+	// those changes, the watch starts with a snapshot.
 	WatchAfter(ctx context.Context, last Change) (Watch, error)
 }
 
-// WatchAfter watches a store from behind a change on, or from the beginning where the
-// store is no [Resumer]:
+// WatchAfter resumes a watch after the change last. If the store is not a [Resumer], the watch starts with
+// a snapshot. A typical loop is:
 //
 //	for last := (cib.Change{}); ; {
 //		w, err := cib.WatchAfter(ctx, store, last)
 //		for err == nil {
 //			var ch cib.Change
 //			if ch, err = w.Next(ctx); err == nil {
-//				last = ch // and use its Snapshot, or its Patchset on what was there
+//				last = ch // use ch.Snapshot, or apply ch.Patchset to the previous document
 //			}
 //		}
-//		… // wait a little, watch the context
+//		… // back off, and check the context
 //	}
 func WatchAfter(ctx context.Context, s Store, last Change) (Watch, error) {
 	if r, ok := s.(Resumer); ok {
@@ -156,7 +154,7 @@ func WatchAfter(ctx context.Context, s Store, last Change) (Watch, error) {
 	return s.Watch(ctx)
 }
 
-// A Watch is a running watch of the document.
+// A Watch is a stream of changes to the document.
 type Watch interface {
 	Next(ctx context.Context) (Change, error)
 	Close() error
@@ -166,34 +164,33 @@ type Watch interface {
 type AttrUpdate struct {
 	Node      string // node name
 	Name      string
-	Value     string // value++, value+=n and -=n compute
+	Value     string // "value++", "value+=n" and "value-=n" change the current value
 	Delete    bool
-	Permanent bool   // in the nodes section (lifetime forever) instead of status (reboot)
-	Set       string // id of the attribute set; "" is the default one
-	Pattern   bool   // Name is a regular expression over existing attributes
-	Private   bool   // never written to the CIB, if this makes the attribute
-	// Utilization makes it a utilization attribute, if this makes it.
+	Permanent bool   // stored in the nodes section (lifetime "forever") instead of the status section
+	Set       string // ID of the attribute set; "" means the default set
+	Pattern   bool   // Name is a regular expression that selects existing attributes
+	Private   bool   // a newly created attribute is never written to the CIB
+	// Utilization creates the attribute as a utilization attribute. It has no effect on an existing one.
 	Utilization bool
-	// Dampen delays the write so that further updates join it; 0 writes at once.
-	// SetDampen keeps it for later updates of this attribute.
+	// Dampen delays the write so that later updates are combined with it; 0 writes immediately. SetDampen
+	// also makes Dampen the delay for future updates of this attribute.
 	Dampen    time.Duration
 	SetDampen bool
-	// DampenOnly keeps the value and changes only how long the attribute is dampened.
+	// DampenOnly changes the attribute's dampening delay and leaves its value unchanged.
 	DampenOnly bool
-	// Flush changes nothing: it writes the values of the attribute that wait for their
-	// dampening to end, those of all attributes where Name is "".
+	// Flush immediately writes the values of the attribute that are waiting for their dampening delay. If
+	// Name is "", it flushes all attributes.
 	Flush bool
-	// Everywhere has the update answered when all nodes have it, not a majority.
+	// Everywhere acknowledges the update only when all nodes have it, instead of a majority.
 	Everywhere bool
-	User       string   // as in Request
-	Groups     []string // as in Request
-	// ID is as in Request: with it, value++ counts once however often it is sent.
+	User       string   // see Request.User
+	Groups     []string // see Request.Groups
+	// ID deduplicates retries like Request.ID, so that "value++" increments only once.
 	ID string
 }
 
-// AttrStorage is the transient attribute of a node that cannot store the CIB. Its
-// value says why: "disk full", "read-only", "hangs" or "failed". It is gone when the
-// node can store again.
+// AttrStorage is the transient attribute that a node sets while it cannot store the CIB. Its value is the
+// reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
 // AttrDiscarded is the transient attribute of a node that has saved a configuration whose changes
@@ -206,15 +203,14 @@ type Attr struct {
 	Node, Name, Value string
 }
 
-// Compare is negative, 0 or positive as v is older than, equal to or newer
-// than w.
+// Compare returns a negative number if v is older than w, 0 if they are equal, and a positive number if v is newer.
 func (v Version) Compare(w Version) int {
 	return cmp.Or(cmp.Compare(v.AdminEpoch, w.AdminEpoch), cmp.Compare(v.Epoch, w.Epoch),
 		cmp.Compare(v.NumUpdates, w.NumUpdates))
 }
 
-// MaxRequest bounds the data of one request, in bytes.
+// MaxRequest is the maximum size of a request's data, in bytes.
 const MaxRequest = 16 << 20
 
-// MaxID bounds the ID of a request, in bytes.
+// MaxID is the maximum length of a request ID, in bytes.
 const MaxID = 128

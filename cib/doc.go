@@ -1,14 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cib is the cluster information base: one XML document in Pacemaker's
-// vocabulary, the same on every node.
+// Package cib defines the interface to the cluster information base (CIB): one XML document in Pacemaker's
+// format that is replicated to every node.
 //
-// A [Store] is reached through cib/client, or in process from the daemon's
-// engine. Writes are ordered by the ring: each replica applies the same
-// requests in the same order, and a write is acknowledged when it is applied
-// and durable on the node that asked. Changes are published as patchsets.
+// Programs get a [Store] from cib/client, or in process from cib/engine. The ring orders all writes, so
+// every replica applies the same requests in the same order. A configuration write is acknowledged once it
+// is durable on the requesting node and on a majority of the replicas. Changes are published as patchsets.
 //
-// The pure parts (document, patch, schema, rule, xpath, replica) know no
-// socket, clock or disk.
+// The packages document, patch, schema, rule, xpath and replica are pure: they use no sockets, clocks or disks.
 package cib

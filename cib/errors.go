@@ -8,11 +8,10 @@ import (
 	"fmt"
 )
 
-// Code is the outcome of a request in Pacemaker's crm_exit_t numbers
-// (crm_error(8)).
+// Code is the result of a request, as one of Pacemaker's crm_exit_t numbers (see crm_error(8)).
 type Code int
 
-// The codes that CIB operations give.
+// The codes that CIB operations return.
 const (
 	CodeOK         Code = 0
 	CodeError      Code = 1
@@ -20,8 +19,8 @@ const (
 	CodeUsage      Code = 64
 	CodeDataErr    Code = 65
 	CodeSoftware   Code = 70
-	CodeProtocol   Code = 76 // nodes of releases that do not understand each other
-	CodeConfig     Code = 78 // does not validate against the schema
+	CodeProtocol   Code = 76 // the nodes run incompatible releases
+	CodeConfig     Code = 78 // the document does not validate against the schema
 	CodeDisconnect Code = 102
 	CodeOld        Code = 103
 	CodeDigest     Code = 104
@@ -31,27 +30,26 @@ const (
 	CodeTimeout    Code = 124
 )
 
-// An Outcome is what became of a write that was answered with an error.
+// An Outcome describes whether a write that returned an error took effect.
 type Outcome uint8
 
-// The outcomes.
+// The possible outcomes of a write.
 const (
-	// OutcomeRefused: nothing changed, and the same request would be refused again.
+	// OutcomeRefused means that nothing changed, and the same request would be refused again.
 	OutcomeRefused Outcome = iota
-	// OutcomeLater: nothing changed; it may succeed later, as when the disk is full
-	// or the cluster is not reached.
+	// OutcomeLater means that nothing changed, but the request may succeed later. For example, the disk is
+	// full or the cluster is unreachable.
 	OutcomeLater
-	// OutcomeOpen: nobody knows whether the change is in effect.
+	// OutcomeOpen means that it is unknown whether the change took effect.
 	OutcomeOpen
-	// OutcomeMade: the change is in effect, but less safe than it should be. Only this
-	// node could not store it, or only a part of the cluster has it.
+	// OutcomeMade means that the change took effect but may not be durable: this node could not store it,
+	// or only part of the cluster has it.
 	OutcomeMade
 )
 
-// OutcomeOf returns what became of the write that was answered with err; without
-// an error it is OutcomeMade. An error that is no answer, such as ErrClosed, a
-// connection that broke or a context that ended, leaves the outcome open, unless it is
-// known that the request was not sent on: see [NotSent].
+// OutcomeOf returns the outcome of a write that returned err. It returns OutcomeMade if err is nil. For an
+// error that did not come from the daemon, such as ErrClosed, a broken connection or a canceled context, it
+// returns OutcomeOpen unless the error was marked with [NotSent].
 func OutcomeOf(err error) Outcome {
 	if err == nil {
 		return OutcomeMade
@@ -65,8 +63,8 @@ func OutcomeOf(err error) Outcome {
 	return OutcomeOpen
 }
 
-// NotSent marks an error of a request that did not leave for its daemon, or for the other
-// nodes: its outcome is OutcomeLater. The text stays, and errors.Is finds what it found.
+// NotSent marks err as the error of a request that was never sent to the daemon or to the other nodes, so
+// that its outcome is OutcomeLater. The result wraps err and has the same text.
 func NotSent(err error) error { return notSent{err} }
 
 type notSent struct{ error }
@@ -75,20 +73,19 @@ func (notSent) Outcome() Outcome { return OutcomeLater }
 
 func (e notSent) Unwrap() error { return e.error }
 
-// An Error is a request that was not answered with a result. What became of it
-// says its Outcome.
+// An Error describes a failed request. [Error.Outcome] reports whether the request took effect.
 type Error struct {
 	Code Code
 	Op   Op
-	Msg  string // in Pacemaker's words where it has some: "File exists"
-	// Output is the <failed> block, XML text, where there is one.
+	Msg  string // uses Pacemaker's wording if there is one, such as "File exists"
+	// Output is the <failed> element as XML text, or nil.
 	Output []byte
-	// What is the outcome; ask Outcome.
+	// What is the value that [Error.Outcome] returns.
 	What Outcome
 }
 
-// Outcome returns what became of the write. OutcomeLater and OutcomeOpen may be
-// sent again, the latter under its ID.
+// Outcome reports whether the write took effect. The write may be retried after OutcomeLater, and also
+// after OutcomeOpen if it has an ID.
 func (e *Error) Outcome() Outcome { return e.What }
 
 // Error implements error.
@@ -96,13 +93,13 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("cib: call %s refused: %s", e.Op, e.Msg)
 }
 
-// Is makes a refusal by access control lists an ErrDenied.
+// Is makes an error caused by ACLs match ErrDenied.
 func (e *Error) Is(target error) bool { return target == ErrDenied && e.Code == CodeNoPriv }
 
 // Errors of watches and connections.
 var (
-	// ErrDenied: access control lists let the user have nothing of it.
+	// ErrDenied means that the ACLs deny the user access.
 	ErrDenied = errors.New("cib: permission denied")
-	ErrCutOff = errors.New("cib: cut off as a slow reader")
+	ErrCutOff = errors.New("cib: watch closed because the reader is too slow")
 	ErrClosed = errors.New("cib: closed")
 )

@@ -11,18 +11,17 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// A Right is what a user may do with an element and its attributes.
+// A Right is a user's level of access to an element and its attributes.
 type Right uint8
 
-// The rights; each includes those before it.
+// The rights, in increasing order. Each includes the previous ones.
 const (
 	None Right = iota
 	Read
 	Write
 )
 
-// under returns the right to an element with the permissions k of its own, whose
-// parent has the right r.
+// under returns the right to an element that has the permissions k and whose parent has the right r.
 func (r Right) under(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -35,23 +34,22 @@ func (r Right) under(k kind) Right {
 	return r
 }
 
-// Access is what a user may do with each element of one document.
+// Access holds a user's right to each element of one document.
 type Access struct {
 	root   *etree.Element
 	marks  map[*etree.Element]kind
-	rights map[*etree.Element]Right // from Read on
-	secret map[*etree.Element]bool  // history entries that tell of hidden parameters
-	denies bool                     // one of the rules does
+	rights map[*etree.Element]Right // has no entry for elements with the right None
+	secret map[*etree.Element]bool  // history entries whose digests cover hidden parameters
+	denies bool                     // at least one rule is a deny rule
 }
 
-// On applies the rules to a document, which is not to change as long as the result
-// is used.
+// On evaluates the rules against a document. The document must not change while the result is in use.
 func (r Rules) On(root *etree.Element) Access {
 	a := Access{root: root, marks: map[*etree.Element]kind{}}
 	for _, p := range r.list {
 		found, err := xpath.Owners(root, p.xpath)
 		if err != nil && p.kind == deny {
-			// Nobody knows what it was to protect.
+			// It is unknown what the broken deny rule should protect, so deny everything.
 			return Access{root: root}
 		}
 		a.denies = a.denies || p.kind == deny
@@ -60,20 +58,20 @@ func (r Rules) On(root *etree.Element) Access {
 		}
 	}
 	a.rights = map[*etree.Element]Right{}
-	a.spread(root, None)
+	a.assignRights(root, None)
 	a.hideTrial()
 	a.secret = a.secrets(root)
 	return a
 }
 
-// hideTrial denies the record of a commit on trial to whoever may not read the whole
-// configuration: it has the values that the commit changed, wherever they are.
+// hideTrial hides the rollback record of an unconfirmed commit (see package trial) from a user who cannot
+// read the whole configuration. The record contains the changed values from every section.
 func (a Access) hideTrial() {
 	record := document.ChildWith(document.Section(a.root, "crm_config"), "cluster_property_set", "id", trial.SetID)
 	if record == nil {
 		return
 	}
-	// A denial may have been for something that the commit removed.
+	// A deny rule may have covered an element that the commit removed.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None
@@ -86,21 +84,21 @@ func (a Access) hideTrial() {
 	}
 }
 
-// spread gives each element its right, from the top down.
-func (a Access) spread(e *etree.Element, above Right) {
+// assignRights computes the right to e and to each of its descendants.
+func (a Access) assignRights(e *etree.Element, above Right) {
 	right := above.under(a.marks[e])
 	if right != None {
 		a.rights[e] = right
 	}
 	for c := range document.Children(e, "") {
-		a.spread(c, right)
+		a.assignRights(c, right)
 	}
 }
 
-// To returns the right to an element of the document.
+// To returns the user's right to an element of the document.
 func (a Access) To(e *etree.Element) Right { return a.rights[e] }
 
-// View returns what the user may read of the document, as a copy, or nil.
+// View returns a copy of the readable part of the document, or nil if nothing is readable.
 func (a Access) View() *etree.Element { return a.view(a.root, None) }
 
 func (a Access) view(e *etree.Element, above Right) *etree.Element {
@@ -108,7 +106,7 @@ func (a Access) view(e *etree.Element, above Right) *etree.Element {
 	seen := &etree.Element{Space: e.Space, Tag: e.Tag}
 	if right != None {
 		for i := range e.Attr {
-			if !a.sum(e, &e.Attr[i]) {
+			if !a.isSecretDigest(e, &e.Attr[i]) {
 				seen.Attr = append(seen.Attr, e.Attr[i])
 			}
 		}

@@ -22,9 +22,9 @@ func parse(t testing.TB, text string) *etree.Element {
 	return root
 }
 
-// TestRules runs the commands of testdata: "cib" sets the document, "view" prints
-// what a user sees of it or of a section, and "rights" his right to each element. What a Guard lets
-// pass is tested with the requests of package operation.
+// TestRules runs the scripts in testdata. The command "cib" sets the document, "view" prints what a user
+// sees of the document or a section, and "rights" prints the user's right to each element. Guard is tested
+// in package operation.
 func TestRules(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
@@ -70,7 +70,7 @@ func TestRules(t *testing.T) {
 	})
 }
 
-func TestListsAreOnByTheOptionAlone(t *testing.T) {
+func TestEnabledIgnoresDateRules(t *testing.T) {
 	set := func(content string) string {
 		return `<cib><configuration><crm_config>` + content + `</crm_config></configuration></cib>`
 	}

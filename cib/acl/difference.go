@@ -12,29 +12,29 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// difference is what must be allowed by the document after a change. What the
-// document before does not allow is found on the way.
+// difference collects the changes that must be checked against the new document. Changes that the old
+// document forbids set err during the comparison.
 type difference struct {
-	changed []*etree.Element // attributes or text
-	created []*etree.Element // with all in them
+	changed []*etree.Element // elements whose attributes or text changed
+	created []*etree.Element // roots of the new subtrees
 	err     error
 }
 
-// key is what must be equal for two children to be the same element.
+// key is the identity by which old and new children are matched.
 type key struct {
 	tag, id string
-	nth     int // of those with the same tag and id
+	nth     int // index among siblings with the same tag and id
 }
 
-// family is the child elements of one element.
-type family struct {
+// childList holds the child elements of one element with their keys.
+type childList struct {
 	list []*etree.Element
 	keys []key
 	at   map[key]int
 }
 
-func children(e *etree.Element) family {
-	f := family{at: map[key]int{}}
+func children(e *etree.Element) childList {
+	f := childList{at: map[key]int{}}
 	seen := map[key]int{}
 	for c := range document.Children(e, "") {
 		k := key{tag: c.FullTag(), id: document.ID(c)}
@@ -46,10 +46,10 @@ func children(e *etree.Element) family {
 	return f
 }
 
-// compare goes through two elements that are the same one before and after.
+// compare checks the differences between the old and new versions of one element.
 func (d *difference) compare(g *Guard, old, now *etree.Element) {
 	if !document.SameAttrs(old, now) || !slices.Equal(texts(old), texts(now)) {
-		if g.rights[old] != Write || guesses(old, now) {
+		if g.rights[old] != Write || setsHiddenAttr(old, now) {
 			d.deny("change", old)
 			return
 		}
@@ -61,7 +61,7 @@ func (d *difference) compare(g *Guard, old, now *etree.Element) {
 			d.remove(g, was.list[i])
 		}
 	}
-	last := -1 // what the user may not write keeps its order
+	last := -1 // elements that the user may not write must keep their order
 	for i, c := range is.list {
 		j, known := was.at[is.keys[i]]
 		if !known {
@@ -79,9 +79,9 @@ func (d *difference) compare(g *Guard, old, now *etree.Element) {
 	}
 }
 
-// guesses reports whether a hidden attribute of an element got a value. Whether that is a
-// change would tell if it is the value that is hidden.
-func guesses(old, now *etree.Element) bool {
+// setsHiddenAttr reports whether the write assigned a value to a hidden attribute. That is always denied,
+// because allowing an unchanged value would confirm a correct guess.
+func setsHiddenAttr(old, now *etree.Element) bool {
 	return slices.ContainsFunc(old.Attr, func(a etree.Attr) bool {
 		v, has := document.Lookup(now, a.FullKey())
 		return has && v != a.Value && strings.HasPrefix(a.Value, placeholder)
@@ -94,7 +94,7 @@ func (d *difference) deny(what string, e *etree.Element) {
 	}
 }
 
-// remove wants the right to all that is lost with an element.
+// remove requires write access to a deleted element and all its descendants.
 func (d *difference) remove(g *Guard, e *etree.Element) {
 	for c := range document.All(e, "") {
 		if g.rights[c] != Write {
@@ -104,8 +104,8 @@ func (d *difference) remove(g *Guard, e *etree.Element) {
 	}
 }
 
-// create notes a new element. One that has a hidden text was made from what the user
-// may not read.
+// create records a new element. It denies one that contains a placeholder, which must have been copied from
+// hidden content.
 func (d *difference) create(e *etree.Element) {
 	for c := range document.All(e, "") {
 		hidden := slices.ContainsFunc(c.Attr, func(a etree.Attr) bool { return strings.Contains(a.Value, placeholder) }) ||
@@ -118,7 +118,7 @@ func (d *difference) create(e *etree.Element) {
 	d.created = append(d.created, e)
 }
 
-// texts lists the texts and comments directly in an element.
+// texts lists the text nodes and comments that are direct children of an element.
 func texts(e *etree.Element) []string {
 	var list []string
 	for _, t := range e.Child {

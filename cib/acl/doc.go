@@ -3,34 +3,32 @@
 
 // Package acl decides what a user may read and change in the CIB.
 //
-// The lists are in the section acls of the document itself: roles with
-// permissions (read, write or deny, for what an XPath, an id or an element's name
-// selects), and the users and groups that have the roles. They count while the
-// cluster option enable-acl is true, for everybody but root and the daemons' user.
+// The access control lists (ACLs) are in the acls section of the document. They define roles, and assign
+// the roles to users and groups. A role has permissions (read, write or deny) for elements that are
+// selected by XPath, id or tag. ACLs apply while the cluster option enable-acl is true, to everyone except
+// root and the daemons' user.
 //
-// A permission counts for the elements that it selects and all below them, until
-// one of a deeper element says otherwise. Of several for the same element, deny
-// counts before write and write before read. Write includes read, and a read
-// permission below a write permission takes nothing away. What no permission
-// covers is denied, so that a user whom no list names has nothing.
+// A permission applies to the selected elements and their descendants, unless a permission on a deeper
+// element overrides it. If several permissions select the same element, deny takes precedence over write,
+// and write over read. Write includes read, and a read permission below a write permission does not
+// restrict it. Anything that no permission covers is denied, so a user whom the ACLs do not mention has no
+// access.
 //
 //	rules, bound := acl.Of(root, acl.User{Name: "alice"})
 //	if bound {
-//		seen := rules.On(root).View() // nil if she may see nothing
+//		seen := rules.On(root).View() // nil if alice may read nothing
 //	}
 //
-// A [View] is the document as a user sees it. An element that he may not read but
-// that holds one that he may is there with its id alone.
-// The history of a resource whose parameters he may not all read lacks their digests.
+// [Access.View] returns the document as a user sees it. An unreadable element that contains a readable one
+// appears with only its id. If the user cannot read all parameters of a resource, the digests are removed
+// from the resource's operation history.
 //
-// A [Guard] holds a write to the rules. The write is carried out on a copy in which
-// what the user may not read is replaced by placeholders, so that neither its
-// result nor its refusal depends on the hidden values. What differs afterwards must
-// be the user's to write: changed elements before and after the change, deleted
-// ones before it with all that is in them, created ones after it. The rules are
-// always those of the document before the change. An element with an id alone may
-// be created around one that the user may write.
+// A [Guard] enforces the rules on a write. The write is applied to a copy in which unreadable values are
+// replaced by placeholders, so neither its result nor its error can depend on those values. The user then
+// needs write access to every difference: to modified elements both before and after the change, to deleted
+// elements and their descendants before it, and to created elements after it. The rules are always taken
+// from the document before the change. An element that has only an id may be created as the ancestor of a
+// writable one.
 //
-// All of it is a function of the document, the user and the change, so that each
-// replica comes to the same decision.
+// Every decision depends only on the document, the user and the change, so all replicas decide alike.
 package acl

@@ -15,37 +15,37 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// ErrDenied: the rules do not allow a change.
+// ErrDenied means that the ACLs do not allow a change.
 var ErrDenied = errors.New("acl: denied")
 
-// A Guard holds one write to the rules.
+// A Guard enforces a user's rules on one write.
 type Guard struct {
 	rules  Rules
 	before *etree.Element
-	rights map[*etree.Element]Right // to the elements of before
-	hidden []string                 // what the placeholders stand for
+	rights map[*etree.Element]Right // the user's right to each element of before
+	hidden []string                 // the values that the placeholders replace
 }
 
-// placeholder begins the text that stands for a hidden one. No document and no
-// request can contain it.
+// placeholder is the prefix of the text that replaces a hidden value. It is not valid in XML, so no
+// document or request can contain it.
 const placeholder = "\x00"
 
-// frame are the attributes of the root that operations work with. They are no
-// secrets: each answer has the versions.
-var frame = []string{"admin_epoch", "epoch", "num_updates", "validate-with", "crm_feature_set"}
+// publicRootAttrs are the root attributes that operations need to read. They are never hidden, since every
+// reply includes the version anyway.
+var publicRootAttrs = []string{"admin_epoch", "epoch", "num_updates", "validate-with", "crm_feature_set"}
 
-// Guard begins a write on a document, which is not changed.
+// Guard returns a guard for one write to root. It does not modify root.
 func (r Rules) Guard(root *etree.Element) *Guard {
 	g := &Guard{rules: r, before: document.Clone(root), rights: map[*etree.Element]Right{}}
-	g.cover(g.before, root, r.On(root), None)
+	g.mask(g.before, root, r.On(root), None)
 	return g
 }
 
-// Document returns the document that the write is to start from: with placeholders
-// for what the user may not read. It is not to be changed.
+// Document returns the document to apply the write to, in which unreadable values are replaced by
+// placeholders. The caller must not modify it.
 func (g *Guard) Document() *etree.Element { return g.before }
 
-// Hides reports whether there is anything that the user may not read.
+// Hides reports whether the document has anything that the user may not read.
 func (g *Guard) Hides() bool { return len(g.hidden) > 0 }
 
 // Hidden returns the paths of the elements in a document that the user may not read.
@@ -60,21 +60,21 @@ func (g *Guard) Hidden(root *etree.Element) map[string]bool {
 	return paths
 }
 
-// cover hides what the user may not read in c, which is a copy of e.
-func (g *Guard) cover(c, e *etree.Element, a Access, above Right) {
+// mask replaces the unreadable values in c, which is a copy of e, with placeholders.
+func (g *Guard) mask(c, e *etree.Element, a Access, above Right) {
 	right := above.under(a.marks[e])
 	g.rights[c] = right
 	for i := range c.Attr {
 		at := &c.Attr[i]
-		unread := right == None && at.FullKey() != "id" && (e != a.root || !slices.Contains(frame, at.FullKey()))
-		if unread || a.sum(e, at) {
+		unread := right == None && at.FullKey() != "id" && (e != a.root || !slices.Contains(publicRootAttrs, at.FullKey()))
+		if unread || a.isSecretDigest(e, at) {
 			at.Value = g.hide(at.Value)
 		}
 	}
 	for i, t := range c.Child {
 		switch t := t.(type) {
 		case *etree.Element:
-			g.cover(t, e.Child[i].(*etree.Element), a, right) //nolint:forcetypeassert // it is a copy
+			g.mask(t, e.Child[i].(*etree.Element), a, right) //nolint:forcetypeassert // c has the same structure as e
 		case *etree.CharData:
 			if right == None {
 				t.Data = g.hide(t.Data)
@@ -92,7 +92,7 @@ func (g *Guard) hide(text string) string {
 	return placeholder + strconv.Itoa(len(g.hidden)-1)
 }
 
-// reveal returns what a text stands for.
+// reveal returns the original value if text is a placeholder, and otherwise text itself.
 func (g *Guard) reveal(text string) string {
 	if rest, ok := strings.CutPrefix(text, placeholder); ok {
 		if n, err := strconv.Atoi(rest); err == nil && n >= 0 && n < len(g.hidden) {
@@ -102,8 +102,8 @@ func (g *Guard) reveal(text string) string {
 	return text
 }
 
-// Check decides on what the write made of the document. It puts the hidden texts back
-// in their places in after. Without an error the change is allowed.
+// Check returns nil if the user may change the document into after. It also replaces the placeholders in
+// after with the original values.
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
 	if after.FullTag() != g.before.FullTag() {
@@ -147,7 +147,7 @@ func denied(what string, e *etree.Element) error {
 	return fmt.Errorf("%w: to %s %s", ErrDenied, what, document.Path(e))
 }
 
-// create decides on a new element and all in it.
+// create checks that the user may create an element and its descendants.
 func (a Access) create(e *etree.Element) error {
 	written, err := a.creates(e)
 	if err == nil && !written {
@@ -156,10 +156,10 @@ func (a Access) create(e *etree.Element) error {
 	return err
 }
 
-// creates reports whether the new element is the user's to write, or one in it is.
+// creates checks a new subtree, and reports whether the user has write access to any element in it.
 func (a Access) creates(e *etree.Element) (written bool, err error) {
 	written = a.To(e) == Write
-	if !written && !bare(e) {
+	if !written && !isScaffolding(e) {
 		return false, denied("create", e)
 	}
 	for c := range document.Children(e, "") {
@@ -172,9 +172,9 @@ func (a Access) creates(e *etree.Element) (written bool, err error) {
 	return written, nil
 }
 
-// bare reports whether an element says nothing by itself: outside of the access
-// control lists, it has an id and elements alone.
-func bare(e *etree.Element) bool {
+// isScaffolding reports whether an element is only a container: it is outside the acls section, has no
+// attribute other than id, and has only elements as children.
+func isScaffolding(e *etree.Element) bool {
 	for i := range e.Attr {
 		if e.Attr[i].FullKey() != "id" {
 			return false

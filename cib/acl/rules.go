@@ -15,19 +15,19 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// Daemons is the user whose programs the cluster consists of.
+// Daemons is the user that the cluster's own programs run as.
 const Daemons = "hacluster"
 
-// A User is somebody who asks for something.
+// A User is the requester of an operation.
 type User struct {
-	Name   string   // "" is the daemon itself
-	Groups []string // of the operating system, by name
+	Name   string   // "" means the daemon itself
+	Groups []string // names of the user's operating system groups
 }
 
-// Privileged reports whether no access control list counts for the user.
+// Privileged reports whether the user is exempt from ACLs.
 func (u User) Privileged() bool { return u.Name == "" || u.Name == "root" || u.Name == Daemons }
 
-// kind is what a permission does. An element may have several.
+// kind is a set of permission types. Several can apply to one element.
 type kind uint8
 
 const (
@@ -44,12 +44,11 @@ type permission struct {
 	xpath string
 }
 
-// Rules are the permissions of one user. Those without a permission deny
-// everything.
+// Rules holds the permissions of one user. The zero value denies everything.
 type Rules struct{ list []permission }
 
-// Of returns the rules for a user. They count only if bound is true; else the user
-// may do everything, because access control lists are off or not for him.
+// Of returns the rules for a user. If bound is false, the user has full access, because ACLs are disabled
+// or the user is privileged.
 func Of(root *etree.Element, u User) (rules Rules, bound bool) {
 	if u.Privileged() || !Enabled(root) {
 		return Rules{}, false
@@ -57,8 +56,7 @@ func Of(root *etree.Element, u User) (rules Rules, bound bool) {
 	return List(root, u), true
 }
 
-// List returns the rules for a user as they would count if access control lists
-// were on and for him.
+// List returns the rules that the ACLs define for a user, regardless of whether they are enforced.
 func List(root *etree.Element, u User) Rules {
 	p := parser{lists: document.Section(root, "acls")}
 	if node, remote := strings.CutPrefix(u.Name, RemotePrefix); remote {
@@ -84,9 +82,9 @@ func List(root *etree.Element, u User) Rules {
 	return p.rules
 }
 
-// Enabled reports whether access control lists are on. A date must not decide on
-// that, since the replicas' clocks differ: a set of options with a rule turns them
-// on whether its rule holds or not, and never off.
+// Enabled reports whether ACLs are enabled. The result must not depend on the date, because the replicas'
+// clocks differ. An option set with a rule can therefore only enable ACLs, and does so whether or not its
+// rule currently holds.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")
@@ -96,7 +94,7 @@ func Enabled(root *etree.Element) bool {
 	always := &etree.Element{Tag: "crm_config"}
 	for set := range document.Children(config, "cluster_property_set") {
 		if document.Child(set, "rule") == nil {
-			always.Child = append(always.Child, set) // without AddChild, which would take it out of the document
+			always.Child = append(always.Child, set) // AddChild would remove set from the document
 			continue
 		}
 		for nv := range document.All(set, "nvpair") {
@@ -114,9 +112,8 @@ type parser struct {
 	rules Rules
 }
 
-// entry reads the permissions in a user, a group or a role, and in the roles that it
-// refers to. The forms of schemas up to 1.3 are taken as well: acl_user, role_ref,
-// and permissions that are named by their kind.
+// entry collects the permissions of a user, group or role, and of the roles that it refers to. It also
+// accepts the syntax of schemas up to 1.3: acl_user, role_ref, and permissions whose tag is their kind.
 func (p *parser) entry(e *etree.Element, within []string) {
 	for c := range document.Children(e, "") {
 		tag := c.Tag
@@ -137,12 +134,11 @@ func (p *parser) entry(e *etree.Element, within []string) {
 	}
 }
 
-// RemotePrefix and a node's name are the user as whom the tools of a remote node act. No
-// account can have such a name.
+// RemotePrefix followed by a node name is the user that tools on that remote node act as. No real account
+// can have such a name.
 const RemotePrefix = "node:"
 
-// remoteNode adds what the agents of a remote node need, and the role that is for all of
-// them.
+// remoteNode adds the permissions that the agents on a remote node need, and those of the role "pacemaker-remote".
 func (p *parser) remoteNode(name string) {
 	p.rules.list = append(p.rules.list, permission{read, "/cib/configuration/nodes"}, permission{read, "/cib/status"})
 	if !strings.Contains(name, "'") {

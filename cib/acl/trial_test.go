@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-func TestATrialTellsNothingThatIsHidden(t *testing.T) {
+func TestRollbackRecordIsHiddenFromRestrictedUsers(t *testing.T) {
 	before := document.Empty("")
 	document.Add(document.Section(before, "resources"), "primitive", "id", "hidden")
 	root, err := trial.Begin(before, document.Empty(""), time.Time{}, time.Minute)

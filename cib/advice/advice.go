@@ -15,18 +15,18 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// maxHints bounds what is said of one CIB.
+// maxHints is the maximum number of hints for one CIB.
 const maxHints = 100
 
-// A Hint is something that is allowed and surely not meant.
+// A Hint describes a setting that is valid but probably a mistake.
 type Hint struct {
-	Line int // 0 where it is not known
+	Line int // 0 if unknown
 	Text string
-	// Chosen: somebody may have decided so, and need not be told at each change.
+	// Chosen is set if the setting may be deliberate, so the hint need not be repeated after every change.
 	Chosen bool
 }
 
-// String returns the hint as one line for people.
+// String formats the hint as one line.
 func (h Hint) String() string {
 	if h.Line > 0 {
 		return fmt.Sprintf("line %d: %s", h.Line, h.Text)
@@ -34,9 +34,9 @@ func (h Hint) String() string {
 	return h.Text
 }
 
-// Check returns the hints for a valid CIB in the order of their lines. Lines may be nil.
+// Check returns the hints for a valid CIB, sorted by line. lines may be nil.
 func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
-	if h, ok := nameless(root, lines); ok {
+	if h, ok := schemaHint(root, lines); ok {
 		return []Hint{h}
 	}
 	c := &checker{root: root, lines: lines, now: now, byID: map[string]*etree.Element{}}
@@ -47,7 +47,7 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	}
 	c.findNodes()
 	c.rules()
-	c.places()
+	c.locations()
 	c.allowed()
 	c.colocations()
 	c.orders()
@@ -57,17 +57,17 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	return c.hints
 }
 
-// nameless says what to do with a CIB that names no schema, or one that nobody knows.
-func nameless(root *etree.Element, lines document.Lines) (Hint, bool) {
+// schemaHint returns a hint for a CIB whose validate-with is missing or unknown.
+func schemaHint(root *etree.Element, lines document.Lines) (Hint, bool) {
 	with, ok := document.Lookup(root, "validate-with")
 	if ok && schema.Known(with) {
 		return Hint{}, false
 	}
 	bare := document.Clone(root)
 	document.Unset(bare, "validate-with")
-	text := fmt.Sprintf("cib: without validate-with it is read as %s: write validate-with=%[1]q, or let cibadmin --upgrade --force do it", schema.Of(bare))
+	text := fmt.Sprintf("cib: validate-with is missing, so the CIB is read as %s: set validate-with=%[1]q, or run cibadmin --upgrade --force", schema.Of(bare))
 	if ok {
-		text = fmt.Sprintf("cib: there is no schema %s: write validate-with=%q", with, schema.Of(bare))
+		text = fmt.Sprintf("cib: there is no schema %s: set validate-with=%q", with, schema.Of(bare))
 	}
 	return Hint{Line: lines[root], Text: text}, true
 }
@@ -81,7 +81,7 @@ type checker struct {
 	hints []Hint
 }
 
-// hint says something about an element, which is named by its kind and id.
+// hint adds a hint about an element, prefixed with the element's tag and ID.
 func (c *checker) hint(e *etree.Element, format string, args ...any) {
 	if len(c.hints) < maxHints {
 		name := strings.TrimSpace(e.Tag + " " + document.ID(e))
@@ -89,7 +89,7 @@ func (c *checker) hint(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// chosen says something that may have been decided so.
+// chosen adds a hint about a setting that may be deliberate.
 func (c *checker) chosen(e *etree.Element, format string, args ...any) {
 	before := len(c.hints)
 	c.hint(e, format, args...)
@@ -98,7 +98,7 @@ func (c *checker) chosen(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// target returns what an element refers to by id-ref, else itself.
+// target returns the element that e refers to by id-ref, or e itself.
 func (c *checker) target(e *etree.Element) *etree.Element {
 	if ref, ok := document.Lookup(e, "id-ref"); ok && c.byID[ref] != nil {
 		return c.byID[ref]

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// TestHints shows what is said of the sections of a configuration. Its nodes are db1 and
-// db2.example.com where it names none and the argument alone is not there.
+// TestHints prints the hints for the configuration sections in each test case. If a case defines no nodes
+// and lacks the argument "alone", it gets the nodes db1.example.com and db2.example.com.
 func TestHints(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -1,11 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package advice finds what a valid CIB says but can hardly mean: rules that ask for a
-// node's attribute where no node is looked at, names that no node has, orders that go
-// round in a circle, scores that contradict each other, monitors that never run, and
-// clusters that cannot fence.
+// Package advice finds settings that are valid but probably mistakes: rules that test a node attribute
+// where no node applies, unknown node names, cyclic order constraints, contradictory scores, monitors that
+// never run, and nodes that cannot be fenced.
 //
-// Each [Hint] names the line and what to do. The package is for people who check a
-// configuration; decisions do not depend on it. It is pure.
+// Each [Hint] gives the line and suggests a fix. The hints are for administrators; the cluster's decisions
+// do not depend on them. The package is pure.
 package advice

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// operations looks for recurring operations that do not run.
+// operations checks for recurring operations that never run.
 func (c *checker) operations() {
 	for list := range document.All(document.Section(c.root, "resources"), "operations") {
 		type recurring struct {
@@ -26,13 +26,13 @@ func (c *checker) operations() {
 			every, ok := value.Duration(document.Get(op, "interval"))
 			switch key := (recurring{document.Get(op, "name"), every}); {
 			case !ok || document.Get(op, "enabled") != "" && !value.True(document.Get(op, "enabled")):
-				watched = true // told already, or meant
+				watched = true // the interval is reported elsewhere, or disabling is deliberate
 			case every == 0:
 				if key.name == "monitor" {
 					once = op
 				}
 			case first[key] != nil:
-				c.hint(op, "%s already runs each %s (%s), and an operation is known by its name and interval: give this one "+
+				c.hint(op, "%s already runs every %s (%s), and operations are identified by name and interval: give this one "+
 					"another interval, such as %s", key.name, document.Get(op, "interval"), document.ID(first[key]), every+time.Second)
 			default:
 				first[key] = op
@@ -40,7 +40,7 @@ func (c *checker) operations() {
 			}
 		}
 		if once != nil && !watched {
-			c.hint(once, "interval=%q: it only runs before a start, so nobody sees when the resource fails: give it an interval such as 10s",
+			c.hint(once, "interval=%q: this monitor runs only as a probe, so failures of the resource go undetected: give it an interval such as 10s",
 				document.Get(once, "interval"))
 		}
 	}

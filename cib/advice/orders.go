@@ -13,56 +13,56 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A moment is when something begins or has come about, such as a resource's start.
-type moment struct {
+// An event is the beginning or the completion of an action on a resource.
+type event struct {
 	rsc, action string
 	done        bool
 }
 
-// A wait says that a moment has to come before another one.
-type wait struct {
-	then moment
-	by   *etree.Element // the order that says so, nil for the nature of things
+// An edge says that one event must happen before another.
+type edge struct {
+	then event
+	by   *etree.Element // the order constraint, or nil for an implicit ordering
 	text string
 }
 
-// orders looks for orders that go round in a circle, so that nothing begins.
+// orders checks for cycles of order constraints, which keep their resources from starting.
 func (c *checker) orders() {
-	waits := map[moment][]wait{}
-	add := func(from, to moment, by *etree.Element, text string) {
-		waits[from] = append(waits[from], wait{to, by, text})
+	edges := map[event][]edge{}
+	add := func(from, to event, by *etree.Element, text string) {
+		edges[from] = append(edges[from], edge{to, by, text})
 	}
 	for e := range document.All(document.Section(c.root, "resources"), "") {
 		switch e.Tag {
 		case "primitive", "group", "clone", "master", "bundle":
-			nature(e, add)
+			implicitOrder(e, add)
 		}
 	}
-	var starts []moment
+	var starts []event
 	for o := range document.Children(document.Section(c.root, "constraints"), "rsc_order") {
 		if n, ok := value.Score(document.Get(o, "score")); document.Get(o, "kind") == "Serialize" || ok && n < 0 {
 			continue
 		}
 		for _, p := range c.pairs(o) {
-			add(moment{p.first, p.firstDoes, true}, moment{p.then, p.thenDoes, false}, o, p.first+" before "+p.then+" ("+document.ID(o)+")")
-			starts = append(starts, moment{p.first, p.firstDoes, true})
+			add(event{p.first, p.firstDoes, true}, event{p.then, p.thenDoes, false}, o, p.first+" before "+p.then+" ("+document.ID(o)+")")
+			starts = append(starts, event{p.first, p.firstDoes, true})
 		}
 	}
-	w := walker{waits: waits, state: map[moment]int{}}
+	w := walker{edges: edges, state: map[event]int{}}
 	for _, m := range starts {
 		w.walk(m)
 	}
-	for _, circle := range w.circles {
-		c.hint(circle[len(circle)-1].by, "these orders go round in a circle, so that each waits for the others: %s: remove one of them", words(circle))
+	for _, cycle := range w.cycles {
+		c.hint(cycle[len(cycle)-1].by, "these order constraints form a cycle, so each action waits for the others: %s: remove one of them", words(cycle))
 	}
 }
 
-// nature says how the actions of a resource follow each other and those of its members.
-func nature(e *etree.Element, add func(from, to moment, by *etree.Element, text string)) {
+// implicitOrder adds the orderings between a resource's own actions and those of its members.
+func implicitOrder(e *etree.Element, add func(from, to event, by *etree.Element, text string)) {
 	id := document.ID(e)
-	add(moment{id, "start", false}, moment{id, "start", true}, nil, "")
-	add(moment{id, "start", true}, moment{id, "promote", false}, nil, "")
-	add(moment{id, "promote", false}, moment{id, "promote", true}, nil, "")
+	add(event{id, "start", false}, event{id, "start", true}, nil, "")
+	add(event{id, "start", true}, event{id, "promote", false}, nil, "")
+	add(event{id, "promote", false}, event{id, "promote", true}, nil, "")
 	if e.Tag == "primitive" {
 		return
 	}
@@ -73,11 +73,11 @@ func nature(e *etree.Element, add func(from, to moment, by *etree.Element, text 
 		}
 		member := document.ID(m)
 		for _, does := range []string{"start", "promote"} {
-			add(moment{id, does, false}, moment{member, does, false}, nil, "")
-			add(moment{member, does, true}, moment{id, does, true}, nil, "")
+			add(event{id, does, false}, event{member, does, false}, nil, "")
+			add(event{member, does, true}, event{id, does, true}, nil, "")
 		}
 		if before != "" && e.Tag == "group" {
-			add(moment{before, "start", true}, moment{member, "start", false}, nil, "")
+			add(event{before, "start", true}, event{member, "start", false}, nil, "")
 		}
 		before = member
 	}
@@ -85,7 +85,8 @@ func nature(e *etree.Element, add func(from, to moment, by *etree.Element, text 
 
 type pair struct{ first, firstDoes, then, thenDoes string }
 
-// pairs takes an order apart. What stops or demotes is of another circle.
+// pairs splits an order constraint into pairs of actions. It keeps only starts and promotions, because
+// stops and demotions are ordered separately.
 func (c *checker) pairs(o *etree.Element) []pair {
 	action := func(s, other string) string {
 		if s == "" {
@@ -138,56 +139,56 @@ func nonEmpty(s string) []string {
 	return []string{s}
 }
 
-// States of a moment in the search.
+// States of an event during the search.
 const (
-	onTheWay = iota + 1
+	visiting = iota + 1
 	seen
 )
 
-// A walker follows what waits for what, in depth.
+// A walker finds cycles by depth-first search.
 type walker struct {
-	waits   map[moment][]wait
-	state   map[moment]int
-	at      []moment
-	way     []wait // how the walk came from each moment to the next
-	circles [][]wait
+	edges  map[event][]edge
+	state  map[event]int
+	at     []event
+	path   []edge // the edges between the events in at
+	cycles [][]edge
 }
 
-func (w *walker) walk(m moment) {
+func (w *walker) walk(m event) {
 	if w.state[m] != 0 {
 		return
 	}
-	w.state[m] = onTheWay
+	w.state[m] = visiting
 	w.at = append(w.at, m)
-	for _, next := range w.waits[m] {
-		w.way = append(w.way, next)
-		if w.state[next.then] == onTheWay {
-			w.found(w.way[slices.Index(w.at, next.then):])
+	for _, next := range w.edges[m] {
+		w.path = append(w.path, next)
+		if w.state[next.then] == visiting {
+			w.found(w.path[slices.Index(w.at, next.then):])
 		} else {
 			w.walk(next.then)
 		}
-		w.way = w.way[:len(w.way)-1]
+		w.path = w.path[:len(w.path)-1]
 	}
 	w.at = w.at[:len(w.at)-1]
 	w.state[m] = seen
 }
 
-// found keeps the orders of a circle.
-func (w *walker) found(way []wait) {
-	var circle []wait
-	for _, s := range way {
+// found records the order constraints of a cycle.
+func (w *walker) found(path []edge) {
+	var cycle []edge
+	for _, s := range path {
 		if s.by != nil {
-			circle = append(circle, s)
+			cycle = append(cycle, s)
 		}
 	}
-	if len(circle) > 0 && len(w.circles) < maxHints {
-		w.circles = append(w.circles, circle)
+	if len(cycle) > 0 && len(w.cycles) < maxHints {
+		w.cycles = append(w.cycles, cycle)
 	}
 }
 
-func words(circle []wait) string {
+func words(cycle []edge) string {
 	var list []string
-	for _, s := range circle {
+	for _, s := range cycle {
 		list = append(list, s.text)
 	}
 	return strings.Join(list, ", ")

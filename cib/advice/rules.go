@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// rules looks at all rules. Options and meta-attributes are read before a node is chosen,
-// so that their rules have none to ask.
+// rules checks all rules. Cluster options and meta-attributes are evaluated without a node, so their rules
+// cannot test node attributes.
 func (c *checker) rules() {
 	for set := range document.All(document.Child(c.root, "configuration"), "") {
 		if set.Tag != "cluster_property_set" && set.Tag != "meta_attributes" {
@@ -20,29 +20,29 @@ func (c *checker) rules() {
 		}
 		for r := range document.Children(set, "rule") {
 			for e := range document.All(c.target(r), "expression") {
-				c.nodeless(e)
+				c.checkNodeExpression(e)
 			}
 		}
 	}
 	for e := range document.All(document.Child(c.root, "configuration"), "") {
 		switch {
 		case e.Tag == "rsc_expression" && document.Get(e, "class") == "ocf" && document.Get(e, "provider") == "":
-			c.hint(e, "it holds for ocf agents of all providers here, for none in Pacemaker 2.1.5: name the provider")
+			c.hint(e, "without a provider, this expression matches all ocf agents in Quorate but none in Pacemaker 2.1.5: specify the provider")
 		case e.Tag == "date_spec" && document.Get(e, "moon") != "":
-			c.hint(e, "moon=%q: phases of the moon do not count (they did in Pacemaker 2.1): leave it out", document.Get(e, "moon"))
+			c.hint(e, "moon=%q: moon phases are ignored (unlike in Pacemaker 2.1): remove the attribute", document.Get(e, "moon"))
 		}
 	}
 }
 
-// nodeless looks at an expression on a node's attribute where there is no node.
-func (c *checker) nodeless(e *etree.Element) {
+// checkNodeExpression reports a node attribute expression in a rule that is evaluated without a node.
+func (c *checker) checkNodeExpression(e *etree.Element) {
 	name := document.Get(e, "attribute")
 	switch op := strings.ToLower(document.Get(e, "operation")); op {
 	case "ne", "not_defined":
-		c.hint(e, "options and meta-attributes are the same for all nodes, so nothing has the attribute %s: "+
-			"%s always holds here and since Pacemaker 2.1.8, and never did before: leave the expression out, or the whole set", name, op)
+		c.hint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
+			"%s is always true in Quorate and since Pacemaker 2.1.8, but was always false before: remove the expression or the whole set", name, op)
 	default:
-		c.hint(e, "options and meta-attributes are the same for all nodes, so nothing has the attribute %s: "+
-			"the expression never holds: use a location constraint, or the node's own attributes", name)
+		c.hint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
+			"the expression is never true: use a location constraint or the node's own attributes instead", name)
 	}
 }

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// TestTable runs updates on one table and document: "set NAME VALUE" with
-// arguments node, dampen, keep, dampenonly, pattern, private, delete, utilization, in; "flush NAME";
-// "list"; "status" shows the document.
+// TestTable runs a script against one table and document. The commands are "set NAME VALUE" (with the
+// arguments node, dampen, keep, dampenonly, pattern, private, delete, utilization and in), "flush NAME",
+// "list", and "status", which prints the status section.
 func TestTable(t *testing.T) {
 	root := document.Empty("")
 	nodes := document.Section(root, "nodes")
@@ -40,7 +40,7 @@ func TestTable(t *testing.T) {
 				}
 				return err.Error() + "\n"
 			}
-			root = carryOut(t, root, eff.Writes)
+			root = applyAll(t, root, eff.Writes)
 			for _, tm := range eff.Timers {
 				return fmt.Sprintf("timer %s %s, %d writes\n", tm.Name, tm.After, len(eff.Writes))
 			}
@@ -48,7 +48,7 @@ func TestTable(t *testing.T) {
 		case "flush":
 			table.Expire(strings.TrimSpace(d.Input))
 			writes := table.Writes(root, table.Due())
-			root = carryOut(t, root, writes)
+			root = applyAll(t, root, writes)
 			return fmt.Sprintf("%d writes, pending %t\n", len(writes), table.Pending())
 		case "list":
 			again := Load(table.Entries(), table.Dampening())
@@ -94,7 +94,7 @@ func update(root *etree.Element, d *datadriven.TestData) Update {
 	return up
 }
 
-func carryOut(t *testing.T, root *etree.Element, reqs []cib.Request) *etree.Element {
+func applyAll(t *testing.T, root *etree.Element, reqs []cib.Request) *etree.Element {
 	t.Helper()
 	for _, req := range reqs {
 		out, err := operation.Apply(root, req, operation.Meta{})
@@ -143,14 +143,14 @@ func TestPlaces(t *testing.T) {
 			t.Errorf("%+v:\n%s\nwant\n%s", tc.p, got, tc.want)
 		}
 		req := cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data)}
-		root = carryOut(t, root, []cib.Request{req})
+		root = applyAll(t, root, []cib.Request{req})
 		found := Find(root, tc.p)
 		if len(found) != 1 || document.Get(found[0], "value") != "v" {
 			t.Errorf("%+v is not found after it was set", tc.p)
 		}
 	}
-	// An existing pair is changed where it is, whatever its ids are.
-	root = carryOut(t, root, []cib.Request{{Op: cib.OpCreate, Section: "crm_config", Data: []byte(
+	// An existing nvpair is updated in place, even if it has nonstandard IDs.
+	root = applyAll(t, root, []cib.Request{{Op: cib.OpCreate, Section: "crm_config", Data: []byte(
 		`<cluster_property_set id="mine"><nvpair id="my-id" name="no-quorum-policy" value="stop"/></cluster_property_set>`)}})
 	_, data := Place{Scope: ScopeCrmConfig, Name: "no-quorum-policy"}.Update(root, "freeze")
 	if got, want := string(document.Compact(data)), `<cluster_property_set id="mine"><nvpair id="my-id" name="no-quorum-policy" value="freeze"/></cluster_property_set>`; got != want {
@@ -158,7 +158,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-func TestAFullTableForgetsWhatWasDeletedAndTakesDeletions(t *testing.T) {
+func TestFullTableDropsDeletedEntriesAndAcceptsDeletions(t *testing.T) {
 	root := document.Empty("")
 	full := func(e Entry) Table {
 		var entries []Entry
@@ -204,12 +204,12 @@ func TestAFullTableForgetsWhatWasDeletedAndTakesDeletions(t *testing.T) {
 	}
 }
 
-// What the table knows of the document must be what a search finds there.
-func TestSpotsFollowTheDocument(t *testing.T) {
+// After any change of the document, the index must find the same nvpairs as a search.
+func TestIndexMatchesLinearSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		root := document.Empty("")
 		state := document.Add(document.Section(root, "status"), "node_state", "id", "1", "uname", "node1")
-		known := spots{}
+		known := attrIndex{}
 		for range rapid.IntRange(1, 12).Draw(t, "versions") {
 			next := document.New("transient_attributes", "id", "1")
 			if old := document.Child(state, "transient_attributes"); old != nil && rapid.Bool().Draw(t, "grow") {

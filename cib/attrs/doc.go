@@ -1,17 +1,16 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package attrs knows how node attributes stand in the CIB and how changes of
-// them are carried out.
+// Package attrs reads and updates node attributes in the CIB.
 //
-// A permanent attribute is an nvpair below the node in the nodes section, a
-// transient one below its node_state in the status section; cluster options,
-// defaults and tickets are nvpairs too. [Find] and [Place] read and make them.
+// A permanent attribute is an nvpair below the node in the nodes section. A transient attribute is an
+// nvpair below the node's node_state in the status section. Cluster options, defaults and tickets are
+// nvpairs too. [Find] and [Place] locate and create all of these.
 //
-// A [Table] is what the attribute manager remembers beside the document:
-// values that wait for their dampening to end, private ones, that never come
-// to the document, and how long each attribute is dampened. It is part of the
-// replicated state: every replica applies the same updates in the same order.
+// A [Table] holds the attribute state that is not in the document: values that are waiting for their
+// dampening delay, private values, which are never written to the document, and the dampening delay of each
+// attribute. The table is part of the replicated state, so every replica applies the same updates in the
+// same order.
 //
-// The package is pure. Timers are its caller's: Update tells to start one.
+// The package is pure. An update returns the timers that the caller must start.
 package attrs

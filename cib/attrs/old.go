@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// What is in this file changes the document exactly as the first release does, whose
-// replicas apply the same updates. It can go when no cluster has them any longer.
+// The code in this file changes the document exactly as the first release does, because replicas of both
+// releases must get the same result. It can be removed once that release is no longer supported.
 
 func (t *Table) applyOld(root *etree.Element, up Update) (Effect, error) {
 	if up.Name == "" || len(up.Name) > MaxName || len(up.Value) > MaxValue {
@@ -56,7 +56,7 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 	e, had := t.entries[key]
 	value, deleted := up.Value, up.Delete
 	if !deleted {
-		value = counted(value, t.value(root, key))
+		value = applyIncrement(value, t.value(root, key))
 	} else {
 		value = ""
 	}
@@ -76,9 +76,8 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 	return nil
 }
 
-// room reports whether something may be remembered of an attribute. Where the table
-// is full it forgets which attributes were deleted: queries do not list
-// them then.
+// room reports whether the table has space for an attribute. If the table is full, it drops the entries of
+// deleted attributes, which queries then no longer list.
 func (t *Table) room(key Key, deletion bool) bool {
 	if _, had := t.entries[key]; had || len(t.entries) < MaxEntries {
 		return true
@@ -87,7 +86,8 @@ func (t *Table) room(key Key, deletion bool) bool {
 	return deletion || len(t.entries) < MaxEntries
 }
 
-// keep remembers what the document does not tell.
+// keep stores an entry if it is private, pending or deleted, and otherwise drops it, because the document
+// has the value.
 func (t *Table) keep(e Entry) {
 	if e.Private || e.Pending || e.Deleted {
 		t.put(e)
@@ -96,7 +96,7 @@ func (t *Table) keep(e Entry) {
 	t.drop(e.Key)
 }
 
-// write gives the requests that bring an entry to the document.
+// write returns the requests that write an entry to the document.
 func write(root *etree.Element, e Entry) []cib.Request {
 	p := Place{Scope: ScopeStatus, NodeID: e.NodeID, NodeName: e.NodeName, Set: e.Set, Name: e.Name}
 	if !e.Deleted {

@@ -12,11 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Scope is a part of the CIB that holds name-value pairs, in the words of
-// crm_attribute --type.
+// A Scope is a part of the CIB that holds name-value pairs. The names are those of crm_attribute --type.
 type Scope string
 
-// The scopes.
+// The supported scopes.
 const (
 	ScopeCrmConfig   Scope = "crm_config"
 	ScopeRscDefaults Scope = "rsc_defaults"
@@ -24,22 +23,21 @@ const (
 	ScopeNodes       Scope = "nodes"
 	ScopeStatus      Scope = "status"
 	ScopeTickets     Scope = "tickets"
-	ScopeUtilization Scope = "utilization" // of a node
+	ScopeUtilization Scope = "utilization" // a node's utilization attributes
 )
 
-// A Place names one name-value pair.
+// A Place identifies a name-value pair in the CIB.
 type Place struct {
 	Scope    Scope
-	NodeID   string // for nodes, status, utilization
+	NodeID   string // used by the nodes, status and utilization scopes
 	NodeName string
-	Set      string // id of the set; "" is any to find and the default to make
-	SetType  string // tag of the set; "" is the scope's usual one
-	ID       string // id of the nvpair; "" is any to find and the usual one to make
+	Set      string // ID of the set; "" matches any set, and creates the default one
+	SetType  string // tag of the set; "" means the default for the scope
+	ID       string // ID of the nvpair; "" matches any ID, and creates the default one
 	Name     string
 }
 
-// NodeID gives the id of a node with the name, "" where it is unknown. Case does not
-// matter.
+// NodeID returns the ID of the named node, or "" if the node is unknown. The name is case-insensitive.
 func NodeID(root *etree.Element, uname string) string {
 	for _, list := range [][2]string{{"nodes", "node"}, {"status", "node_state"}} {
 		for n := range document.Children(document.Section(root, list[0]), list[1]) {
@@ -51,7 +49,7 @@ func NodeID(root *etree.Element, uname string) string {
 	return ""
 }
 
-// NodeName gives the name of a node with the id, "" where it is unknown.
+// NodeName returns the name of the node with the given ID, or "" if the node is unknown.
 func NodeName(root *etree.Element, id string) string {
 	if n := document.ChildWith(document.Section(root, "nodes"), "node", "id", id); n != nil {
 		return document.Get(n, "uname")
@@ -62,7 +60,7 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
-// owner gives the element whose sets hold the pair, or nil.
+// owner returns the parent element of the sets that can hold the pair, or nil.
 func (p Place) owner(root *etree.Element) *etree.Element {
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
@@ -90,14 +88,14 @@ func (p Place) setTag() string {
 	return "instance_attributes"
 }
 
-// Find gives all pairs at the place; an empty name finds every name.
+// Find returns all nvpairs that match p. An empty name matches every name.
 func Find(root *etree.Element, p Place) []*etree.Element {
 	found, _ := p.find(root, false)
 	return found
 }
 
-// find gives the pairs with the first set that has one. With always, those that hold only
-// while a rule does are left out: a new value is not for them.
+// find returns the matching nvpairs and the first set that contains one. If always is set, it skips sets
+// that have a rule, because a new value must not go into a conditional set.
 func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, in *etree.Element) {
 	for set := range document.Children(p.owner(root), p.setTag()) {
 		if p.Set != "" && document.ID(set) != p.Set || always && !Always(set) {
@@ -115,7 +113,7 @@ func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, i
 	return found, in
 }
 
-// setID gives the id of the set to make.
+// setID returns the ID for a newly created set.
 func (p Place) setID() string {
 	if p.Set != "" {
 		return p.Set
@@ -135,12 +133,12 @@ func (p Place) setID() string {
 	return string(p.Scope) + "-" + p.NodeID
 }
 
-// Always reports whether what is in a set holds at all times: no rule decides on it.
+// Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// HomeSet returns the id of the set for a new pair of an owner: the usual one or, with
-// anySet, the first there is. A set with a rule is passed over, since the pair might not
-// hold in it, and one that only refers to another too.
+// HomeSet returns the ID of the set of owner that should receive a new nvpair. It prefers the set with the
+// ID usual or, if anySet is true, the first existing set. It skips sets that have a rule, in which the pair
+// might not take effect, and sets that only refer to another set.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	first := ""
 	for set := range document.Children(owner, tag) {
@@ -161,15 +159,15 @@ func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string 
 	if first != "" {
 		return first
 	}
-	for n := 2; ; n++ { // ends: a document has an end
+	for n := 2; ; n++ { // terminates, because the document has finitely many IDs
 		if id := usual + "-" + strconv.Itoa(n); document.ByID(root, "", id) == nil {
 			return id
 		}
 	}
 }
 
-// Update gives the XML of a modify request with leave to create (section is to
-// be the scope's) that sets the pair: an existing one is changed where it is.
+// Update returns the section and data of a modify request that sets the pair to value. The request needs
+// CanCreate. An existing pair is updated in place.
 func (p Place) Update(root *etree.Element, value string) (section string, data *etree.Element) {
 	setID, id := p.setID(), p.ID
 	if found, in := p.find(root, p.Set == "" && p.ID == ""); len(found) > 0 {
@@ -182,14 +180,15 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		id = SanitizeID(setID + "-" + p.Name)
 	}
 	if name := NodeName(root, p.NodeID); name != "" {
-		p.NodeName = name // as it is written there, whatever its case here
+		p.NodeName = name // use the spelling from the CIB, which may differ in case
 	}
 	set := document.New(p.setTag(), "id", setID)
 	document.Add(set, "nvpair", "id", id, "name", p.Name, "value", value)
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
 		node := document.New("node", "id", p.NodeID, "uname", p.NodeName)
-		// A guest node has no entry yet. Without a type it would be a member, unseen and so fenced.
+		// A guest node has no node entry yet. Without a type, the new entry would describe a cluster node
+		// that has never been seen, which would be fenced.
 		if state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.NodeID); document.Get(state, "remote_node") == "true" {
 			document.Set(node, "type", "remote")
 		}
@@ -203,7 +202,7 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	return string(p.Scope), set
 }
 
-// SanitizeID makes a text an XML id: what may not stand in one becomes a point.
+// SanitizeID turns a string into a valid XML ID by replacing invalid characters with dots.
 func SanitizeID(s string) string {
 	ok := func(c rune) bool {
 		return c == '_' || c == '-' || c == '.' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')

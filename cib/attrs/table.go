@@ -20,80 +20,80 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// Bounds of the table and of an update.
+// Limits on the table and on updates.
 const (
 	MaxEntries = 100_000
-	MaxDampen  = 10_000 // attributes whose dampening is kept
+	MaxDampen  = 10_000 // number of attributes with a stored dampening delay
 	MaxPattern = 1 << 10
 	MaxName    = 1 << 10
 	MaxValue   = 1 << 20
 )
 
-// Errors of Update.
+// Errors that an update can return.
 var (
 	ErrNode = errors.New("attrs: node is unknown")
 	ErrName = errors.New("attrs: invalid attribute name")
 	ErrFull = errors.New("attrs: too many attributes")
 )
 
-// Key names one attribute of one node.
+// Key identifies one attribute of one node.
 type Key struct {
 	NodeID, Name string
 }
 
-// An Entry is what the table remembers of one attribute of one node. It is
-// encoded between nodes: fields may be added.
+// An Entry is the table's state for one attribute of one node. Entries are sent between nodes, so fields
+// may be added but not renamed.
 type Entry struct {
 	Key
 	NodeName string
 	Value    string
-	Deleted  bool // it was there, and queries answer ""
+	Deleted  bool // the attribute was deleted; queries list it with an empty value
 	Private  bool
-	Pending  bool // waits to be written
+	Pending  bool // the value has not been written to the document yet
 	Set      string
-	// Utilization: it is made as a utilization attribute.
+	// Utilization is set if the attribute is to be created as a utilization attribute.
 	Utilization bool `codec:",omitempty"`
 }
 
-// A Table is the attribute manager's memory. The zero value is empty.
+// A Table holds the state of transient attributes that is not in the document. The zero value is empty.
 type Table struct {
-	entries map[Key]Entry
-	dampen  map[string]time.Duration
-	names   map[string]named
-	deleted int // entries that say of an attribute that it was deleted, and no more
-	spots   spots
-	due     []Key // to be written now
+	entries   map[Key]Entry
+	dampen    map[string]time.Duration
+	names     map[string]named
+	deleted   int // number of entries that only record a deletion
+	attrIndex attrIndex
+	due       []Key // entries to be written now
 }
 
-// named is where the table has entries of one name.
+// named summarizes the entries that have one attribute name.
 type named struct {
-	nodes   []string // by id
-	private int      // how many of them are private
+	nodes   []string // IDs of the nodes that have an entry
+	private int      // number of private entries
 }
 
-// An Update is an update with its node resolved.
+// An Update is a [cib.AttrUpdate] together with the ID of its node.
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// Old carries the update out as the first release does, which takes part in the
-	// cluster: each update is a write of its own, and each makes the nature of its attribute.
+	// Old applies the update as the first release does, for clusters that include that release. Each update
+	// is then a separate write, and properties such as Private are set per node instead of per attribute.
 	Old bool `codec:"-"`
 }
 
-// An Effect is what an update asks for: writes to the document, and timers for
-// attributes after which [Table.Flush] is to be called for them.
+// An Effect lists what the caller must do for an update: apply the writes, and start the timers. When a
+// timer expires, the caller must call [Table.Flush] for its attribute.
 type Effect struct {
 	Writes []cib.Request
 	Timers []Timer
 }
 
-// A Timer is the dampening of one attribute.
+// A Timer is the dampening timer of one attribute.
 type Timer struct {
 	Name  string
 	After time.Duration
 }
 
-// Apply carries out one update of transient attributes: [Table.Take] and what is due.
+// Apply applies one update of transient attributes. It calls [Table.Take] and returns the writes that are due.
 func (t *Table) Apply(root *etree.Element, up Update) (Effect, error) {
 	if up.Old {
 		return t.applyOld(root, up)
@@ -152,7 +152,7 @@ func (t *Table) forgetDeleted() {
 	}
 }
 
-// matching gives the names of the node's attributes that a pattern matches.
+// matching returns the names of the node's attributes that match the pattern in up.Name.
 func (t *Table) matching(root *etree.Element, up Update) ([]string, error) {
 	if len(up.Name) > MaxPattern {
 		return nil, fmt.Errorf("%w: pattern longer than %d bytes", ErrName, MaxPattern)
@@ -171,8 +171,7 @@ func (t *Table) matching(root *etree.Element, up Update) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// Flush gives the writes of all waiting values of the attribute, of all
-// attributes if the name is "".
+// Flush returns the writes for all pending values of an attribute, or of all attributes if name is "".
 func (t *Table) Flush(root *etree.Element, name string) []cib.Request {
 	var writes []cib.Request
 	for _, e := range t.Entries() {
@@ -185,7 +184,7 @@ func (t *Table) Flush(root *etree.Element, name string) []cib.Request {
 	return writes
 }
 
-// Pending tells whether any value waits.
+// Pending reports whether any value is waiting to be written.
 func (t *Table) Pending() bool {
 	for _, e := range t.entries {
 		if e.Pending {
@@ -195,14 +194,14 @@ func (t *Table) Pending() bool {
 	return false
 }
 
-// Forget drops what is remembered of a node, which left.
+// Forget drops all entries of a node that has left.
 func (t *Table) Forget(nodeID string) {
 	for k := range t.entries {
 		if k.NodeID == nodeID {
 			t.drop(k)
 		}
 	}
-	delete(t.spots, nodeID)
+	delete(t.attrIndex, nodeID)
 }
 
 // ForgetPrivate drops the private attributes of a node.
@@ -214,7 +213,7 @@ func (t *Table) ForgetPrivate(nodeID string) {
 	}
 }
 
-// Restore adds entries that another table had, as far as there is space.
+// Restore adds entries from another table, as long as there is space.
 func (t *Table) Restore(entries []Entry) {
 	t.init()
 	for _, e := range entries {
@@ -224,7 +223,7 @@ func (t *Table) Restore(entries []Entry) {
 	}
 }
 
-// Entries gives what is remembered, sorted by node and name.
+// Entries returns all entries, sorted by node and name.
 func (t *Table) Entries() []Entry {
 	all := make([]Entry, 0, len(t.entries))
 	for _, e := range t.entries {
@@ -234,16 +233,16 @@ func (t *Table) Entries() []Entry {
 	return all
 }
 
-// Dampening gives the kept dampening of each attribute that has one.
+// Dampening returns the stored dampening delay of each attribute that has one.
 func (t *Table) Dampening() map[string]time.Duration {
 	m := map[string]time.Duration{}
 	maps.Copy(m, t.dampen)
 	return m
 }
 
-// Load makes a table of what Entries and Dampening of another one gave.
+// Load creates a table from the results of another table's Entries and Dampening methods.
 func Load(entries []Entry, dampen map[string]time.Duration) Table {
-	t := Table{entries: map[Key]Entry{}, dampen: map[string]time.Duration{}, names: map[string]named{}, spots: spots{}}
+	t := Table{entries: map[Key]Entry{}, dampen: map[string]time.Duration{}, names: map[string]named{}, attrIndex: attrIndex{}}
 	for _, e := range entries {
 		t.put(e)
 	}
@@ -251,8 +250,8 @@ func Load(entries []Entry, dampen map[string]time.Duration) Table {
 	return t
 }
 
-// List gives the transient attributes, those of the document with those of the
-// table over them. Empty name or node match all.
+// List returns the transient attributes. Values in the table override those in the document. An empty name
+// or node matches all.
 func (t *Table) List(root *etree.Element, name, node string) []cib.Attr {
 	t.init()
 	found := map[Key]cib.Attr{}
@@ -263,13 +262,14 @@ func (t *Table) List(root *etree.Element, name, node string) []cib.Attr {
 		}
 	}
 	over := func(k Key, e Entry) {
-		if _, there := found[k]; !there || !e.Deleted || e.Pending { // else somebody wrote it to the document since
+		// Ignore a deletion if the attribute was written again since.
+		if _, there := found[k]; !there || !e.Deleted || e.Pending {
 			found[k] = cib.Attr{Node: e.NodeName, Name: e.Name, Value: e.Value}
 		}
 	}
 	for st := range document.Children(document.Section(root, "status"), "node_state") {
 		if name != "" {
-			nv, _ := t.spots.node(root, document.ID(st)).pair(name)
+			nv, _ := t.attrIndex.node(root, document.ID(st)).pair(name)
 			see(st, nv)
 			continue
 		}
@@ -298,8 +298,9 @@ func (t *Table) List(root *etree.Element, name, node string) []cib.Attr {
 	return list
 }
 
-// counted evaluates value++, value+=n and value-=n.
-func counted(value, old string) string {
+// applyIncrement evaluates "value++", "value+=n" and "value-=n" against the old value. It returns any other
+// value unchanged.
+func applyIncrement(value, old string) string {
 	rest, ok := strings.CutPrefix(value, "value")
 	if !ok {
 		return value

@@ -14,14 +14,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Target is one attribute that an update is about, for deciding whether its user may
-// set it.
+// A Target is one attribute that an update affects, in the form needed for an ACL check.
 type Target struct {
-	Pairs []*etree.Element // where the document has it
-	Write cib.Request      // what would write it now
+	Pairs []*etree.Element // the attribute's existing nvpairs
+	Write cib.Request      // the request that would write the attribute now
 }
 
-// Targets returns what an update is about. The table stays as it is.
+// Targets returns the attributes that an update affects, without applying the update.
 func (t *Table) Targets(root *etree.Element, up Update) ([]Target, error) {
 	t.init()
 	names := []string{up.Name}
@@ -35,19 +34,19 @@ func (t *Table) Targets(root *etree.Element, up Update) ([]Target, error) {
 	for _, name := range names {
 		e := Entry{Key: Key{up.NodeID, name}, NodeName: up.Node, Value: up.Value, Set: up.Set, Utilization: up.Utilization}
 		targets = append(targets, Target{
-			Pairs: t.spots.node(root, up.NodeID).pairs(name),
+			Pairs: t.attrIndex.node(root, up.NodeID).pairs(name),
 			Write: t.Writes(root, []Entry{e})[0],
 		})
 	}
 	return targets, nil
 }
 
-// Readable lists attributes as List does, as far as rules let their user read them.
-// Those that the document does not have are held to the rules where they would be in it.
+// Readable is like List, but returns only the attributes that rules allow the user to read. An attribute
+// that is not in the document is checked as if it had been written there.
 func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string) []cib.Attr {
 	full := t.written(root)
 	access := rules.On(full)
-	seen := map[cib.Attr]bool{} // without values
+	seen := map[cib.Attr]bool{} // keyed by node and name only
 	for st := range document.Children(document.Section(full, "status"), "node_state") {
 		for nv := range document.All(document.Child(st, "transient_attributes"), "nvpair") {
 			a := cib.Attr{Node: strings.ToLower(document.Get(st, "uname")), Name: document.Get(nv, "name")}
@@ -60,7 +59,7 @@ func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string
 	})
 }
 
-// written returns the document with all that the table remembers in it.
+// written returns a copy of the document that also contains the attributes that are only in the table.
 func (t *Table) written(root *etree.Element) *etree.Element {
 	full := document.Clone(root)
 	status := document.Section(full, "status")
@@ -78,7 +77,7 @@ func (t *Table) written(root *etree.Element) *etree.Element {
 	return full
 }
 
-// add puts an element and what is in it into a parent that may have a part of it.
+// add merges an element and its descendants into parent, reusing existing elements with the same tag and ID.
 func add(parent, e *etree.Element) {
 	old := document.ChildWith(parent, e.Tag, "id", document.ID(e))
 	if old == nil {

@@ -15,12 +15,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Take carries out an update of transient attributes as far as the table goes. What is
-// to be written now waits for [Table.Due], so that many updates share one write. It
-// returns the timers to start, after which [Table.Expire] is to be called.
+// Take applies an update of transient attributes to the table. Values that should be written immediately
+// are queued for [Table.Due], so that many updates can share one write. Take returns the timers to start.
+// When a timer expires, the caller must call [Table.Expire].
 //
-// An attribute has one nature on all nodes: whether it is private, and how long it is
-// dampened. Only an update that makes it decides on the first.
+// Whether an attribute is private, and its dampening delay, are the same on all nodes. Only the update that
+// creates the attribute decides whether it is private.
 func (t *Table) Take(root *etree.Element, up Update) ([]Timer, error) {
 	if err := up.check(); err != nil {
 		return nil, err
@@ -52,15 +52,15 @@ func (up *Update) check() error {
 	if up.Node == "" || up.NodeID == "" {
 		return fmt.Errorf("%w: %q", ErrNode, up.Node)
 	}
-	if !printable(up.Name) || !printable(up.Value) || !printable(up.Set) {
+	if !validXMLText(up.Name) || !validXMLText(up.Value) || !validXMLText(up.Set) {
 		return fmt.Errorf("%w: %.40q or its value has characters that XML does not allow", ErrName, up.Name)
 	}
 	return nil
 }
 
-// printable reports whether a text may stand in an XML document. Others would spoil the
-// write that they share with the updates of other clients.
-func printable(s string) bool {
+// validXMLText reports whether a string may appear in an XML document. An invalid string would break the
+// write that it shares with other clients' updates.
+func validXMLText(s string) bool {
 	for i, r := range s {
 		if r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xFFFE || r == 0xFFFF {
 			return false
@@ -77,20 +77,20 @@ func printable(s string) bool {
 func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error) {
 	key := Key{up.NodeID, name}
 	e, had := t.entries[key]
-	nv, _ := t.spots.node(root, up.NodeID).pair(name)
+	nv, _ := t.attrIndex.node(root, up.NodeID).pair(name)
 	known := had || nv != nil
 	if up.DampenOnly {
-		if t.dampen[name] > 0 || t.anywhere(root, name) {
-			return Timer{}, t.redampen(name, up)
+		if t.dampen[name] > 0 || t.existsOnAnyNode(root, name) {
+			return Timer{}, t.setDampening(name, up)
 		}
-		return Timer{}, nil // there is nothing that could wait
+		return Timer{}, nil // the attribute does not exist, so there is nothing to dampen
 	}
 	if !known && !up.Delete && !t.space() {
 		return Timer{}, fmt.Errorf("%w: %q is new and there are %d already; delete some first", ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// A known attribute gets its value in any case, dampened this once.
-		if err := t.redampen(name, up); err != nil && !known {
+		// If the delay cannot be stored, an existing attribute is still updated, with the delay applied this once.
+		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}
 	}
@@ -103,7 +103,7 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 		Set: cmp.Or(e.Set, up.Set), Utilization: up.Utilization || e.Utilization,
 	}
 	if !up.Delete {
-		next.Value = counted(up.Value, old)
+		next.Value = applyIncrement(up.Value, old)
 	}
 	if had && e.Pending && e.Value == next.Value && e.Deleted == next.Deleted {
 		return Timer{}, nil
@@ -116,8 +116,8 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 		}
 		return Timer{}, nil
 	case !had && nv != nil && !next.Deleted && next.Value == old:
-		return Timer{}, nil // the document has it
-	case wait > 0 && (had || t.space()): // a full table dampens nothing
+		return Timer{}, nil // the document already has this value
+	case wait > 0 && (had || t.space()): // if the table is full, write without dampening
 		next.Pending = true
 		t.put(next)
 		return Timer{name, wait}, nil
@@ -128,27 +128,27 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 	return Timer{}, nil
 }
 
-// isPrivate reports whether an attribute is, or is to be, private.
+// isPrivate reports whether an attribute is private or will be created as private.
 func (t *Table) isPrivate(root *etree.Element, up Update, name string) bool {
-	return t.names[name].private > 0 || up.Private && !t.anywhere(root, name)
+	return t.names[name].private > 0 || up.Private && !t.existsOnAnyNode(root, name)
 }
 
-// anywhere reports whether a node has the attribute.
-func (t *Table) anywhere(root *etree.Element, name string) bool {
+// existsOnAnyNode reports whether any node has the attribute.
+func (t *Table) existsOnAnyNode(root *etree.Element, name string) bool {
 	if len(t.names[name].nodes) > 0 {
 		return true
 	}
 	for st := range document.Children(document.Section(root, "status"), "node_state") {
-		if nv, _ := t.spots.node(root, document.ID(st)).pair(name); nv != nil {
+		if nv, _ := t.attrIndex.node(root, document.ID(st)).pair(name); nv != nil {
 			return true
 		}
 	}
 	return false
 }
 
-// redampen changes how long an attribute is dampened. What waits by the old time is
-// written now, or repeated changes would keep it waiting.
-func (t *Table) redampen(name string, up Update) error {
+// setDampening changes an attribute's dampening delay. It flushes the values that are waiting under the old
+// delay, because repeated changes could otherwise postpone them forever.
+func (t *Table) setDampening(name string, up Update) error {
 	before, kept := t.dampen[name]
 	switch {
 	case before == up.Dampen:
@@ -166,8 +166,8 @@ func (t *Table) redampen(name string, up Update) error {
 	return nil
 }
 
-// space reports whether one more attribute may be remembered. For that, the table
-// forgets which attributes were deleted: queries do not list them then.
+// space reports whether the table has room for another entry. If the table is full, it drops the entries of
+// deleted attributes, which queries then no longer list.
 func (t *Table) space() bool {
 	if len(t.entries) < MaxEntries {
 		return true
@@ -178,15 +178,14 @@ func (t *Table) space() bool {
 	return len(t.entries) < MaxEntries
 }
 
-// Expire ends the waiting of an attribute's values, of all attributes if the name is "".
+// Expire marks the pending values of an attribute as due, or those of all attributes if name is "".
 func (t *Table) Expire(name string) {
 	for _, e := range t.Waiting(name) {
 		t.due = append(t.due, e.Key)
 	}
 }
 
-// Waiting returns the values of an attribute that wait to be written, of all attributes
-// if the name is "", sorted by node and name.
+// Waiting returns the pending values of an attribute, or of all attributes if name is "", sorted by node and name.
 func (t *Table) Waiting(name string) []Entry {
 	var list []Entry
 	see := func(e Entry) {
@@ -207,8 +206,7 @@ func (t *Table) Waiting(name string) []Entry {
 	return list
 }
 
-// Due returns the values that are to be written now, each attribute once, and takes them
-// for written.
+// Due returns the values that must be written now, one per node and attribute, and marks them as written.
 func (t *Table) Due() []Entry {
 	var list []Entry
 	for _, key := range t.due {
@@ -227,18 +225,17 @@ func (t *Table) Due() []Entry {
 	return list
 }
 
-// Writes returns the requests that bring values to the document: one for all that are
-// set, one for all that are deleted.
+// Writes returns the requests that write entries to the document: one for all new values and one for all deletions.
 func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	t.init()
-	w := writing{set: document.New("status"), gone: document.New("status"), sets: map[string]*etree.Element{}}
+	w := writeBuilder{set: document.New("status"), gone: document.New("status"), sets: map[string]*etree.Element{}}
 	for _, e := range list {
-		spots := t.spots.node(root, e.NodeID)
+		index := t.attrIndex.node(root, e.NodeID)
 		if !e.Deleted {
-			w.value(e, spots)
+			w.value(e, index)
 			continue
 		}
-		for _, nv := range spots.pairs(e.Name) {
+		for _, nv := range index.pairs(e.Name) {
 			document.Add(w.gone, "nvpair", "id", document.ID(nv), "name", e.Name)
 		}
 	}
@@ -252,21 +249,21 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	return reqs
 }
 
-// writing makes the elements of a request.
-type writing struct {
+// writeBuilder builds the data of the requests that Writes returns.
+type writeBuilder struct {
 	set, gone *etree.Element
-	sets      map[string]*etree.Element // in set, by node, kind and id
+	sets      map[string]*etree.Element // the sets created so far, by node, tag and ID
 }
 
-func (w *writing) value(e Entry, spots *nodeSpots) {
+func (w *writeBuilder) value(e Entry, index *nodeIndex) {
 	tag, usual := "instance_attributes", "status-"+e.NodeID
 	if e.Utilization {
 		tag, usual = "utilization", usual+"-utilization"
 	}
 	id, setID := "", cmp.Or(e.Set, usual)
-	if nv, set := spots.pair(e.Name); nv != nil {
+	if nv, set := index.pair(e.Name); nv != nil {
 		tag, id, setID = set.Tag, document.ID(nv), document.ID(set)
-	} else if set := spots.home(tag, e.Set); set != nil {
+	} else if set := index.home(tag, e.Set); set != nil {
 		setID = document.ID(set)
 	}
 	key := e.NodeID + "\x00" + tag + "\x00" + setID

@@ -13,44 +13,44 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Net is a ring in memory. It is safe for concurrent use.
+// Net is an in-memory ring. It is safe for concurrent use.
 type Net struct {
 	mu     sync.Mutex
-	nodes  map[messaging.NodeID]*Bus // guarded by mu, as all below
+	nodes  map[messaging.NodeID]*Bus // guarded by mu, as are the fields below
 	groups []*group
 	client uint64
 	seq    uint64
 }
 
-// NewNet makes a net without nodes.
+// NewNet creates a network without nodes.
 func NewNet() *Net {
 	return &Net{nodes: map[messaging.NodeID]*Bus{}}
 }
 
-// Bus is one node's messaging in a net. It implements messaging.Bus.
+// Bus is one node's connection to a Net. It implements messaging.Bus.
 type Bus struct {
-	net  *Net
-	id   messaging.NodeID
-	name string
-	part int
-	down bool
-	quor chan struct{} // closed when the view changes
+	net         *Net
+	id          messaging.NodeID
+	name        string
+	part        int
+	down        bool
+	viewChanged chan struct{} // closed when the view changes
 }
 
-// Bus gives the node with the id, which is made if need be.
+// Bus returns the bus of the node with the given ID, creating the node if necessary.
 func (n *Net) Bus(id messaging.NodeID, name string) *Bus {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if b := n.nodes[id]; b != nil {
 		return b
 	}
-	b := &Bus{net: n, id: id, name: name, quor: make(chan struct{})}
+	b := &Bus{net: n, id: id, name: name, viewChanged: make(chan struct{})}
 	n.nodes[id] = b
 	n.viewChangedLocked()
 	return b
 }
 
-// Split puts nodes into partitions. Nodes that are not named stay in the first.
+// Split partitions the network. Nodes that are not listed go into the first partition.
 func (n *Net) Split(parts ...[]messaging.NodeID) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -69,7 +69,7 @@ func (n *Net) Split(parts ...[]messaging.NodeID) {
 // Heal puts all nodes into one partition.
 func (n *Net) Heal() { n.Split() }
 
-// Kill powers a node off: its groups are lost, its bus refuses.
+// Kill powers a node off. It leaves all its groups, and calls on its bus fail.
 func (n *Net) Kill(id messaging.NodeID) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -96,7 +96,7 @@ func (n *Net) dropLocked(id messaging.NodeID, err error) {
 	}
 }
 
-// changeLocked carries a change of nodes out and tells the members of groups.
+// changeLocked runs change and then notifies the members of all groups.
 func (n *Net) changeLocked(change func(), left, joined messaging.Reason) {
 	before := map[*group][]messaging.MemberID{}
 	for _, g := range n.groups {
@@ -105,19 +105,19 @@ func (n *Net) changeLocked(change func(), left, joined messaging.Reason) {
 	change()
 	n.seq++
 	for _, g := range slices.Clone(n.groups) {
-		g.tellLocked(before[g], left, joined)
+		g.notifyLocked(before[g], left, joined)
 	}
 	n.viewChangedLocked()
 }
 
 func (n *Net) viewChangedLocked() {
 	for _, b := range n.nodes {
-		close(b.quor)
-		b.quor = make(chan struct{})
+		close(b.viewChanged)
+		b.viewChanged = make(chan struct{})
 	}
 }
 
-// group is one membership; it implements messaging.Group.
+// group is one client's membership in a process group. It implements messaging.Group.
 type group struct {
 	bus   *Bus
 	name  string
@@ -140,7 +140,7 @@ func (g *group) membersLocked() []messaging.MemberID {
 	return ms
 }
 
-func (g *group) tellLocked(before []messaging.MemberID, left, joined messaging.Reason) {
+func (g *group) notifyLocked(before []messaging.MemberID, left, joined messaging.Reason) {
 	now := g.membersLocked()
 	ch := &messaging.ConfigChange{Ring: messaging.RingID{Rep: now[0].Node, Seq: g.bus.net.seq}, Members: now}
 	for _, m := range before {
@@ -195,7 +195,7 @@ func (b *Bus) Join(_ context.Context, name string) (messaging.Group, error) {
 	n.groups = append(n.groups, g)
 	for _, o := range n.groups {
 		if o.name == name {
-			o.tellLocked(before[o], 0, messaging.ReasonJoin)
+			o.notifyLocked(before[o], 0, messaging.ReasonJoin)
 		}
 	}
 	return g, nil
@@ -262,13 +262,13 @@ func (g *group) Leave(context.Context) error {
 	g.endLocked(messaging.ErrClosed)
 	for _, o := range n.groups {
 		if o.name == g.name {
-			o.tellLocked(before[o], messaging.ReasonLeave, 0)
+			o.notifyLocked(before[o], messaging.ReasonLeave, 0)
 		}
 	}
 	return nil
 }
 
-// view gives the quorum view of a node; every node has one vote.
+// viewLocked returns the quorum view of a node. Every node has one vote.
 func (b *Bus) viewLocked() messaging.QuorumView {
 	v := messaging.QuorumView{Ring: messaging.RingID{Rep: b.id, Seq: b.net.seq}, Self: b.id}
 	for _, o := range b.net.nodes {
@@ -302,7 +302,7 @@ type quorumWatch struct {
 func (w *quorumWatch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	for {
 		w.bus.net.mu.Lock()
-		v, changed := w.bus.viewLocked(), w.bus.quor
+		v, changed := w.bus.viewLocked(), w.bus.viewChanged
 		down := w.bus.down
 		w.bus.net.mu.Unlock()
 		if down {
@@ -341,11 +341,10 @@ func (b *Bus) Status(context.Context) (messaging.Status, error) {
 // Cmap implements messaging.Bus; the map is empty.
 func (b *Bus) Cmap(context.Context, string) ([]messaging.CmapEntry, error) { return nil, nil }
 
-// SetExpectedVotes implements messaging.Bus; votes follow the nodes.
+// SetExpectedVotes implements messaging.Bus. It does nothing, because the number of nodes determines the votes.
 func (b *Bus) SetExpectedVotes(context.Context, uint32) error { return nil }
 
-// Close implements messaging.Bus: the node's groups are left as by a process
-// that ended.
+// Close implements messaging.Bus. The node leaves its groups as if the process had exited.
 func (b *Bus) Close() error {
 	b.net.mu.Lock()
 	defer b.net.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// read applies the changes of a watch to a document until it has a version, and returns
-// it with the last change. The document is nil before a snapshot.
+// read applies the changes from a watch to the document have until it reaches the version until. It returns
+// the document and the last change. have may be nil if the watch starts with a snapshot.
 func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib.Version) ([]byte, cib.Change) {
 	t.Helper()
 	for {
@@ -44,7 +44,7 @@ func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib
 	}
 }
 
-// watchResumes leaves a watch and goes on with another one.
+// watchResumes checks that a new watch can resume where a closed one ended.
 func watchResumes(ctx context.Context, t *testing.T, s cib.Store) {
 	first := do(ctx, t, s, primitive("first"))
 	w, err := s.Watch(ctx)

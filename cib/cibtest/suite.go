@@ -17,30 +17,30 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// patience is how long the suite waits for what must happen.
-const patience = 5 * time.Minute
+// suiteTimeout is the timeout of each test in the suite.
+const suiteTimeout = 5 * time.Minute
 
-// RunStore checks an implementation of cib.Store. Each sub-test gets a store of
-// a cluster of its own with the node "node1", whose id is 1.
+// RunStore tests an implementation of cib.Store. It calls open for each subtest, which must return the
+// store of a new cluster that has the node "node1" with ID 1.
 func RunStore(t *testing.T, open func(t *testing.T) cib.Store) {
 	t.Helper()
 	for name, check := range map[string]func(context.Context, *testing.T, cib.Store){
-		"a write is read back":            writeIsRead,
-		"refusals carry code and words":   refusals,
-		"a watch leads to the document":   watchLeads,
-		"a watch goes on where one ended": watchResumes,
-		"writers do not lose writes":      manyWriters,
-		"attributes":                      attributes,
-		"dampened attributes":             dampened,
-		"a dry run changes nothing":       dryRun,
-		"a repetition counts once":        repetition,
-		"a request out of bounds":         tooLarge,
-		"a context that ends":             canceled,
-		"a watch ends with its context":   watchCanceled,
+		"a write is read back":             writeIsRead,
+		"errors have a code and a message": refusals,
+		"a watch reproduces the document":  watchLeads,
+		"a watch can be resumed":           watchResumes,
+		"writers do not lose writes":       manyWriters,
+		"attributes":                       attributes,
+		"dampened attributes":              dampened,
+		"a dry run changes nothing":        dryRun,
+		"a retry is applied once":          repetition,
+		"an oversized request is refused":  tooLarge,
+		"a canceled write fails":           canceled,
+		"a watch ends with its context":    watchCanceled,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := open(t)
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
+			ctx, cancel := context.WithTimeout(context.Background(), suiteTimeout)
 			defer cancel()
 			check(ctx, t, s)
 		})
@@ -250,7 +250,7 @@ func dryRun(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-// repetition sends requests again, as a client does that got no answer.
+// repetition checks that requests are applied only once when a client retries them.
 func repetition(ctx context.Context, t *testing.T, s cib.Store) {
 	for range 3 {
 		if err := s.SetAttr(ctx, cib.AttrUpdate{Node: "node1", Name: "fail-count-x", Value: "value++", ID: "failure-1"}); err != nil {
@@ -277,7 +277,8 @@ func repetition(ctx context.Context, t *testing.T, s cib.Store) {
 		if code(err) != cib.CodeExists || cib.OutcomeOf(err) != cib.OutcomeRefused {
 			t.Errorf("refused with %v", err)
 		}
-		_, _ = s.Do(ctx, cib.Request{Op: cib.OpDelete, Section: "resources", Data: []byte(`<primitive id="a"/>`)}) // now it would succeed
+		// A new attempt to create "a" would now succeed.
+		_, _ = s.Do(ctx, cib.Request{Op: cib.OpDelete, Section: "resources", Data: []byte(`<primitive id="a"/>`)})
 	}
 	refused.ID = strings.Repeat("x", cib.MaxID+1)
 	if _, err := s.Do(ctx, refused); code(err) != cib.CodeUsage {

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// guarded starts a daemon with a watcher, who may read all but passwords and the
-// attribute secret, and a stranger.
+// guarded starts a daemon whose ACLs let the user "watcher" read everything except passwords and the
+// attribute "secret". ACLs are not enabled yet.
 func guarded(t *testing.T) *Client {
 	t.Helper()
 	c, _ := serve(t)
@@ -50,7 +50,7 @@ func text(t *testing.T, s cib.Store) string {
 	return string(res.Output)
 }
 
-func TestAStrangerHasNothing(t *testing.T) {
+func TestUserWithoutACLsHasNoAccess(t *testing.T) {
 	c := guarded(t)
 	stranger := c.As("stranger")
 	if !strings.Contains(text(t, stranger), "CANARY") {
@@ -77,8 +77,8 @@ func TestAStrangerHasNothing(t *testing.T) {
 	}
 }
 
-// A watch begins before the lists are on, and sees them come and go.
-func TestAWatchShowsWhatTheUserMayRead(t *testing.T) {
+// The watch starts before ACLs are enabled, and continues while they are switched on and off.
+func TestWatchShowsOnlyReadableContent(t *testing.T) {
 	c := guarded(t)
 	user := c.As("watcher")
 	w, err := user.Watch(t.Context())
@@ -111,14 +111,14 @@ func TestAWatchShowsWhatTheUserMayRead(t *testing.T) {
 		}
 		put(t, c, "resources", fmt.Sprintf(`<nvpair id="f-pw" value="CANARY-%d"/>`, i))
 		put(t, c, "resources", fmt.Sprintf(`<primitive id="n%d" class="lsb" type="x"/>`, i))
-		if i%3 > 0 { // else several changes come at once
+		if i%3 > 0 { // otherwise let several changes accumulate
 			follow()
 		}
 	}
 	follow()
 }
 
-// next takes a change over.
+// next applies a change to root and returns the result.
 func next(t *testing.T, root *etree.Element, ch cib.Change) *etree.Element {
 	t.Helper()
 	if ch.Snapshot != nil {
@@ -139,7 +139,7 @@ func next(t *testing.T, root *etree.Element, ch cib.Change) *etree.Element {
 	return root
 }
 
-func TestAttributesOfAllKindsAreFiltered(t *testing.T) {
+func TestACLsFilterPrivateAndDampenedAttributes(t *testing.T) {
 	c := guarded(t)
 	for _, up := range []cib.AttrUpdate{
 		{Name: "secret", Value: "1"},

@@ -13,9 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// BenchmarkAttributes updates transient attributes over the socket, through one
-// connection with many updates under way. cpu-µs/op is the time of all processors, of
-// client and daemon together, which another load of the machine changes little.
+// BenchmarkAttributes sends many concurrent attribute updates over one connection. The metric cpu-µs/op is
+// the CPU time of client and daemon together, which depends little on other load on the machine.
 func BenchmarkAttributes(b *testing.B) {
 	for _, names := range []int{10, 1000, 10_000} {
 		for _, watched := range []bool{false, true} {

@@ -23,7 +23,7 @@ type Client struct {
 	conn  *ipc.DirectConn
 	api   cibv1.StoreClient
 	errs  ipc.ErrorTable
-	user  string // in whose name it asks, "" for the process's own
+	user  string // the user to act as; "" means the user of this process
 	more  *gatherer
 	reads *queries
 }
@@ -33,8 +33,7 @@ var (
 	_ cib.Resumer = (*Client)(nil)
 )
 
-// Dial returns a client for the daemon behind the socket; it does not wait for
-// the daemon.
+// Dial returns a client for the daemon that listens on the socket path. It does not wait for a connection.
 func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	conn, err := ipc.DialDirect(path, options...)
 	if err != nil {
@@ -43,8 +42,8 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	return &Client{conn: conn, api: cibv1.NewStoreClient(conn), errs: wire.Errors(), more: &gatherer{}, reads: newQueries()}, nil
 }
 
-// As returns a client that asks in the name of another user, as root and the daemons'
-// user may. It shares the connection.
+// As returns a client that acts as another user and shares c's connection. Only root and the daemons' user
+// are allowed to do this.
 func (c *Client) As(user string) *Client {
 	other := *c
 	other.user = user
@@ -57,7 +56,7 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		return cib.Result{}, &cib.Error{Code: cib.CodeDataErr, Op: req.Op, Msg: fmt.Sprintf(
 			"Request of %d bytes exceeds the limit of %d", len(req.Data), cib.MaxRequest)}
 	}
-	if text, err := document.Text(req.Data); err == nil { // else the refusal says what is wrong
+	if text, err := document.Text(req.Data); err == nil { // on failure, the daemon reports what is wrong
 		req.Data = text
 	}
 	req.User = cmp.Or(req.User, c.user)
@@ -93,7 +92,7 @@ func (c *Client) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	}
 	up.User = cmp.Or(up.User, c.user)
 	if up.Permanent || up.Everywhere || up.Flush {
-		return c.setAttr(ctx, wire.FromUpdate(up)) // these take longer than others should wait
+		return c.setAttr(ctx, wire.FromUpdate(up)) // these are slow and would delay a whole batch
 	}
 	return c.gather(ctx, wire.FromUpdate(up))
 }
@@ -114,8 +113,8 @@ func refusal(resp *cibv1.SetAttrResponse) error {
 	return nil
 }
 
-// unanswered returns the error of a call without an answer. Where no connection was found
-// for the call there is no peer, and the request was not sent.
+// unanswered converts the error of a call that got no reply. If the call has no peer address, it never had
+// a connection, so the request was not sent.
 func (c *Client) unanswered(err error, daemon *peer.Peer) error {
 	err = c.errs.FromStatus(err)
 	if daemon.Addr == nil {
@@ -144,31 +143,30 @@ func (c *Client) Watch(ctx context.Context) (cib.Watch, error) {
 
 // WatchAfter implements [cib.Resumer].
 func (c *Client) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch, error) {
-	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stream, err := c.api.Watch(life, &cibv1.WatchRequest{User: c.user, Version: wire.FromVersion(last.Version), Line: last.Line})
+	lifetime, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stream, err := c.api.Watch(lifetime, &cibv1.WatchRequest{User: c.user, Version: wire.FromVersion(last.Version), Line: last.Line})
 	if err != nil {
 		cancel()
 		return nil, c.errs.FromStatus(err)
 	}
 	w := &watch{errs: c.errs, cancel: cancel, changes: make(chan received), done: make(chan struct{})}
-	go w.receive(life, stream)
+	go w.receive(lifetime, stream)
 	return w, nil
 }
 
-// Close implements [cib.Store]; it leaves the daemon alone.
+// Close implements [cib.Store]. It closes only the connection and does not stop the daemon.
 func (c *Client) Close() error {
 	c.reads.close()
 	return c.conn.Close()
 }
 
-// received is what came over a stream.
+// received is one change or error from a watch stream.
 type received struct {
 	change cib.Change
 	err    error
 }
 
-// watch reads a stream in a goroutine of its own, so that Next may be given
-// another context each time.
+// watch reads a stream in its own goroutine, so that each call of Next can use a different context.
 type watch struct {
 	errs    ipc.ErrorTable
 	cancel  context.CancelFunc
@@ -191,7 +189,7 @@ func (w *watch) receive(ctx context.Context, stream grpc.ServerStreamingClient[c
 				return
 			}
 			if r.err == nil {
-				break // an error is given again and again
+				break // an error is instead repeated for every call of Next
 			}
 		}
 	}

@@ -20,19 +20,19 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// serve starts a daemon and gives a client of it, and what stops the daemon.
+// serve starts a daemon and returns a client for it and a function that stops the daemon.
 func serve(t testing.TB) (c *Client, stop func()) {
 	t.Helper()
 	return serveIn(t, t.TempDir())
 }
 
-// serveIn is serve with a folder for the CIB.
+// serveIn is like serve, but stores the CIB in dir.
 func serveIn(t testing.TB, dir string) (c *Client, stop func()) {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
 	e, err := engine.Open(engine.Config{
 		Bus: cibtest.NewNet().Bus(1, "node1"), Dir: dir, Clock: clock.Runtime(), Log: log,
-		Timeout: 15 * time.Minute, // the largest requests take a busy machine minutes
+		Timeout: 15 * time.Minute, // the largest requests take minutes on a busy machine
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestStore(t *testing.T) {
 	})
 }
 
-func TestADaemonThatIsAwayIsTold(t *testing.T) {
+func TestStoppedDaemonIsReportedAsUnavailable(t *testing.T) {
 	c, stop := serve(t)
 	w, err := c.Watch(t.Context())
 	if err != nil {
@@ -102,9 +102,8 @@ func BenchmarkQueryOverTheSocket(b *testing.B) {
 	}
 }
 
-// TestFilesOfAnyEncodingAreSent is about what a tool was given: the members of a cluster
-// speak UTF-8 alone.
-func TestFilesOfAnyEncodingAreSent(t *testing.T) {
+// Tools may be given files in any encoding, but replicas accept only UTF-8.
+func TestClientConvertsRequestDataToUTF8(t *testing.T) {
 	c, _ := serve(t)
 	req := cib.Request{Op: cib.OpCreate, Section: "resources", CanCreate: true, Data: []byte(
 		"<?xml version=\"1.0\" encoding=\"ISO-8859-1\"?>\n<primitive id=\"a\" class=\"lsb\" type=\"x\" description=\"caf\xE9\"/>")}

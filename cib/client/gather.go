@@ -18,33 +18,32 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// Most of what a small call costs is the call. So only so many updates of attributes are
-// calls of their own at a time; further ones gather, and go together when one of them
-// is answered.
+// For a small update, the RPC overhead dominates the cost. At most maxCalls attribute updates are therefore
+// in flight as individual calls. Further updates are queued, and sent as one batch when a call completes.
 const (
 	maxCalls    = 4
 	maxCallSize = 1 << 20
 )
 
-// gatherer has the updates of a connection that wait for a call.
+// gatherer holds the attribute updates that are queued on one connection.
 type gatherer struct {
 	mu    sync.Mutex
 	calls int        // guarded by mu
 	wait  []*waiting // guarded by mu
-	// alone: the daemon is of a release that takes one update in a call.
-	alone bool // guarded by mu
+	// unbatched is set if the daemon is too old to accept batches.
+	unbatched bool // guarded by mu
 }
 
 type waiting struct {
 	up     *cibv1.SetAttrRequest
-	answer chan error // for one
+	answer chan error // has capacity 1
 }
 
-// gather sends an update, by itself or with others.
+// gather sends an update, either immediately or as part of a batch.
 func (c *Client) gather(ctx context.Context, up *cibv1.SetAttrRequest) error {
 	g := c.more
 	g.mu.Lock()
-	if g.alone || g.calls < maxCalls {
+	if g.unbatched || g.calls < maxCalls {
 		g.calls++
 		g.mu.Unlock()
 		defer c.next()
@@ -64,7 +63,7 @@ func (c *Client) gather(ctx context.Context, up *cibv1.SetAttrRequest) error {
 	return ctx.Err()
 }
 
-// leave takes an update back. It reports whether it still waited.
+// leave removes an update from the queue. It reports whether the update was still queued.
 func (g *gatherer) leave(w *waiting) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -77,7 +76,7 @@ func (g *gatherer) leave(w *waiting) bool {
 	return false
 }
 
-// next ends a call and begins one with the updates that wait.
+// next is called when a call completes. It sends the queued updates, if any, as a batch.
 func (c *Client) next() {
 	g := c.more
 	g.mu.Lock()
@@ -95,26 +94,26 @@ func (c *Client) next() {
 	g.wait = g.wait[n:]
 	go func() {
 		defer c.next()
-		c.together(list)
+		c.sendBatch(list)
 	}()
 }
 
-// together sends updates in one call. Each caller watches his own context; the daemon
-// bounds the time of the call.
-func (c *Client) together(list []*waiting) {
+// sendBatch sends several updates in one call. The call has no deadline of its own: each caller watches its
+// own context, and the daemon applies its write timeout.
+func (c *Client) sendBatch(list []*waiting) {
 	req := &cibv1.SetAttrsRequest{Updates: make([]*cibv1.SetAttrRequest, len(list))}
 	for i, w := range list {
 		req.Updates[i] = w.up
 	}
 	var daemon peer.Peer
 	resp, err := c.api.SetAttrs(context.Background(), req, grpc.Peer(&daemon))
-	// A daemon denies the methods that it does not know.
+	// An older daemon denies methods that it does not know.
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
-		c.apart(list)
+		c.sendSeparately(list)
 		return
 	}
 	if err == nil && len(resp.GetAnswers()) != len(list) {
-		err = status.Errorf(codes.Internal, "%d answers to %d updates", len(resp.GetAnswers()), len(list))
+		err = status.Errorf(codes.Internal, "daemon returned %d answers for %d updates", len(resp.GetAnswers()), len(list))
 	}
 	for i, w := range list {
 		if err != nil {
@@ -125,10 +124,10 @@ func (c *Client) together(list []*waiting) {
 	}
 }
 
-// apart sends updates one by one, as all later ones will go.
-func (c *Client) apart(list []*waiting) {
+// sendSeparately sends the updates one by one and disables batching for this connection.
+func (c *Client) sendSeparately(list []*waiting) {
 	c.more.mu.Lock()
-	c.more.alone = true
+	c.more.unbatched = true
 	c.more.mu.Unlock()
 	for _, w := range list {
 		go func() { w.answer <- c.setAttr(context.Background(), w.up) }()

@@ -17,7 +17,7 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// single is a daemon of a release that takes one update in a call.
+// single simulates a daemon from a release that does not support batched updates.
 type single struct{ grpc.ClientConnInterface }
 
 func (s single) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
@@ -27,7 +27,7 @@ func (s single) Invoke(ctx context.Context, method string, args, reply any, opts
 	return s.ClientConnInterface.Invoke(ctx, method, args, reply, opts...)
 }
 
-func TestManyUpdatesAtATimeAreCarriedOutOnceEach(t *testing.T) {
+func TestConcurrentUpdatesAreEachAppliedOnce(t *testing.T) {
 	for _, old := range []bool{false, true} {
 		c, _ := serve(t)
 		if old {

@@ -18,13 +18,12 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// within fails the test if it takes more of the machine than it may: memory that the
-// process ever had, and processor time, which other programs do not stretch. A short run,
-// which may be one with the race detector, leaves it out.
+// within fails the test if it exceeds the given peak memory or CPU time. It measures CPU time because other
+// programs do not affect that. It skips the test in short mode, which may run under the race detector.
 func within(t *testing.T, bytes uint64, cpu time.Duration) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("the largest requests in a short run")
+		t.Skip("the largest requests are skipped in short mode")
 	}
 	used := func() time.Duration {
 		var r syscall.Rusage
@@ -45,7 +44,7 @@ func within(t *testing.T, bytes uint64, cpu time.Duration) {
 	})
 }
 
-// free lets the document have any element.
+// free turns off schema validation, so that the document may contain any element.
 func free(t *testing.T, c cib.Store) {
 	t.Helper()
 	if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="none"/>`)}); err != nil {
@@ -53,9 +52,9 @@ func free(t *testing.T, c cib.Store) {
 	}
 }
 
-// TestEachLimitIsWhereItIsSaidToBe makes the largest requests that are accepted, and
-// those that are one larger. docs/operations/security.md has the limits and the words.
-func TestEachLimitIsWhereItIsSaidToBe(t *testing.T) {
+// For each limit, this test sends the largest request that is accepted and one that is just too large.
+// docs/operations/security.md lists the limits and their error messages.
+func TestDocumentedLimitsAreExact(t *testing.T) {
 	within(t, 1<<30, 30*time.Second)
 	c, _ := serve(t)
 	free(t, c)
@@ -81,7 +80,7 @@ func TestEachLimitIsWhereItIsSaidToBe(t *testing.T) {
 			return req
 		}},
 		{"elements inside each other", lim.Depth, "elements nest deeper than 256", func(n int) cib.Request {
-			n -= 3 // cib, configuration and resources are around them
+			n -= 3 // subtract the enclosing cib, configuration and resources elements
 			return create(strings.Repeat("<a>", n) + strings.Repeat("</a>", n))
 		}},
 		{"attributes of an element", lim.Attrs, "has more than 256 attributes", func(n int) cib.Request {
@@ -122,9 +121,8 @@ func TestEachLimitIsWhereItIsSaidToBe(t *testing.T) {
 	}
 }
 
-// Many elements with ids may be changed at once, by a patchset as long as that is no matter
-// of minutes.
-func TestChangesOfLongLists(t *testing.T) {
+// Replace and modify can change many elements at once. A patchset that would take minutes is refused.
+func TestLongListsCanBeChangedAtOnce(t *testing.T) {
 	within(t, 1<<30, 20*time.Second)
 	c, _ := serve(t)
 	free(t, c)
@@ -155,7 +153,7 @@ func TestChangesOfLongLists(t *testing.T) {
 	}
 }
 
-func TestTheLimitsOfNodeAttributes(t *testing.T) {
+func TestNodeAttributeSizeLimits(t *testing.T) {
 	c, _ := serve(t)
 	put(t, c, "nodes", `<node id="1" uname="node1"/>`)
 	set := func(name, value int) error {
@@ -171,15 +169,14 @@ func TestTheLimitsOfNodeAttributes(t *testing.T) {
 	}
 }
 
-// TestTheLargestDocumentIsUsable fills the CIB to the last byte. The text of it has to
-// pass to clients, watches and the disk, and come back.
-func TestTheLargestDocumentIsUsable(t *testing.T) {
+// This test fills the CIB to the last byte, and checks that it can still be queried, watched, stored and loaded.
+func TestLargestDocumentIsUsable(t *testing.T) {
 	within(t, 3<<30, 2*time.Minute)
 	dir := t.TempDir()
 	c, stop := serveIn(t, dir)
 	free(t, c)
 	limit := document.DefaultLimits().Size
-	// Each > is four bytes of the text.
+	// Each '>' takes four bytes when escaped.
 	full := func(id, n int) string {
 		return fmt.Sprintf(`<a id="%d" v="%s%s"/>`, id, strings.Repeat(">", n/4), strings.Repeat("v", n%4))
 	}
@@ -215,7 +212,7 @@ func TestTheLargestDocumentIsUsable(t *testing.T) {
 	}
 }
 
-// usable reads, watches and writes a document that is full.
+// usable checks that a document of the maximum size can be read, watched and written.
 func usable(t *testing.T, c *Client, id int) {
 	t.Helper()
 	w, err := c.Watch(t.Context())

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// What the daemon says of a write reaches its client, and so does that there is no daemon.
-func TestEachErrorSaysWhatBecameOfTheWrite(t *testing.T) {
+// The outcome of a write must survive the trip through gRPC, and an unreachable daemon must be reported as
+// "not sent".
+func TestErrorsReportTheOutcomeToTheClient(t *testing.T) {
 	c, stop := serve(t)
 	away, err := Dial(filepath.Join(t.TempDir(), "none.sock"))
 	if err != nil {
@@ -25,7 +26,7 @@ func TestEachErrorSaysWhatBecameOfTheWrite(t *testing.T) {
 	bump := cib.Request{Op: cib.OpBump}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	check := func(what string, c *Client, ctx context.Context, req cib.Request, want cib.Outcome, is error) { //nolint:revive // the context is what differs
+	check := func(what string, c *Client, ctx context.Context, req cib.Request, want cib.Outcome, is error) { //nolint:revive // the cases differ in their context
 		t.Helper()
 		_, err := c.Do(ctx, req)
 		if err == nil || cib.OutcomeOf(err) != want || is != nil && !errors.Is(err, is) {

@@ -10,30 +10,30 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// streamAfter is how many queries are calls of their own before a stream is worth it. A
-// tool asks once or twice. It also spaces out the attempts where a stream has failed.
+// streamAfter is the number of queries that are sent as individual calls before a stream is opened. Most
+// tools make only one or two. It also spaces out new attempts after a stream has failed.
 const streamAfter = 16
 
-// queries is the stream of a client that asks often. A query changes nothing, so that one
-// which the stream does not answer is simply asked again by a call.
+// queries sends the queries of a busy client over one stream. A query has no side effects, so if the stream
+// fails, the query is simply repeated as an ordinary call.
 type queries struct {
-	life  context.Context //nolint:containedctx // of the client, which a stream must not outlast
-	close context.CancelFunc
+	lifetime context.Context //nolint:containedctx // ends when the client is closed
+	close    context.CancelFunc
 
-	mu     sync.Mutex                // held for a whole query
-	calls  int                       // guarded by mu; since a stream was last begun
+	mu     sync.Mutex                // held for the duration of a query
+	calls  int                       // guarded by mu; queries since a stream was last opened
 	stream cibv1.Store_QueriesClient // guarded by mu
 	end    context.CancelFunc        // guarded by mu
 }
 
 func newQueries() *queries {
-	life, end := context.WithCancel(context.Background())
-	return &queries{life: life, close: end}
+	lifetime, end := context.WithCancel(context.Background())
+	return &queries{lifetime: lifetime, close: end}
 }
 
-// ask returns the answer to a query, or nil where a call has to get it.
+// ask sends a query over the stream. It returns nil if the caller must use an ordinary call instead.
 func (q *queries) ask(ctx context.Context, api cibv1.StoreClient, query *cibv1.DoRequest) *cibv1.DoResponse {
-	if ctx.Err() != nil || q.life.Err() != nil || !q.mu.TryLock() {
+	if ctx.Err() != nil || q.lifetime.Err() != nil || !q.mu.TryLock() {
 		return nil
 	}
 	defer q.mu.Unlock()
@@ -51,15 +51,15 @@ func (q *queries) ask(ctx context.Context, api cibv1.StoreClient, query *cibv1.D
 	return nil
 }
 
-// begin reports whether there is a stream now.
+// begin opens a stream once enough queries have been made, and reports whether it did.
 func (q *queries) begin(ctx context.Context, api cibv1.StoreClient) bool {
 	if q.calls++; q.calls <= streamAfter {
 		return false
 	}
 	q.calls = 0
-	life, end := context.WithCancel(q.life)
+	lifetime, end := context.WithCancel(q.lifetime)
 	defer context.AfterFunc(ctx, end)()
-	stream, err := api.Queries(life)
+	stream, err := api.Queries(lifetime)
 	if err != nil {
 		end()
 		return false

@@ -17,7 +17,7 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-func TestQueriesInAStreamAreAnsweredAsCallsAre(t *testing.T) {
+func TestStreamedQueriesMatchSingleCalls(t *testing.T) {
 	c, stop := serve(t)
 	query := cib.Request{Op: cib.OpQuery, Section: "nodes"}
 	for i := range 2 * streamAfter {
@@ -42,7 +42,7 @@ func TestQueriesInAStreamAreAnsweredAsCallsAre(t *testing.T) {
 	}
 }
 
-func TestTheStreamOfQueriesTakesNoWrite(t *testing.T) {
+func TestQueryStreamRejectsWrites(t *testing.T) {
 	c, _ := serve(t)
 	stream, err := cibv1.NewStoreClient(c.conn).Queries(t.Context())
 	if err != nil {

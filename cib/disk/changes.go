@@ -21,24 +21,24 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// Bounds of the log.
+// Limits of the change log.
 const (
-	fullPart = 4 << 20 // bytes of a part after which the next one begins
+	fullPart = 4 << 20 // size in bytes at which a new log file is started
 	maxParts = 16
-	// A part grows by so many zeros at a time. A sync that need not store the length of the
-	// file takes one write of the disk instead of two or three.
+	// growth is the number of zero bytes by which a log file is extended in advance. A sync that does not
+	// have to update the file's length needs one disk write instead of two or three.
 	growth = 32 << 10
 )
 
-// changes is the log of changes: files changes-N.log beside cib.xml, each called a
-// part. The first record of a part names the cib.xml that it rests on.
+// changes is the change log. It consists of files named changes-N.log, called parts, in the directory of
+// cib.xml. The first record of a part identifies the cib.xml that it applies to.
 type changes struct {
 	dir  string
-	part *os.File // the one that is written, nil for none yet
-	n    int      // its number, or that of the newest one there is
-	size int64    // the bytes of its records
-	room int64    // its length
-	full int64    // bytes after which the next one begins
+	part *os.File // the part being written, or nil
+	n    int      // number of the newest part
+	size int64    // bytes of records in part
+	room int64    // length of part, including the preallocated zeros
+	full int64    // size in bytes at which a new part is started
 	sync func(*os.File) error
 
 	patches patch.Series
@@ -50,7 +50,7 @@ func newChanges(dir string) changes {
 
 func partName(n int) string { return fmt.Sprintf("changes-%d.log", n) }
 
-// parts lists the numbers of the parts in a folder, oldest first.
+// parts returns the numbers of the log files in a directory, oldest first.
 func parts(dir string) []int {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -67,7 +67,7 @@ func parts(dir string) []int {
 	return list
 }
 
-// begin makes the next part, and gives up the oldest ones beyond the bound.
+// begin creates the next log file and removes the oldest files beyond maxParts.
 func (c *changes) begin() error {
 	c.end()
 	old := parts(c.dir)
@@ -76,7 +76,7 @@ func (c *changes) begin() error {
 	}
 	f, err := os.OpenFile(filepath.Join(c.dir, partName(c.n+1)), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("disk: begin a log of changes: %w", err)
+		return fmt.Errorf("disk: create change log: %w", err)
 	}
 	if err := atomicfile.SyncDir(c.dir); err != nil {
 		return errors.Join(err, f.Close())
@@ -84,32 +84,31 @@ func (c *changes) begin() error {
 	c.part, c.size, c.room = f, 0, 0
 	c.n++
 	for _, n := range old[:max(0, len(old)+1-maxParts)] {
-		_ = os.Remove(filepath.Join(c.dir, partName(n))) // one that stays is tried again with the next part
+		_ = os.Remove(filepath.Join(c.dir, partName(n))) // on failure, the next call tries again
 	}
 	return nil
 }
 
-// end closes the part that is written, so that the next record begins another one.
+// end closes the current log file, so that the next record starts a new one.
 func (c *changes) end() {
 	if c.part != nil {
-		_ = c.part.Close() // all that counts in it was synced
+		_ = c.part.Close() // every acknowledged record has already been synced
 		c.part = nil
 	}
 }
 
-// attached reports whether the part that is written is still the file in the folder:
-// the folder may have been emptied or replaced.
+// attached reports whether the open log file is still in the directory, which may have been emptied or replaced.
 func (c *changes) attached() bool {
-	// Once a file's times were asked for, Linux stores new ones with the next write, which
-	// can double the work of a sync.
+	// Ask only for the inode. Once a file's timestamps have been queried, Linux updates them on the next
+	// write, which can double the cost of a sync.
 	var own, there unix.Statx_t
 	return unix.Statx(int(c.part.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_INO, &own) == nil &&
 		unix.Statx(unix.AT_FDCWD, filepath.Join(c.dir, partName(c.n)), unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO, &there) == nil &&
 		own.Ino == there.Ino && own.Dev_major == there.Dev_major && own.Dev_minor == there.Dev_minor
 }
 
-// write makes records durable. After an error the part is not written any more:
-// nobody knows what of it will be there after a power loss.
+// write appends records and syncs them. After an error it abandons the file, because it is unknown how much
+// of the file would survive a power loss.
 func (c *changes) write(records []byte) error {
 	if c.part == nil {
 		if err := c.begin(); err != nil {
@@ -126,17 +125,17 @@ func (c *changes) write(records []byte) error {
 	}
 	if err != nil {
 		c.end()
-		return fmt.Errorf("disk: write the log of changes: %w", err)
+		return fmt.Errorf("disk: write change log: %w", err)
 	}
 	c.size = end
 	return nil
 }
 
-// readPart returns the bodies of the whole records of a part.
+// readPart returns the bodies of the complete records in a log file.
 func readPart(dir string, n int) ([][]byte, error) {
 	f, err := os.OpenFile(filepath.Join(dir, partName(n)), os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // given up meanwhile
+		return nil, nil // the file was removed in the meantime
 	}
 	if err != nil {
 		return nil, fmt.Errorf("disk: open: %w", err)
@@ -156,7 +155,7 @@ func readPart(dir string, n int) ([][]byte, error) {
 	}
 }
 
-// Changes goes through the changes that a folder has, newest first.
+// Changes iterates over the logged changes in a directory, newest first.
 func Changes(dir string) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for _, n := range slices.Backward(parts(dir)) {
@@ -175,9 +174,9 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// since returns the changes that were made to the cib.xml with a digest, oldest
-// first. Where latest is set, that must be the last cib.xml that a change rests on:
-// an older one was put in its place on purpose.
+// since returns the changes that were made after the cib.xml with the given digest, oldest first. If latest
+// is set and the log refers to a newer cib.xml, it returns nothing, because someone restored the older file
+// on purpose.
 func since(dir, digest string, latest bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

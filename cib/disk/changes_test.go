@@ -19,8 +19,7 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// grown returns versions 1 to n of a document, each with a resource more, which share
-// what did not change.
+// grown returns versions 1 to n of a document. Each adds one resource and shares the unchanged elements.
 func grown(n int) []*etree.Element {
 	list := []*etree.Element{doc(1)}
 	for i := 1; i < n; i++ {
@@ -40,14 +39,14 @@ func add(t *testing.T, s *Store, versions ...*etree.Element) {
 	}
 }
 
-// holds fails the test unless a new process would find the document in the folder.
+// holds fails the test unless a new process would load the document want from dir.
 func holds(t *testing.T, dir string, want *etree.Element) {
 	t.Helper()
 	root, notes := open(t, dir).Load()
 	if len(notes) > 0 {
 		t.Errorf("%v", notes)
 	}
-	if root == nil || !document.Equal(root, bare(want)) {
+	if root == nil || !document.Equal(root, withoutStatus(want)) {
 		t.Errorf("epoch %d is there, want\n%s", epoch(t, root), document.Format(want))
 	}
 }
@@ -61,14 +60,14 @@ func copied(t *testing.T, dir string) string {
 	return to
 }
 
-func TestChangesAreThereWithoutAndWithTheFile(t *testing.T) {
+func TestChangesAreLoadedBeforeAndAfterSettle(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(9)
 	add(t, s, v[0])
 	for _, root := range v[1:5] {
 		add(t, s, root)
 		holds(t, copied(t, s.dir), root)
 	}
-	add(t, s, v[5:7]...) // those that waited for one sync
+	add(t, s, v[5:7]...) // several versions share one sync
 	if root, err := Read(s.path()); err != nil || epoch(t, root) != 1 || s.Ahead() == 0 {
 		t.Errorf("cib.xml was written for each change: epoch %d, %v", epoch(t, root), err)
 	}
@@ -76,23 +75,23 @@ func TestChangesAreThereWithoutAndWithTheFile(t *testing.T) {
 	if err := s.Settle(); err != nil || s.Ahead() != 0 {
 		t.Errorf("%v, %d bytes are missing", err, s.Ahead())
 	}
-	if root, err := Read(s.path()); err != nil || !document.Equal(root, bare(v[6])) {
+	if root, err := Read(s.path()); err != nil || !document.Equal(root, withoutStatus(v[6])) {
 		t.Errorf("cib.xml is not up to date: %v", err)
 	}
 	holds(t, copied(t, s.dir), v[6])
 	add(t, s, v[7])
 
-	// Another process goes on where this one was.
+	// A new process continues from the same state.
 	next := open(t, s.dir)
-	if root, _ := next.Load(); !document.Equal(root, bare(v[7])) || next.Ahead() == 0 {
+	if root, _ := next.Load(); !document.Equal(root, withoutStatus(v[7])) || next.Ahead() == 0 {
 		t.Errorf("epoch %d, %d bytes are missing in cib.xml", epoch(t, root), next.Ahead())
 	}
 	add(t, next, v[8])
 	holds(t, s.dir, v[8])
 }
 
-// A power loss leaves any part of what was not synced.
-func TestATornChangeLeavesTheOnesBefore(t *testing.T) {
+// After a power loss, any subset of the unsynced data may be on disk.
+func TestTornRecordKeepsEarlierChanges(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(4)
 	for _, root := range v[:3] {
 		add(t, s, root)
@@ -110,7 +109,7 @@ func TestATornChangeLeavesTheOnesBefore(t *testing.T) {
 	}
 	for n := len(before); n < len(after); n += 7 {
 		lost := slices.Concat(after[:n], make([]byte, len(after)-n))
-		hole := slices.Concat(before, make([]byte, n-len(before)), after[n:]) // a later block came first
+		hole := slices.Concat(before, make([]byte, n-len(before)), after[n:]) // a later block reached the disk first
 		for _, torn := range [][]byte{after[:n], lost, hole} {
 			if bytes.Equal(torn, after) {
 				continue
@@ -124,7 +123,7 @@ func TestATornChangeLeavesTheOnesBefore(t *testing.T) {
 			}
 		}
 	}
-	// What is torn stays behind: the next process rests on what it found.
+	// The next process ignores the torn record and continues from the last complete one.
 	next := open(t, s.dir)
 	if _, notes := next.Load(); len(notes) > 0 {
 		t.Fatal(notes)
@@ -133,11 +132,10 @@ func TestATornChangeLeavesTheOnesBefore(t *testing.T) {
 	holds(t, s.dir, v[3])
 }
 
-// Whatever fails on the way: what was reported as stored is there, and nothing else
-// than a document before or after.
-func TestAFailedSyncCostsNothingThatWasStored(t *testing.T) {
+// Whichever sync fails, every version that Add reported as stored can be loaded.
+func TestFailedSyncLosesNoStoredChange(t *testing.T) {
 	for fails := range 6 {
-		for _, lost := range []bool{true, false} { // the pages that were not synced
+		for _, lost := range []bool{true, false} { // whether the unsynced pages are lost
 			s, v := open(t, t.TempDir()), grown(8)
 			add(t, s, v[0])
 			n := 0
@@ -145,7 +143,7 @@ func TestAFailedSyncCostsNothingThatWasStored(t *testing.T) {
 				if n++; n-1 != fails {
 					return nil
 				}
-				s.statfs = func(string, *unix.Statfs_t) error { return unix.EIO } // nor can the whole document be written
+				s.statfs = func(string, *unix.Statfs_t) error { return unix.EIO } // rewriting cib.xml fails too
 				if lost {
 					return errors.Join(unix.EIO, f.Truncate(0))
 				}
@@ -163,7 +161,7 @@ func TestAFailedSyncCostsNothingThatWasStored(t *testing.T) {
 	}
 }
 
-func TestALogThatWasTakenAwayIsNotWritten(t *testing.T) {
+func TestRemovedLogFileIsNotWrittenTo(t *testing.T) {
 	s, v := open(t, filepath.Join(t.TempDir(), "cib")), grown(5)
 	add(t, s, v[0])
 	add(t, s, v[1])
@@ -198,8 +196,8 @@ func TestDamagedFilesLoseNoChange(t *testing.T) {
 	}
 }
 
-// Who puts an older file in the place of cib.xml wants what it says.
-func TestAFileThatWasPutBackCounts(t *testing.T) {
+// If an administrator replaces cib.xml with an older file, the logged changes must not be replayed on it.
+func TestRestoredOlderFileOverridesTheLog(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(5)
 	for _, root := range v[:4] {
 		add(t, s, root)
@@ -214,7 +212,7 @@ func TestAFileThatWasPutBackCounts(t *testing.T) {
 	holds(t, s.dir, v[1])
 }
 
-func TestTheLogIsBoundedAndCanBeRead(t *testing.T) {
+func TestLogIsBoundedAndCanBeReplayedBackwards(t *testing.T) {
 	s := open(t, t.TempDir())
 	s.log.full = 2000
 	var last *etree.Element
@@ -228,7 +226,7 @@ func TestTheLogIsBoundedAndCanBeRead(t *testing.T) {
 		t.Errorf("%d parts, want %d", n, maxParts)
 	}
 	holds(t, s.dir, last)
-	now, n := document.Clone(bare(last)), 0
+	now, n := document.Clone(withoutStatus(last)), 0
 	for ch, err := range Changes(s.dir) {
 		if err != nil {
 			t.Fatal(err)

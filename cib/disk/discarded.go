@@ -65,7 +65,7 @@ func (s *Store) Discard(root *etree.Element) (Discarded, error) {
 	}
 	for len(older) >= MaxDiscarded {
 		i := max(0, slices.IndexFunc(older, func(d Discarded) bool { return d.Closed }))
-		_ = os.Remove(older[i].Path) // a file that stays is tried again next time
+		_ = os.Remove(older[i].Path) // on failure, the next call tries again
 		older = slices.Delete(older, i, i+1)
 	}
 	return d, nil

@@ -25,23 +25,23 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// Bounds of what is kept.
+// Limits on the stored files.
 const (
 	DefaultBackups = 100
 	maxBroken      = 10
 	maxFile        = 80 << 20
-	reserve        = 64 << 10 // free bytes that a write leaves
+	reserve        = 64 << 10 // bytes that must remain free after a write
 )
 
-// Errors of the store.
+// Errors that a [Store] returns.
 var (
-	// ErrDamaged: a file is no CIB, or not what was written.
+	// ErrDamaged means that a file is not a CIB or does not match its digest.
 	ErrDamaged = errors.New("disk: damaged CIB file")
-	// ErrFull: there is no room for another document.
+	// ErrFull means that there is no space for another document.
 	ErrFull = errors.New("disk: no space left for the CIB")
 )
 
-// A Store is the folder of one node's CIB.
+// A Store manages the directory that holds one node's CIB.
 type Store struct {
 	dir     string
 	backups int
@@ -49,27 +49,28 @@ type Store struct {
 	statfs  func(path string, st *unix.Statfs_t) error
 
 	log changes
-	// stored is the document that the folder has, bare. Changes may rest on it if sure.
-	stored *etree.Element
-	mark   Mark // of stored
-	sure   bool
-	digest string // of cib.xml, until a change names it
-	size   int    // of cib.xml
-	ahead  int    // bytes of the changes that cib.xml has not
+	// stored is the document on disk, without its status. Changes may be logged against it only if
+	// consistent is set.
+	stored     *etree.Element
+	mark       Mark // the mark that belongs to stored
+	consistent bool
+	digest     string // digest of cib.xml; cleared once a log record refers to it
+	size       int    // size of cib.xml in bytes
+	unsettled  int    // bytes of changes that are not in cib.xml yet
 }
 
-// A Note tells what Load met.
+// A Note describes a problem that Load found, or how Load recovered from it.
 type Note struct {
 	File string
 	Text string
 	Err  error
 }
 
-// Open makes the folder if need be. backups is how many older documents are
-// kept, 0 the default.
+// Open opens a CIB directory, creating it if necessary. backups is the number of older documents to keep; 0
+// means DefaultBackups.
 func Open(dir string, backups int) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("disk: make CIB folder: %w", err)
+		return nil, fmt.Errorf("disk: create CIB directory: %w", err)
 	}
 	if backups <= 0 {
 		backups = DefaultBackups
@@ -77,7 +78,7 @@ func Open(dir string, backups int) (*Store, error) {
 	return &Store{dir: dir, backups: backups, statfs: unix.Statfs, log: newChanges(dir)}, nil
 }
 
-// Lost reports whether there is no document in the folder.
+// Lost reports whether cib.xml is missing.
 func (s *Store) Lost() bool {
 	_, err := os.Lstat(s.path())
 	return errors.Is(err, fs.ErrNotExist)
@@ -85,21 +86,20 @@ func (s *Store) Lost() bool {
 
 func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
 
-// Load gives the newest undamaged document with the changes since, nil where there is
-// none.
+// Load returns the newest undamaged document with the logged changes applied, or nil if there is none.
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
-	s.stored, s.mark, s.sure, s.digest, s.ahead = nil, Mark{}, false, "", 0
+	s.stored, s.mark, s.consistent, s.digest, s.unsettled = nil, Mark{}, false, "", 0
 	older := s.older()
 	s.next = 0
 	if len(older) > 0 {
 		s.next = (older[0].n + 1) % s.backups
 	}
-	s.tidy()
+	s.removeTempFiles()
 	f, err := read(s.path())
 	switch {
 	case err == nil:
-		return s.forward(f, true, nil)
+		return s.replay(f, true, nil)
 	case errors.Is(err, fs.ErrNotExist):
 		if len(older) == 0 {
 			return nil, nil
@@ -112,48 +112,48 @@ func (s *Store) Load() (*etree.Element, []Note) {
 	for _, o := range older {
 		f, err := read(filepath.Join(s.dir, o.name))
 		if err == nil {
-			return s.forward(f, false, append(notes, Note{o.name, "older cib file is used", nil}))
+			return s.replay(f, false, append(notes, Note{o.name, "older cib file is used", nil}))
 		}
 		notes = append(notes, Note{o.name, "older cib file is damaged", err})
 	}
-	return nil, append(notes, Note{s.dir, "no undamaged cib file is left, beginning with an empty configuration", nil})
+	return nil, append(notes, Note{s.dir, "no undamaged cib file is left; starting with an empty configuration", nil})
 }
 
-// forward brings a document to where the log of changes leads.
-func (s *Store) forward(f file, latest bool, notes []Note) (*etree.Element, []Note) {
+// replay applies the logged changes to a document that was read from a file.
+func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Note) {
 	list, err := since(s.dir, f.digest, latest)
 	if err != nil {
-		notes = append(notes, Note{s.dir, "the log of changes is damaged", err})
+		notes = append(notes, Note{s.dir, "the change log is damaged", err})
 	}
 	root := f.root
 	for i, ch := range list {
 		next, err := patch.Apply(root, ch.Forward)
-		if err != nil { // the tree is spoiled
-			notes = append(notes, Note{s.dir, fmt.Sprintf("%d changes do not fit the document and are left out", len(list)-i), err})
+		if err != nil { // the failed patch may have modified root, so start over
+			notes = append(notes, Note{s.dir, fmt.Sprintf("%d logged changes do not apply to the document and were skipped", len(list)-i), err})
 			list = list[:i]
 			root = f.again()
 			for _, ch := range list {
-				root, _ = patch.Apply(root, ch.Forward) // as before
+				root, _ = patch.Apply(root, ch.Forward) // these changes applied cleanly a moment ago
 			}
 			break
 		}
 		root = next
 	}
-	s.stored, s.mark, s.digest = bare(root), f.mark.after(list), f.digest
-	if s.sure = latest && len(list) == 0 && f.digest != ""; s.sure {
+	s.stored, s.mark, s.digest = withoutStatus(root), f.mark.after(list), f.digest
+	if s.consistent = latest && len(list) == 0 && f.digest != ""; s.consistent {
 		s.size = f.size
 	} else {
-		s.ahead = f.size
+		s.unsettled = f.size
 	}
 	return root, notes
 }
 
-// Ahead returns how many bytes of changes cib.xml has not. Another document than the
-// one in it, or one without digest, counts whole.
-func (s *Store) Ahead() int { return s.ahead }
+// Ahead returns the number of bytes of changes that are not in cib.xml yet. If cib.xml has no digest or was
+// not the source of the loaded document, the whole document is counted.
+func (s *Store) Ahead() int { return s.unsettled }
 
-// Size is about how many bytes the document takes.
-func (s *Store) Size() int { return s.size + s.ahead }
+// Size returns the approximate size of the document in bytes.
+func (s *Store) Size() int { return s.size + s.unsettled }
 
 type backup struct {
 	name string
@@ -161,7 +161,7 @@ type backup struct {
 	time int64
 }
 
-// older lists the older documents, newest first.
+// older lists the cib-N.raw backups, newest first.
 func (s *Store) older() []backup {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -193,14 +193,14 @@ func (s *Store) older() []backup {
 	return list
 }
 
-// tidy removes what an interrupted write left.
-func (s *Store) tidy() {
+// removeTempFiles removes the temporary files of interrupted writes.
+func (s *Store) removeTempFiles() {
 	left, err := filepath.Glob(filepath.Join(s.dir, ".cib.xml.*"))
 	if err != nil {
 		return
 	}
 	for _, f := range left {
-		_ = os.Remove(f) // a leftover that stays does no harm
+		_ = os.Remove(f) // a leftover file is harmless
 	}
 }
 
@@ -217,9 +217,9 @@ func (s *Store) setAside() string {
 	return to
 }
 
-// Add stores versions of the document, each of which came of the one before, and does
-// so by their changes where that is possible. When it returns nil, the last one survives
-// a power loss. cib.xml is as it was: [Store.Settle] brings it up to date.
+// Add stores successive versions of the document, by logging their differences if possible. If it returns
+// nil, the last version survives a power loss. Add normally leaves cib.xml unchanged; [Store.Settle] brings
+// it up to date.
 func (s *Store) Add(versions ...*etree.Element) error {
 	marked := make([]Marked, len(versions))
 	for i, root := range versions {
@@ -231,17 +231,17 @@ func (s *Store) Add(versions ...*etree.Element) error {
 // AddMarked is like [Store.Add], and stores each version atomically with its mark.
 func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
-	if !s.sure || s.log.part != nil && !s.log.attached() || s.Lost() {
+	if !s.consistent || s.log.part != nil && !s.log.attached() || s.Lost() {
 		return s.save(newest)
 	}
 	base := s.digest
 	var records []byte
 	last, mark := s.stored, s.mark
 	for _, v := range versions {
-		next := bare(v.Root)
+		next := withoutStatus(v.Root)
 		n := len(records)
 		logged := v.Mark
-		if base == "" { // the first record repeats the mark of cib.xml, which may get lost
+		if base == "" { // the first record repeats the mark of cib.xml, in case that file is lost
 			logged = logged.since(mark)
 		}
 		records = s.log.appendRecord(records, base, logged, last, next)
@@ -252,17 +252,17 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	}
 	if len(records) > 0 {
 		if err := s.log.write(records); err != nil {
-			s.sure = false // the records may be there or not: nothing may rest on them
+			s.consistent = false // the records may or may not be on disk, so no later record may depend on them
 			return s.save(newest)
 		}
 		s.stored, s.mark, s.digest = last, mark, ""
 	}
-	s.ahead += len(records)
+	s.unsettled += len(records)
 	if mark != newest.Mark {
-		// Older releases cannot read a record without a change, so a new mark alone goes to cib.xml.
+		// Older releases cannot read a record without a change, so if only the mark changed, rewrite cib.xml.
 		return s.save(newest)
 	}
-	if s.log.size >= s.log.full && s.Settle() == nil { // else later: the changes are stored
+	if s.log.size >= s.log.full && s.Settle() == nil { // a failure can wait, since the changes are logged
 		s.log.end()
 	}
 	return nil
@@ -270,7 +270,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 
 // Settle brings cib.xml up to date with the changes.
 func (s *Store) Settle() error {
-	if s.ahead == 0 {
+	if s.unsettled == 0 {
 		return nil
 	}
 	return s.save(Marked{Root: s.stored, Mark: s.mark})
@@ -284,57 +284,57 @@ func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
 	// A new mark alone must not push an older configuration out of the backups.
-	sameConfig := s.sure && s.ahead == 0 && v.Mark != s.mark &&
+	sameConfig := s.consistent && s.unsettled == 0 && v.Mark != s.mark &&
 		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {
 		return err
 	}
-	// Pacemaker refuses a file whose signature does not match, and takes one without.
+	// Pacemaker rejects a file with a wrong signature but accepts an unsigned one.
 	unsign(s.path())
 	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
 		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
 		_ = os.Remove(old)
 		unsign(old)
-		// Without the link there is one older document less, no harm to this one.
+		// If the link fails, only a backup is lost.
 		if os.Link(s.path(), old) == nil {
 			s.next = (s.next + 1) % s.backups
 		}
 	}
 	if err := atomicfile.WriteFile(s.path(), data, 0o600); err != nil {
-		s.sure = false // which of the two documents will be there is not known
+		s.consistent = false // it is unknown whether the old or the new file will survive
 		if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
 			return fmt.Errorf("%w in %s: %w", ErrFull, s.dir, err)
 		}
 		return fmt.Errorf("disk: save CIB: %w", err)
 	}
-	s.stored, s.sure, s.digest, s.size, s.ahead = bare(root), true, seal(data), len(data), 0
+	s.stored, s.consistent, s.digest, s.size, s.unsettled = withoutStatus(root), true, storedDigest(data), len(data), 0
 	s.mark = v.Mark
 	return nil
 }
 
-// unsign removes the signature that Pacemaker left beside a file.
+// unsign removes the signature file that Pacemaker keeps next to a CIB file.
 func unsign(path string) { _ = os.Remove(path + ".sig") }
 
 const (
-	sealBegin = "<!-- quorate sha256 "
-	sealEnd   = " -->\n"
+	digestBegin = "<!-- quorate sha256 "
+	commentEnd  = " -->\n"
 )
 
-// Encode gives the content of a file: document without status, and digest.
+// Encode returns the file content for a document: the document without its status, followed by its digest.
 func Encode(root *etree.Element) []byte { return encode(Marked{Root: root}) }
 
 func encode(v Marked) []byte {
-	data := v.Mark.appendComment(document.Format(bare(v.Root)))
+	data := v.Mark.appendComment(document.Format(withoutStatus(v.Root)))
 	sum := sha256.Sum256(data)
-	return append(data, sealBegin+hex.EncodeToString(sum[:])+sealEnd...)
+	return append(data, digestBegin+hex.EncodeToString(sum[:])+commentEnd...)
 }
 
-// noStatus is the status section of all that is stored.
+// noStatus is the empty status section that every stored document has.
 var noStatus = document.New("status")
 
-// bare returns what is stored of a document. It shares the elements, which nobody may
-// change from then on.
-func bare(root *etree.Element) *etree.Element {
+// withoutStatus returns the document with an empty status section. The result shares its other elements
+// with root, so they must not be modified afterwards.
+func withoutStatus(root *etree.Element) *etree.Element {
 	b := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	for _, t := range root.Child {
 		if e, ok := t.(*etree.Element); ok && e.Tag == "status" {
@@ -345,21 +345,21 @@ func bare(root *etree.Element) *etree.Element {
 	return b
 }
 
-// seal returns the digest that a file states, or nothing.
-func seal(data []byte) string {
-	i := bytes.LastIndex(data, []byte(sealBegin))
+// storedDigest returns the digest that is recorded in a file, or "" if there is none.
+func storedDigest(data []byte) string {
+	i := bytes.LastIndex(data, []byte(digestBegin))
 	if i < 0 {
 		return ""
 	}
-	return strings.TrimSuffix(string(bytes.TrimSpace(data[i+len(sealBegin):])), " -->")
+	return strings.TrimSuffix(string(bytes.TrimSpace(data[i+len(digestBegin):])), " -->")
 }
 
-// Decode is the way back; it verifies the digest if there is one.
+// Decode is the inverse of [Encode]. It verifies the digest if the data has one.
 func Decode(data []byte) (*etree.Element, error) {
-	if i := bytes.LastIndex(data, []byte(sealBegin)); i >= 0 {
+	if i := bytes.LastIndex(data, []byte(digestBegin)); i >= 0 {
 		sum := sha256.Sum256(data[:i])
-		if seal(data) != hex.EncodeToString(sum[:]) {
-			return nil, fmt.Errorf("%w: the digest does not match: it was changed by hand or by a fault of the disk", ErrDamaged)
+		if storedDigest(data) != hex.EncodeToString(sum[:]) {
+			return nil, fmt.Errorf("%w: the digest does not match, so the file was edited by hand or corrupted on disk", ErrDamaged)
 		}
 	}
 	root, err := document.Parse(data)
@@ -367,24 +367,24 @@ func Decode(data []byte) (*etree.Element, error) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if root.Tag != "cib" {
-		return nil, fmt.Errorf("%w: the root is %s, not cib", ErrDamaged, root.Tag)
+		return nil, fmt.Errorf("%w: the root element is %s, not cib", ErrDamaged, root.Tag)
 	}
 	return root, nil
 }
 
-// Read reads one file. It follows no symbolic link and waits for no pipe.
+// Read reads a CIB file. It does not follow symbolic links or block on named pipes.
 func Read(path string) (*etree.Element, error) {
 	f, err := read(path)
 	return f.root, err
 }
 
-// file is a document as a file has it.
+// file is a parsed CIB file.
 type file struct {
 	root   *etree.Element
-	digest string // "" where it has none
+	digest string // "" if the file has no digest
 	mark   Mark
 	size   int
-	again  func() *etree.Element // reads it once more
+	again  func() *etree.Element // parses a fresh copy of the document
 }
 
 func read(path string) (file, error) {
@@ -398,7 +398,7 @@ func read(path string) (file, error) {
 		return file{}, fmt.Errorf("disk: stat: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFile {
-		return file{}, fmt.Errorf("%w: %s is no file of at most %d bytes", ErrDamaged, path, maxFile)
+		return file{}, fmt.Errorf("%w: %s is not a regular file of at most %d bytes", ErrDamaged, path, maxFile)
 	}
 	data, err := io.ReadAll(io.LimitReader(f, maxFile))
 	if err != nil {
@@ -406,8 +406,8 @@ func read(path string) (file, error) {
 	}
 	root, err := Decode(data)
 	again := func() *etree.Element {
-		root, _ := Decode(data) // it was decoded before
+		root, _ := Decode(data) // the same data was already decoded above
 		return root
 	}
-	return file{root: root, digest: seal(data), mark: markIn(data), size: len(data), again: again}, err
+	return file{root: root, digest: storedDigest(data), mark: markIn(data), size: len(data), again: again}, err
 }

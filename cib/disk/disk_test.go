@@ -42,10 +42,10 @@ func open(t *testing.T, dir string) *Store {
 	return s
 }
 
-func TestWhatIsSavedIsLoadedWithoutStatus(t *testing.T) {
+func TestSavedDocumentIsLoadedWithoutStatus(t *testing.T) {
 	s := open(t, filepath.Join(t.TempDir(), "cib"))
 	if root, notes := s.Load(); root != nil || len(notes) != 0 {
-		t.Fatalf("an empty folder gives %v, %v", root, notes)
+		t.Fatalf("an empty directory returned %v, %v", root, notes)
 	}
 	for e := range uint64(12) {
 		if err := s.Save(doc(e)); err != nil {
@@ -67,7 +67,7 @@ func TestWhatIsSavedIsLoadedWithoutStatus(t *testing.T) {
 	}
 }
 
-func TestADamagedFileGivesWayToTheNewestGoodOne(t *testing.T) {
+func TestDamagedFileFallsBackToNewestBackup(t *testing.T) {
 	for name, harm := range map[string]func(string) error{
 		"flipped bit": func(p string) error { return alter(p, func(b []byte) []byte { b[len(b)/2] ^= 1; return b }) },
 		"truncated":   func(p string) error { return alter(p, func(b []byte) []byte { return b[:len(b)/2] }) },
@@ -77,7 +77,7 @@ func TestADamagedFileGivesWayToTheNewestGoodOne(t *testing.T) {
 		},
 		"symbolic link": func(p string) error { return errors.Join(os.Remove(p), os.Symlink("/etc/passwd", p)) },
 		"pipe":          func(p string) error { return errors.Join(os.Remove(p), unix.Mkfifo(p, 0o600)) },
-		"folder":        func(p string) error { return errors.Join(os.Remove(p), os.Mkdir(p, 0o700)) },
+		"directory":     func(p string) error { return errors.Join(os.Remove(p), os.Mkdir(p, 0o700)) },
 		"no CIB":        func(p string) error { return os.WriteFile(p, []byte("<other/>"), 0o600) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -115,7 +115,7 @@ func alter(path string, f func([]byte) []byte) error {
 	return os.WriteFile(path, f(b), 0o600)
 }
 
-func TestNothingGoodIsAnEmptyStartThatIsTold(t *testing.T) {
+func TestLoadReportsWhenAllFilesAreDamaged(t *testing.T) {
 	s := open(t, t.TempDir())
 	for _, f := range []string{"cib.xml", "cib-0.raw", "cib-1.raw"} {
 		if err := os.WriteFile(filepath.Join(s.dir, f), []byte("junk"), 0o600); err != nil {
@@ -128,7 +128,7 @@ func TestNothingGoodIsAnEmptyStartThatIsTold(t *testing.T) {
 	}
 }
 
-func TestAMissingFileGivesWayToo(t *testing.T) {
+func TestMissingFileFallsBackToNewestBackup(t *testing.T) {
 	s := open(t, t.TempDir())
 	for e := range uint64(3) {
 		if err := s.Save(doc(e)); err != nil {
@@ -143,7 +143,7 @@ func TestAMissingFileGivesWayToo(t *testing.T) {
 	}
 }
 
-func TestAFileWithoutDigestIsAccepted(t *testing.T) {
+func TestFileWithoutDigestIsAccepted(t *testing.T) {
 	s := open(t, t.TempDir())
 	if err := os.WriteFile(s.path(), document.Format(doc(42)), 0o600); err != nil {
 		t.Fatal(err)

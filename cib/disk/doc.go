@@ -1,23 +1,20 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package disk keeps the CIB of one node in its folder.
+// Package disk stores one node's CIB in a directory.
 //
-// cib.xml is the document without its status and, in a last line, a comment
-// with the SHA-256 of all before it: document and digest are one file and
-// change together. It is replaced by writing a new file, syncing, renaming and
-// syncing the folder, so that after a power loss the old or the new one is
-// there, whole. The file before becomes cib-N.raw, of which a bounded number
-// is kept.
+// cib.xml contains the document without its status. Its last line is a comment with the SHA-256 digest of
+// everything before it, so the document and its digest always change together. The file is replaced by
+// writing and syncing a new file, renaming it and syncing the directory. After a power loss, either the old
+// or the new file is therefore intact. The previous file is kept as cib-N.raw, up to a limit.
 //
-// Between two such writes [Store.Add] appends the changes to the log in
-// changes-N.log, which costs what changed. The first record behind a cib.xml
-// names its digest, so that [Store.Load] knows what is to be applied to it.
+// Between two such writes, [Store.Add] appends each change to a log (changes-N.log), at a cost proportional
+// to the size of the change. The first record after a new cib.xml contains that file's digest, which tells
+// [Store.Load] which records to replay.
 //
-// [Store.Load] never gives up: a file that is damaged is set aside, the newest
-// undamaged cib-N.raw is used in its stead, and if there is none an empty
-// document. What happened is told. A file without digest, as an administrator
-// or Pacemaker left it, is accepted if it is a CIB.
+// [Store.Load] never fails. It moves a damaged file aside and falls back to the newest undamaged cib-N.raw,
+// or else to no document, and reports what it did. It accepts a CIB without a digest, such as one that an
+// administrator or Pacemaker wrote.
 //
-// The package knows nothing of replication. It is for one goroutine.
+// The package knows nothing about replication. A Store is not safe for concurrent use.
 package disk

@@ -17,8 +17,8 @@ import (
 //
 // Both parts are single lines without "--", and either both are empty or neither is.
 type Mark struct {
-	Base string // is written to the log when it changes, and with the first change after cib.xml
-	Head string // is written with every change; contains no spaces
+	Base string // logged when it changes, and with the first change after cib.xml is written
+	Head string // logged with every change; contains no spaces
 }
 
 // Marked is a version of the document with its mark.
@@ -36,12 +36,12 @@ func (m Mark) appendComment(data []byte) []byte {
 	if m.Head == "" || strings.Contains(m.Head+" "+m.Base, "--") {
 		return data
 	}
-	return fmt.Appendf(data, "%s%s %s%s", markBegin, m.Head, m.Base, sealEnd)
+	return fmt.Appendf(data, "%s%s %s%s", markBegin, m.Head, m.Base, commentEnd)
 }
 
-// markIn returns the mark of a file, which stands in the line before the digest.
+// markIn returns the mark in a file, which is on the line before the digest.
 func markIn(data []byte) Mark {
-	end := bytes.LastIndex(data, []byte(sealBegin))
+	end := bytes.LastIndex(data, []byte(digestBegin))
 	if end < 1 {
 		return Mark{}
 	}
@@ -50,11 +50,11 @@ func markIn(data []byte) Mark {
 	if !found {
 		return Mark{}
 	}
-	head, base, _ := strings.Cut(strings.TrimSuffix(text, sealEnd), " ")
+	head, base, _ := strings.Cut(strings.TrimSuffix(text, commentEnd), " ")
 	return Mark{Base: base, Head: head}
 }
 
-// since returns what a log record has to say about the mark.
+// since returns the parts of m that must be logged, given the previous mark.
 func (m Mark) since(before Mark) Mark {
 	if m.Base == before.Base {
 		m.Base = ""
@@ -62,7 +62,7 @@ func (m Mark) since(before Mark) Mark {
 	return m
 }
 
-// after returns the mark that a list of changes leads to.
+// after returns the mark that results from applying a list of changes.
 func (m Mark) after(changes []Change) Mark {
 	for _, ch := range changes {
 		if ch.mark.Head == "" || ch.mark.Base != "" {

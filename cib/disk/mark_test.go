@@ -59,7 +59,7 @@ func TestDiscardedDocumentsAreBoundedAndPrivate(t *testing.T) {
 	}
 }
 
-// A new mark alone replaces cib.xml without a backup, so the log has to repeat it.
+// If only the mark changes, cib.xml is replaced without a backup, so the log must repeat the mark.
 func TestMarkIsRecoveredWhenTheFileIsDamaged(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

@@ -9,13 +9,12 @@ import (
 	"strings"
 )
 
-// Stale reports whether only this process's own view of a folder is read-only,
-// while its file system takes writes. It takes the text of /proc/self/mountinfo.
+// Stale reports whether dir is mounted read-only for this process even though its file system is writable.
+// mountinfo is the content of /proc/self/mountinfo.
 //
-// A service of systemd that may write to few folders has mounts of its own. They
-// stay as they were when it started: read-only where the file system was so then,
-// and without the folder where that was removed and made again. Only a new process
-// gets new ones.
+// A sandboxed systemd service has private mounts that are fixed when the service starts. A directory stays
+// read-only if its file system was read-only at that time, and loses its writable mount if it is removed
+// and recreated. Only restarting the service fixes this.
 func Stale(mountinfo, dir string) bool {
 	dir = filepath.Clean(dir)
 	found, stale := "", false
@@ -27,7 +26,7 @@ func Stale(mountinfo, dir string) bool {
 		}
 		point := unescape.Replace(fields[4])
 		inside := point == "/" || dir == point || strings.HasPrefix(dir, point+"/")
-		if !inside || len(point) < len(found) { // a later mount covers an earlier one
+		if !inside || len(point) < len(found) { // the longest mount point wins, and the later of two equal ones
 			continue
 		}
 		found = point
@@ -37,5 +36,5 @@ func Stale(mountinfo, dir string) bool {
 	return stale
 }
 
-// unescape undoes what the kernel does to names.
+// unescape decodes the octal escapes that the kernel uses in mount points.
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)

@@ -15,25 +15,25 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A record is one line of text and the change itself:
+// recordHead is the format of the first line of a log record. A whole record looks like this:
 //
 //	change 1a2b3c4d 512
 //	<change base="…"><diff format="2">…</diff><diff format="2">…</diff></change>
 //
-// with a checksum and the number of bytes of all that follows the line. The first
-// patchset makes the change, the second one takes it back. base is the digest of the
-// cib.xml that the change rests on; without it the change rests on the one before.
-// The attributes head and mark hold the document's [Mark] after the change.
+// The first line holds the checksum and the length of the body. The first patchset applies the change and
+// the second reverts it. The base attribute is the digest of the cib.xml that the change applies to.
+// Without base, the change applies to the result of the previous record. The head and mark attributes hold
+// the document's [Mark] after the change.
 const recordHead = "change %08x %d\n"
 
-// maxHead bounds the first line of a record.
+// maxHead is the maximum length of the first line of a record.
 const maxHead = 64
 
-// castagnoli is made when it is needed: tools have this package, too.
+// castagnoli is built lazily, because command-line tools import this package and must start quickly.
 var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) })
 
-// appendRecord adds the record of a change, or nothing where there is none. Both
-// documents are bare.
+// appendRecord appends the record for the change from old to next, or nothing if they are equal. Both
+// documents must have an empty status section.
 func (c *changes) appendRecord(b []byte, base string, mark Mark, old, next *etree.Element) []byte {
 	e := document.New("change")
 	if base != "" {
@@ -56,8 +56,8 @@ func (c *changes) appendRecord(b []byte, base string, mark Mark, old, next *etre
 	return slices.Insert(b, begin, fmt.Appendf(nil, recordHead, crc32.Checksum(body, castagnoli()), len(body))...)
 }
 
-// cutRecord returns the first record's body. ok is false where there is no whole one:
-// at the end, or where a power loss tore the last one.
+// cutRecord splits off the body of the first record. ok is false if there is no complete record, either at
+// the end of the log or because a power loss tore the last write.
 func cutRecord(data []byte) (body, rest []byte, ok bool) {
 	line := bytes.IndexByte(data[:min(len(data), maxHead)], '\n') + 1
 	if line == 0 {
@@ -72,15 +72,16 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 	return body, rest, crc32.Checksum(body, castagnoli()) == sum
 }
 
-// A Change is one change of the configuration as it was stored.
+// A Change is one logged change of the configuration.
 type Change struct {
-	// Forward makes the change, Back takes it back: patchsets with their versions.
+	// Forward is the patchset that applies the change, and Back the one that reverts it. Both include versions.
 	Forward, Back *etree.Element
 	base          string
 	mark          Mark // Base is empty if it did not change
 }
 
-// recordLimits let a record have two documents in it, as a change can replace one.
+// recordLimits returns parser limits that are large enough for a record that replaces a whole document, and
+// therefore contains two.
 func recordLimits() document.Limits {
 	lim := document.DefaultLimits()
 	lim.Size *= 3

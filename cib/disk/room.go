@@ -15,23 +15,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrReadOnly: the folder's file system takes no writes.
-var ErrReadOnly = errors.New("disk: the CIB folder is read-only")
+// ErrReadOnly means that the file system of the CIB directory is read-only.
+var ErrReadOnly = errors.New("disk: the CIB directory is read-only")
 
-// Room reports whether a document of n bytes can be stored, by the error that is
-// to be expected. A folder that was lost is made again.
+// Room returns nil if a document of n bytes can be stored, and otherwise the error that storing it would
+// cause. It recreates the directory if that is missing.
 func (s *Store) Room(n int) error {
 	var st unix.Statfs_t
-	inside := s.dir + "/." // so that a file in its place is no folder
+	inside := s.dir + "/." // makes statfs fail if the path is not a directory
 	err := s.statfs(inside, &st)
 	if errors.Is(err, unix.ENOENT) {
 		if err := os.MkdirAll(s.dir, 0o750); err != nil {
-			return fmt.Errorf("disk: make the lost CIB folder again: %w", err)
+			return fmt.Errorf("disk: recreate missing CIB directory: %w", err)
 		}
 		err = s.statfs(inside, &st)
 	}
 	if err != nil {
-		return fmt.Errorf("disk: CIB folder %s is not usable: %w", s.dir, err)
+		return fmt.Errorf("disk: CIB directory %s is not usable: %w", s.dir, err)
 	}
 	if st.Flags&unix.ST_RDONLY != 0 {
 		return fmt.Errorf("%w: %s", ErrReadOnly, s.dir)
@@ -41,16 +41,16 @@ func (s *Store) Room(n int) error {
 		free = st.Bfree
 	}
 	if free*uint64(st.Bsize) < uint64(n+reserve) || (st.Files > 0 && st.Ffree == 0) { //nolint:gosec // sizes are not negative
-		return fmt.Errorf("%w in %s: free some and try again", ErrFull, s.dir)
+		return fmt.Errorf("%w in %s: free some space and try again", ErrFull, s.dir)
 	}
 	return nil
 }
 
-// maxGivenUp bounds the files that one call of MakeRoom removes.
-const maxGivenUp = 1000
+// maxRemoved is the maximum number of files that one call of MakeRoom removes.
+const maxRemoved = 1000
 
-// MakeRoom removes the oldest inputs of the policy engine (pe-*) from a folder
-// until a document of n bytes can be stored. It returns how many.
+// MakeRoom removes the oldest scheduler inputs (pe-*) from the directory inputs until a document of n bytes
+// can be stored. It returns the number of files removed.
 func (s *Store) MakeRoom(n int, inputs string) int {
 	entries, err := os.ReadDir(inputs)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Store) MakeRoom(n int, inputs string) int {
 	}
 	slices.SortFunc(files, func(a, b old) int { return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.name, b.name)) })
 	removed := 0
-	for _, f := range files[:min(len(files), maxGivenUp)] {
+	for _, f := range files[:min(len(files), maxRemoved)] {
 		if !errors.Is(s.Room(n), ErrFull) {
 			break
 		}

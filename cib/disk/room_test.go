@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestNoRoomIsTold(t *testing.T) {
+func TestRoomReportsFullAndReadOnlyDisks(t *testing.T) {
 	s := open(t, t.TempDir())
 	if err := s.Room(100); err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestNoRoomIsTold(t *testing.T) {
 	}
 }
 
-func TestALostFolderIsMadeAgain(t *testing.T) {
+func TestMissingDirectoryIsRecreated(t *testing.T) {
 	s := open(t, filepath.Join(t.TempDir(), "pacemaker", "cib"))
 	if err := os.RemoveAll(filepath.Dir(s.dir)); err != nil {
 		t.Fatal(err)
@@ -46,11 +46,10 @@ func TestALostFolderIsMadeAgain(t *testing.T) {
 	}
 }
 
-// small gives a store a disk of a few blocks, on which each file of a folder takes
-// one.
-func small(s *Store, folder string, blocks int) {
+// small simulates a disk with the given number of blocks, on which each file in directory uses one block.
+func small(s *Store, directory string, blocks int) {
 	s.statfs = func(_ string, st *unix.Statfs_t) error {
-		used, err := os.ReadDir(folder)
+		used, err := os.ReadDir(directory)
 		st.Bsize = reserve
 		st.Bfree = uint64(max(0, blocks-len(used)))
 		st.Bavail = st.Bfree
@@ -58,7 +57,7 @@ func small(s *Store, folder string, blocks int) {
 	}
 }
 
-func TestOldPolicyInputsMakeRoom(t *testing.T) {
+func TestMakeRoomRemovesOldestSchedulerInputs(t *testing.T) {
 	inputs := t.TempDir()
 	s := open(t, t.TempDir())
 	begin := time.Unix(1_700_000_000, 0)
@@ -93,9 +92,8 @@ func TestOldPolicyInputsMakeRoom(t *testing.T) {
 	}
 }
 
-// Pacemaker signs its files, refuses one whose signature does not match, and takes
-// one without.
-func TestSignaturesOfPacemakerGoWithTheirFiles(t *testing.T) {
+// Pacemaker signs its files. It rejects a file with a wrong signature but accepts an unsigned one.
+func TestPacemakerSignaturesAreRemovedWithTheirFiles(t *testing.T) {
 	s := open(t, t.TempDir())
 	sign := func(name string) string {
 		t.Helper()
@@ -106,7 +104,7 @@ func TestSignaturesOfPacemakerGoWithTheirFiles(t *testing.T) {
 		return path
 	}
 	newest, older, untouched := sign("cib.xml"), sign("cib-0.raw"), sign("cib-1.raw")
-	for i := range 2 { // the second makes cib-0.raw of the first
+	for i := range 2 { // the second save turns the first file into cib-0.raw
 		if err := s.Save(doc(uint64(i + 1))); err != nil {
 			t.Fatal(err)
 		}
@@ -118,17 +116,17 @@ func TestSignaturesOfPacemakerGoWithTheirFiles(t *testing.T) {
 	}
 }
 
-func TestAViewOfItsOwnIsFoundOut(t *testing.T) {
+func TestStaleDetectsPrivateReadOnlyMount(t *testing.T) {
 	const dir = "/var/lib/pacemaker/cib"
 	for _, c := range []struct {
 		name, mounts string
 		want         bool
 	}{
-		{"a folder of a service", "30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n31 30 8:1 /var/lib/pacemaker/cib /var/lib/pacemaker/cib rw,relatime shared:1 - ext4 /dev/sda1 rw\n", false},
-		{"the folder was removed", "30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n", true},
+		{"a writable directory of a service", "30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n31 30 8:1 /var/lib/pacemaker/cib /var/lib/pacemaker/cib rw,relatime shared:1 - ext4 /dev/sda1 rw\n", false},
+		{"the directory was removed", "30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n", true},
 		{"started while the file system was read-only", "30 1 8:1 / / ro - ext4 /dev/sda1 rw\n31 30 8:1 /x /var/lib/pacemaker/cib ro - ext4 /dev/sda1 rw\n", true},
 		{"the file system is read-only", "30 1 8:1 / / ro - ext4 /dev/sda1 ro\n", false},
-		{"another folder", "30 1 8:1 / / rw - ext4 /dev/sda1 rw\n31 30 8:1 /x /var/lib/pacemaker/cib-old ro - ext4 /dev/sda1 rw\n", false},
+		{"another directory", "30 1 8:1 / / rw - ext4 /dev/sda1 rw\n31 30 8:1 /x /var/lib/pacemaker/cib-old ro - ext4 /dev/sda1 rw\n", false},
 		{"nothing", "garbage\n - \n", false},
 	} {
 		if got := Stale(c.mounts, dir); got != c.want {

@@ -16,22 +16,23 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// folderVariable has the test's program store in a folder, and do nothing else.
-const folderVariable = "QUORATE_TEST_STORE"
+// storeDirVariable names an environment variable. If it is set, the test binary runs storeAll on that
+// directory instead of the tests.
+const storeDirVariable = "QUORATE_TEST_STORE"
 
 const versionsStored = 6
 
 func TestMain(m *testing.M) {
-	if dir := os.Getenv(folderVariable); dir != "" {
-		runtime.LockOSThread() // strace counts the calls of each thread
+	if dir := os.Getenv(storeDirVariable); dir != "" {
+		runtime.LockOSThread() // strace counts calls per thread
 		storeAll(dir)
 		return
 	}
 	m.Run()
 }
 
-// storeAll takes each way that there is to the disk: a first file, a log, the file that
-// follows it, a second log. It prints the epoch of each version that is acknowledged.
+// storeAll exercises every write path: the first cib.xml, a log file, the next cib.xml and a second log
+// file. It prints the epoch of each version that was stored successfully.
 func storeAll(dir string) {
 	s, err := Open(dir, 1)
 	if err != nil {
@@ -43,19 +44,19 @@ func storeAll(dir string) {
 			fmt.Print(i + 1)
 		}
 	}
-	_ = s.Settle() // what counts is what the folder has
+	_ = s.Settle() // the test checks only the resulting files
 }
 
-// Each system call on the way fails once, fails from then on, or is the process's last.
-func TestNoSystemCallCostsWhatWasAcknowledged(t *testing.T) {
+// For each system call, the test injects a single failure, a permanent failure, and a kill of the process.
+func TestFailingSystemCallsLoseNoAcknowledgedChange(t *testing.T) {
 	if testing.Short() || exec.Command("strace", "-o", os.DevNull, "true").Run() != nil {
-		t.Skip("it takes strace, and is not for a short run")
+		t.Skip("needs strace, and is skipped in short mode")
 	}
 	versions, faults := grown(versionsStored), 0
 	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs statx newfstatat getdents64") {
 		_, calls := storeUnder(t, t.TempDir(), "trace="+call)
 		if calls == 0 {
-			t.Errorf("%s is not on the way", call)
+			t.Errorf("%s was never called", call)
 		}
 		for n := 1; n <= calls; n++ {
 			for _, fault := range []string{"error=EIO:when=%d", "error=ENOSPC:when=%d+", "signal=KILL:when=%d"} {
@@ -66,7 +67,7 @@ func TestNoSystemCallCostsWhatWasAcknowledged(t *testing.T) {
 				if root == nil && acked == 0 {
 					continue
 				}
-				if got := epoch(t, root); got < acked || len(notes) > 0 || !document.Equal(root, bare(versions[got-1])) {
+				if got := epoch(t, root); got < acked || len(notes) > 0 || !document.Equal(root, withoutStatus(versions[got-1])) {
 					t.Errorf("%s: epoch %d was acknowledged, %d is there; %v", inject, acked, got, notes)
 				}
 			}
@@ -85,8 +86,8 @@ func storeUnder(t *testing.T, dir string, expressions ...string) (acked uint64, 
 		args = append(args, "-e", e)
 	}
 	cmd := exec.CommandContext(t.Context(), "strace", append(args, os.Args[0])...)
-	cmd.Env = append(os.Environ(), folderVariable+"="+dir)
-	out, _ := cmd.Output() // it may have been killed
+	cmd.Env = append(os.Environ(), storeDirVariable+"="+dir)
+	out, _ := cmd.Output() // the process may have been killed
 	traced, err := os.ReadFile(trace)
 	if err != nil {
 		t.Fatal(err)

@@ -9,13 +9,13 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Get gives the value of an attribute, "" where it is absent.
+// Get returns the value of an attribute, or "" if the attribute is absent.
 func Get(e *etree.Element, name string) string {
 	v, _ := Lookup(e, name)
 	return v
 }
 
-// Lookup gives the value of an attribute and whether it is there.
+// Lookup returns the value of an attribute and reports whether the attribute exists.
 func Lookup(e *etree.Element, name string) (string, bool) {
 	if e == nil {
 		return "", false
@@ -28,8 +28,7 @@ func Lookup(e *etree.Element, name string) (string, bool) {
 	return "", false
 }
 
-// Set gives an attribute a value; a new one is put last. A qualified name is
-// taken as prefix:key.
+// Set sets an attribute, appending it if it is new. The name may have the form prefix:key.
 func Set(e *etree.Element, name, value string) {
 	space, key := split(name)
 	for i := range e.Attr {
@@ -41,7 +40,7 @@ func Set(e *etree.Element, name, value string) {
 	e.Attr = append(e.Attr, etree.Attr{Space: space, Key: key, Value: value})
 }
 
-// Unset removes an attribute and tells whether it was there.
+// Unset removes an attribute and reports whether it existed.
 func Unset(e *etree.Element, name string) bool {
 	space, key := split(name)
 	for i := range e.Attr {
@@ -62,7 +61,7 @@ func split(name string) (space, key string) {
 	return "", name
 }
 
-// New makes an element with attributes given as name, value, name, value …
+// New creates an element. attrs holds alternating attribute names and values.
 func New(tag string, attrs ...string) *etree.Element {
 	space, key := split(tag)
 	e := &etree.Element{Space: space, Tag: key}
@@ -75,17 +74,17 @@ func New(tag string, attrs ...string) *etree.Element {
 	return e
 }
 
-// Add makes an element as New does and appends it to the parent.
+// Add creates an element like [New] and appends it to parent.
 func Add(parent *etree.Element, tag string, attrs ...string) *etree.Element {
 	e := New(tag, attrs...)
 	parent.AddChild(e)
 	return e
 }
 
-// ID gives the id of an element, "" where it has none.
+// ID returns the id attribute of an element, or "" if it has none.
 func ID(e *etree.Element) string { return Get(e, "id") }
 
-// Child gives the first child element with the tag, or nil.
+// Child returns the first child element with the given tag, or nil.
 func Child(e *etree.Element, tag string) *etree.Element {
 	for c := range Children(e, tag) {
 		return c
@@ -93,7 +92,7 @@ func Child(e *etree.Element, tag string) *etree.Element {
 	return nil
 }
 
-// Children walks the child elements with the tag, all of them if it is "".
+// Children iterates over the child elements with the given tag. An empty tag matches all.
 func Children(e *etree.Element, tag string) iter.Seq[*etree.Element] {
 	return func(yield func(*etree.Element) bool) {
 		if e == nil {
@@ -108,8 +107,8 @@ func Children(e *etree.Element, tag string) iter.Seq[*etree.Element] {
 	}
 }
 
-// ChildWith gives the first child element with the tag (any, if "") whose
-// attribute has the value, or nil.
+// ChildWith returns the first child element with the given tag and attribute value, or nil. An empty tag
+// matches all.
 func ChildWith(e *etree.Element, tag, attr, value string) *etree.Element {
 	for c := range Children(e, tag) {
 		if v, ok := Lookup(c, attr); ok && v == value {
@@ -119,7 +118,7 @@ func ChildWith(e *etree.Element, tag, attr, value string) *etree.Element {
 	return nil
 }
 
-// At follows child tags down from e and gives the element there, or nil.
+// At follows a path of child tags from e and returns the element at its end, or nil.
 func At(e *etree.Element, tags ...string) *etree.Element {
 	for _, tag := range tags {
 		if e = Child(e, tag); e == nil {
@@ -129,8 +128,7 @@ func At(e *etree.Element, tags ...string) *etree.Element {
 	return e
 }
 
-// All walks the element and everything below it, in document order, with the
-// tag, or all of them if it is "".
+// All iterates in document order over e and its descendants that have the given tag. An empty tag matches all.
 func All(e *etree.Element, tag string) iter.Seq[*etree.Element] {
 	return func(yield func(*etree.Element) bool) { walk(e, tag, yield) }
 }
@@ -150,8 +148,8 @@ func walk(e *etree.Element, tag string, yield func(*etree.Element) bool) bool {
 	return true
 }
 
-// ByID gives the first element below e (or e itself) with the tag, any if "",
-// and the id, or nil.
+// ByID returns the first element among e and its descendants that has the given tag and id, or nil. An
+// empty tag matches all.
 func ByID(e *etree.Element, tag, id string) *etree.Element {
 	for c := range All(e, tag) {
 		if v, ok := Lookup(c, "id"); ok && v == id {
@@ -161,11 +159,11 @@ func ByID(e *etree.Element, tag, id string) *etree.Element {
 	return nil
 }
 
-// An Index finds elements by id. It is a picture of the tree when it was made.
+// An Index maps ids to elements. It does not reflect later changes to the tree.
 type Index map[string]*etree.Element
 
-// NewIndex indexes e and all below it. Where an id occurs twice, which only
-// happens in the status section, the first one counts.
+// NewIndex indexes e and its descendants. If an id occurs twice, which is only valid in the status section,
+// the first element wins.
 func NewIndex(e *etree.Element) Index {
 	x := Index{}
 	for c := range All(e, "") {
@@ -178,8 +176,7 @@ func NewIndex(e *etree.Element) Index {
 	return x
 }
 
-// Clone copies an element and all below it; the copy has no parent. Strings
-// are shared.
+// Clone returns a deep copy of an element. The copy has no parent.
 func Clone(e *etree.Element) *etree.Element {
 	if e == nil {
 		return nil
@@ -226,8 +223,8 @@ func (c *cloner) clone(e *etree.Element) *etree.Element {
 	return d
 }
 
-// CloneToken copies one child of an element, elements by means of the function.
-// Only elements, text and comments are known; others give nil.
+// CloneToken copies a child node, calling element if the node is an element. It returns nil for anything
+// other than an element, text or comment.
 func CloneToken(t etree.Token, element func(*etree.Element) *etree.Element) etree.Token {
 	switch t := t.(type) {
 	case *etree.Element:
@@ -240,8 +237,8 @@ func CloneToken(t etree.Token, element func(*etree.Element) *etree.Element) etre
 	return nil
 }
 
-// Equal tells whether two elements have the same name, attributes in any order,
-// and equal children in the same order.
+// Equal reports whether two elements have the same name, the same attributes in any order, and equal
+// children in the same order.
 func Equal(a, b *etree.Element) bool {
 	if a == b || a == nil || b == nil {
 		return a == b
@@ -272,7 +269,7 @@ func equalToken(a, b etree.Token) bool {
 	return false
 }
 
-// SameAttrs tells whether two elements have the same attributes, in any order.
+// SameAttrs reports whether two elements have the same attributes, in any order.
 func SameAttrs(a, b *etree.Element) bool {
 	if len(a.Attr) != len(b.Attr) {
 		return false

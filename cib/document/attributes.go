@@ -9,12 +9,11 @@ import (
 	"github.com/beevik/etree"
 )
 
-// minAttrs is how much of a slab must be left to begin an element in it: one
-// element's attributes are contiguous.
+// minAttrs is the number of free entries that a slab needs to start another element, because the attributes
+// of one element must be contiguous.
 const minAttrs = 16
 
-// attributes reads up to the end of a start tag, and tells whether it was an
-// empty-element tag.
+// attributes parses the rest of a start tag and reports whether it is an empty-element tag.
 func (r *reader) attributes(e *etree.Element) (empty bool, err error) {
 	if len(r.attrs) < minAttrs {
 		r.attrs = make([]etree.Attr, 4*r.slab)
@@ -57,7 +56,7 @@ func (r *reader) attributes(e *etree.Element) (empty bool, err error) {
 	}
 }
 
-// seal gives the n attributes read to the element.
+// seal assigns the n attributes that were just parsed to the element.
 func (r *reader) seal(e *etree.Element, n int) {
 	if n > 0 {
 		e.Attr = r.attrs[:n:n]
@@ -65,7 +64,7 @@ func (r *reader) seal(e *etree.Element, n int) {
 	}
 }
 
-// attribute reads one attribute into the n-th place.
+// attribute parses one attribute into r.attrs[n].
 func (r *reader) attribute(e *etree.Element, n int) error {
 	at := r.i
 	space, key, err := r.name("attribute")
@@ -95,7 +94,7 @@ func (r *reader) attribute(e *etree.Element, n int) error {
 	return nil
 }
 
-// stop marks the bytes that end the quick scan of a value.
+// stop marks the bytes that interrupt the fast scan of an attribute value.
 var stop = func() (t [256]bool) {
 	for _, c := range "\"'<&\t\n\r" {
 		t[c] = true
@@ -103,7 +102,7 @@ var stop = func() (t [256]bool) {
 	return t
 }()
 
-// value reads a quoted value and normalises it as XML 1.0 section 3.3.3 says.
+// value parses a quoted value and normalizes it as specified in XML 1.0, section 3.3.3.
 func (r *reader) value(key string) (string, error) {
 	if r.i >= len(r.s) || (r.s[r.i] != '"' && r.s[r.i] != '\'') {
 		return "", r.fail(r.i, "value of attribute %s is not quoted", key)
@@ -159,7 +158,7 @@ func (r *reader) value(key string) (string, error) {
 	}
 }
 
-// checkSpaces refuses prefixes that no element in scope declares.
+// checkSpaces rejects namespace prefixes that are not declared in scope.
 func (r *reader) checkSpaces(e *etree.Element, at int) error {
 	if !declared(e, e.Space) {
 		return r.fail(at, "namespace prefix %s of element %s is not defined", e.Space, e.Tag)

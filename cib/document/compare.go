@@ -5,10 +5,10 @@ package document
 
 import "github.com/beevik/etree"
 
-// Compare calls gone for the elements of a that b does not have as they are, and come
-// for those of b, each with the elements above it, which hold during the call only. An
-// element that merely changed is gone and comes; what both documents share (see
-// [Draft]) is not looked at.
+// Compare reports the differences between two trees. It calls gone for each element of a that b does not
+// share, and come for each element of b that a does not share, so a modified element is passed to both. The
+// above argument lists the element's ancestors and is valid only during the call. Shared subtrees (see
+// [Draft]) are skipped.
 func Compare(a, b *etree.Element, gone, come func(above Trail, e *etree.Element)) {
 	c := comparison{gone: gone, come: come}
 	const usualDepth = 8
@@ -27,13 +27,13 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	c.come(overB, b)
 	overA, overB = append(overA, a), append(overB, b)
 	was, is := Apart(a.Child, b.Child)
-	for ; len(was) > 0 && len(is) > 0; was, is = was[1:], is[1:] { // mostly all stay in their places
+	for ; len(was) > 0 && len(is) > 0; was, is = was[1:], is[1:] { // fast path: most children keep their positions
 		if Shared(was[0], is[0]) {
 			continue
 		}
 		x, _ := was[0].(*etree.Element)
 		y, _ := is[0].(*etree.Element)
-		if x == nil || y == nil || twinOf(x) != twinOf(y) {
+		if x == nil || y == nil || identityOf(x) != identityOf(y) {
 			break
 		}
 		c.compare(overA, x, overB, y)
@@ -41,10 +41,10 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	if len(was)+len(is) == 0 {
 		return
 	}
-	mates := map[twin][]*etree.Element{}
+	candidates := map[identity][]*etree.Element{}
 	for _, t := range was {
 		if e, ok := t.(*etree.Element); ok {
-			mates[twinOf(e)] = append(mates[twinOf(e)], e)
+			candidates[identityOf(e)] = append(candidates[identityOf(e)], e)
 		}
 	}
 	var fresh []*etree.Element
@@ -53,15 +53,15 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 		if !ok {
 			continue
 		}
-		mate := mates[twinOf(e)]
-		if len(mate) == 0 {
+		matches := candidates[identityOf(e)]
+		if len(matches) == 0 {
 			fresh = append(fresh, e)
 			continue
 		}
-		mates[twinOf(e)] = mate[1:]
-		c.compare(overA, mate[0], overB, e)
+		candidates[identityOf(e)] = matches[1:]
+		c.compare(overA, matches[0], overB, e)
 	}
-	for _, left := range mates {
+	for _, left := range candidates {
 		for _, e := range left {
 			each(overA, e, c.gone)
 		}
@@ -71,13 +71,13 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	}
 }
 
-// twin is what two versions of an element have in common.
-type twin struct{ space, tag, id string }
+// identity is the key by which two versions of an element are matched.
+type identity struct{ space, tag, id string }
 
-func twinOf(e *etree.Element) twin { return twin{e.Space, e.Tag, ID(e)} }
+func identityOf(e *etree.Element) identity { return identity{e.Space, e.Tag, ID(e)} }
 
-// Shared reports whether two children are the very same. For elements it is several times
-// faster than ==, which counts in lists of thousands.
+// Shared reports whether a and b are the same node. For elements it is several times faster than ==, which
+// matters in lists of thousands.
 func Shared(a, b etree.Token) bool {
 	if x, ok := a.(*etree.Element); ok {
 		y, _ := b.(*etree.Element)
@@ -86,7 +86,7 @@ func Shared(a, b etree.Token) bool {
 	return a == b
 }
 
-// Apart leaves out what both lists have at their beginnings and ends.
+// Apart returns both lists without their shared prefix and suffix.
 func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
 	for len(a) > 0 && len(b) > 0 && Shared(a[0], b[0]) {
 		a, b = a[1:], b[1:]
@@ -97,7 +97,7 @@ func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
 	return a, b
 }
 
-// each calls f for an element and all below it.
+// each calls f for an element and all its descendants.
 func each(above Trail, e *etree.Element, f func(above Trail, e *etree.Element)) {
 	f(above, e)
 	above = append(above, e)

@@ -1,38 +1,32 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package document reads, writes and handles CIB documents (and any other
-// XML of this stack) as trees of github.com/beevik/etree.
+// Package document reads, writes and edits CIB documents, and the project's other XML, as trees of
+// github.com/beevik/etree.
 //
-// Reading is strict and bounded. [Parse] accepts what a conforming XML 1.0
-// processor with namespaces accepts, in any encoding that it names and packed by bzip2
-// or not, but without a document type, and refuses the rest with line and column; encoding/xml is too lenient for a
-// document that other tools must read (it takes two roots, the same attribute
-// twice, undeclared prefixes). [Limits] bound size, depth, and counts before
-// memory is spent.
+// Parsing is strict and bounded. [Parse] accepts what a conforming, namespace-aware XML 1.0 processor
+// accepts, except for document type declarations. The input may be in any declared encoding and may be
+// compressed with bzip2. Errors include the line and column. The package does not use encoding/xml, because
+// that accepts documents that other tools reject: two roots, duplicate attributes or undeclared prefixes.
+// [Limits] are enforced before memory is allocated.
 //
-//	root, err := document.Parse(text)             // *etree.Element
-//	root, lines, err := document.ParseLines(text) // and where each element began
+//	root, err := document.Parse(text)             // returns an *etree.Element
+//	root, lines, err := document.ParseLines(text) // also returns each element's line number
 //
-// Blank text between elements is dropped, comments and other text are kept.
-// The strings of a tree are parts of the input text, which lives as long as
-// the tree does.
+// White space between elements is dropped. Comments and other text are kept. The strings in a tree point
+// into the input text, which therefore stays in memory as long as the tree does.
 //
-// Writing is stable: [Format] indents by two spaces, uses double quotes and
-// keeps the order of attributes, as Pacemaker prints; [Compact] is one line.
-// Parse(Format(t)) equals t for every tree that Parse gave.
+// Output is deterministic. Like Pacemaker, [Format] indents by two spaces, uses double quotes and keeps the
+// order of attributes. [Compact] writes a single line. Parse(Format(t)) equals t for every tree t that
+// Parse returned.
 //
-// The helpers are what the layers above need every day: [Get], [Set], [Unset],
-// [ID], [Child], [Children], [All], [ByID], [NewIndex], [Section],
-// [SectionPath], [Path], [Clone], [Equal], [Digest], [Empty], [Versions].
-// Use [Clone] and [Set] rather than etree's Copy and CreateAttr: they are
-// several times faster. Attr.Element and Attr.NamespaceURI of etree do not
-// work on trees built here.
+// The package also has helpers for common tasks: [Get], [Set], [Unset], [ID], [Child], [Children], [All],
+// [ByID], [NewIndex], [Section], [SectionPath], [Path], [Clone], [Equal], [Digest], [Empty] and [Versions].
+// Prefer [Clone] and [Set] to etree's Copy and CreateAttr, which are several times slower. etree's
+// Attr.Element and Attr.NamespaceURI do not work on trees built by this package.
 //
-// A tree is not safe for concurrent change; a tree that nobody changes may be
-// read by many. [Draft] makes the next version of such a tree for the price of what
-// changes.
+// A tree may be read concurrently as long as nobody modifies it. [Draft] creates a new version of such a
+// tree by copying only the elements that change.
 //
-// The package knows no clock, disk or socket, and nothing of what the elements
-// mean beyond the names of the sections.
+// The package uses no clock, disk or socket. Apart from the section names, it does not interpret elements.
 package document

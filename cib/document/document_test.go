@@ -15,7 +15,7 @@ import (
 	"github.com/beevik/etree"
 )
 
-func TestReaderAcceptsWhatIsWellFormed(t *testing.T) {
+func TestParseAcceptsWellFormedXML(t *testing.T) {
 	for _, tc := range []struct{ in, want string }{
 		{`<a/>`, `<a/>`},
 		{"\uFEFF<?xml version=\"1.0\" encoding='UTF-8'?>\n<!-- x --><a/>\n<!-- y -->\n", `<a/>`},
@@ -42,7 +42,7 @@ func TestReaderAcceptsWhatIsWellFormed(t *testing.T) {
 	}
 }
 
-func TestReaderRefusesWhatIsNot(t *testing.T) {
+func TestParseRejectsMalformedXML(t *testing.T) {
 	for _, tc := range []struct {
 		in        string
 		line, col int
@@ -92,7 +92,7 @@ func TestReaderRefusesWhatIsNot(t *testing.T) {
 	}
 }
 
-func TestReaderKeepsItsLimits(t *testing.T) {
+func TestParseEnforcesLimits(t *testing.T) {
 	lim := Limits{Size: 1000, Depth: 3, Elements: 5, Attrs: 2, Name: 4, Value: 10}
 	for in, msg := range map[string]string{
 		strings.Repeat(" ", 1001):        "exceeds the limit",
@@ -114,7 +114,7 @@ func TestReaderKeepsItsLimits(t *testing.T) {
 	}
 }
 
-func TestLines(t *testing.T) {
+func TestParseLinesReportsLineNumbers(t *testing.T) {
 	root, lines, err := ParseLines([]byte("<a>\n<b/>\n\n<c\n x=''><d/></c></a>"))
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-func TestFormatIsPacemakers(t *testing.T) {
+func TestFormatMatchesPacemaker(t *testing.T) {
 	want := `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
   <configuration>
     <crm_config/>
@@ -144,7 +144,7 @@ func TestFormatIsPacemakers(t *testing.T) {
 	}
 }
 
-func TestCDATAIsWrittenAsItIs(t *testing.T) {
+func TestCDATAIsWrittenUnescaped(t *testing.T) {
 	const text = "<a>]]>&amp;</a>\n"
 	e := New("output")
 	e.SetCData(text)
@@ -183,7 +183,7 @@ func TestHelpers(t *testing.T) {
 	}
 }
 
-func TestEveryTreeSurvivesWritingAndReading(t *testing.T) {
+func TestFormatAndParseRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tree := drawTree(t, 4)
 		for _, text := range [][]byte{Format(tree), Compact(tree)} {
@@ -243,7 +243,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// big gives a CIB of about n bytes.
+// big returns a CIB of about n bytes.
 func big(n int) []byte {
 	root := Empty("")
 	res := Section(root, "resources")

@@ -9,18 +9,17 @@ import (
 	"github.com/beevik/etree"
 )
 
-// A Draft makes the next version of a document that others go on reading. It copies
-// the elements that change and those above them; both versions share the rest.
+// A Draft builds a new version of a document while others continue to read the old one. It copies only the
+// modified elements and their ancestors, and shares the rest.
 //
-// An element that is shared cannot know its parent, so Parent and Index of etree, and
-// [Path], do not work on what comes of a draft. A [Trail] has the way to an element,
-// and a [Clone] is a tree that knows it again.
+// A shared element has no reliable parent, so etree's Parent and Index methods and [Path] do not work on
+// the result of a draft. Use a [Trail] to track an element's ancestors, or [Clone] to get an ordinary tree.
 type Draft struct {
 	root   *etree.Element
-	copies map[*etree.Element]*etree.Element // of elements of the document before, and of themselves
+	copies map[*etree.Element]*etree.Element // maps each original, and each copy, to the copy
 }
 
-// NewDraft begins a draft.
+// NewDraft starts a new version of a document.
 func NewDraft(root *etree.Element) *Draft {
 	d := &Draft{copies: map[*etree.Element]*etree.Element{}}
 	d.root = d.copied(root)
@@ -30,10 +29,9 @@ func NewDraft(root *etree.Element) *Draft {
 // Root returns the root of the new version. Its attributes may be changed.
 func (d *Draft) Root() *etree.Element { return d.root }
 
-// Edit returns the element at the end of a trail for a change of its attributes and of
-// its list of children. The trail may be one of the document before; it is one of the
-// new version afterwards. Children come and go by [Append] and [Remove], or by an
-// assignment to their place.
+// Edit returns a modifiable copy of the element at the end of a trail. The trail may come from the old
+// version, and is updated in place to refer to the new one. The caller may change the element's attributes,
+// and may change its children with [Append] and [Remove] or by assigning to its Child slice.
 func (d *Draft) Edit(t Trail) *etree.Element {
 	for i, e := range t {
 		if c := d.copies[e]; c != nil {
@@ -49,7 +47,7 @@ func (d *Draft) Edit(t Trail) *etree.Element {
 	return t.End()
 }
 
-// Now returns what an element of the document before is in the new version.
+// Now returns the counterpart of an old element in the new version.
 func (d *Draft) Now(e *etree.Element) *etree.Element {
 	if c := d.copies[e]; c != nil {
 		return c
@@ -63,12 +61,13 @@ func (d *Draft) copied(e *etree.Element) *etree.Element {
 	return c
 }
 
-// Append puts a child behind the others, and leaves it where else it may be.
+// Append adds child to the end of parent's children. Unlike etree's AddChild, it does not remove child from
+// its previous parent.
 func Append(parent *etree.Element, child etree.Token) {
 	parent.Child = append(parent.Child, child)
 }
 
-// Remove takes a child out of the list of its parent and tells whether it was there.
+// Remove removes child from parent's children and reports whether it was there.
 func Remove(parent *etree.Element, child etree.Token) bool {
 	at := slices.Index(parent.Child, child)
 	if at >= 0 {
@@ -77,10 +76,10 @@ func Remove(parent *etree.Element, child etree.Token) bool {
 	return at >= 0
 }
 
-// A Trail leads from the root of a document down to one of its elements.
+// A Trail is the list of elements from the root of a document down to one element.
 type Trail []*etree.Element
 
-// End returns the element that the trail leads to, nil for an empty one.
+// End returns the last element of the trail, or nil if the trail is empty.
 func (t Trail) End() *etree.Element {
 	if len(t) == 0 {
 		return nil
@@ -88,10 +87,10 @@ func (t Trail) End() *etree.Element {
 	return t[len(t)-1]
 }
 
-// Down returns the trail to a child.
+// Down returns a new trail that is extended by child.
 func (t Trail) Down(child *etree.Element) Trail { return append(slices.Clip(t), child) }
 
-// Path returns the place as [Path] does.
+// Path formats the trail like the function [Path].
 func (t Trail) Path() string {
 	b := make([]byte, 0, 64)
 	for _, e := range t {
@@ -100,8 +99,8 @@ func (t Trail) Path() string {
 	return string(b)
 }
 
-// Search returns the trail to the first element that fits, in document order from the
-// end of a trail on, or nil.
+// Search looks at the last element of t and its descendants in document order, and returns the trail to the
+// first one for which fits returns true. It returns nil if there is none.
 func (t Trail) Search(fits func(*etree.Element) bool) Trail {
 	if len(t) == 0 {
 		return nil
@@ -123,7 +122,7 @@ func search(t Trail, fits func(*etree.Element) bool) Trail {
 	return nil
 }
 
-// To returns the trail to an element of the document with the root, or nil.
+// To returns the trail from root to e, or nil if e is not in the tree.
 func To(root, e *etree.Element) Trail {
 	return Trail{root}.Search(func(c *etree.Element) bool { return c == e })
 }

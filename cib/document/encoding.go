@@ -18,10 +18,10 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// Text returns what a file holds in the form that [ParseString] reads: unpacked, where
-// bzip2 packed it, and in UTF-8. What tells the encoding is a byte-order mark, else the
-// first bytes, else the XML declaration, as XML 1.0 has it. Lines and columns stay.
-// Data that has the form already is given back itself.
+// Text converts file content to the form that [ParseString] expects: decompressed, if it is bzip2, and
+// encoded in UTF-8. As in XML 1.0, the encoding is determined by the byte order mark, then by the first
+// bytes, then by the XML declaration. Line and column numbers are preserved. Data that needs no conversion
+// is returned without copying.
 func Text(data []byte) ([]byte, error) { return text(data, DefaultLimits()) }
 
 func text(data []byte, lim Limits) ([]byte, error) {
@@ -39,19 +39,19 @@ func text(data []byte, lim Limits) ([]byte, error) {
 			return data, nil
 		}
 		if bytes.HasPrefix(data, []byte("\uFEFF")) {
-			return undeclared(data), nil // the mark counts more
+			return undeclared(data), nil // the byte order mark overrides the declaration
 		}
 		if enc = encodingOf(name); enc == nil {
 			return nil, &SyntaxError{Line: 1, Col: 1, Msg: fmt.Sprintf("encoding %q is not known: save the file as UTF-8", name)}
 		}
 		if isWide(name) {
-			return undeclared(data), nil // or the declaration could not have been read
+			return undeclared(data), nil // the declaration was readable as single bytes, so it is wrong
 		}
 	}
 	return decode(data, enc, name, lim)
 }
 
-// unpack undoes bzip2.
+// unpack decompresses bzip2 data.
 func unpack(data []byte, lim Limits) ([]byte, error) {
 	out, err := io.ReadAll(io.LimitReader(bzip2.NewReader(bytes.NewReader(data)), int64(lim.Size)+1))
 	switch {
@@ -63,8 +63,7 @@ func unpack(data []byte, lim Limits) ([]byte, error) {
 	return out, nil
 }
 
-// wide recognises encodings in which a character has more than one byte from the
-// start, by their mark or by how they write the < that begins a document.
+// wide detects UTF-16 and UTF-32 by the byte order mark or by the encoding of the leading '<'.
 func wide(data []byte) (encoding.Encoding, string) {
 	for _, w := range []struct {
 		mark, first string
@@ -83,7 +82,7 @@ func wide(data []byte) (encoding.Encoding, string) {
 	return nil, ""
 }
 
-// isWide reports whether a declaration in single bytes cannot name the encoding.
+// isWide reports whether name is a 16-bit or 32-bit encoding.
 func isWide(name string) bool {
 	name = strings.ToLower(name)
 	for _, p := range []string{"utf-16", "utf16", "utf-32", "utf32", "ucs-", "iso-10646-ucs", "unicode"} {
@@ -94,8 +93,8 @@ func isWide(name string) bool {
 	return false
 }
 
-// encodingOf finds an encoding by its name, nil for none. Names of the web go first:
-// what calls itself Latin-1 and has bytes from 0x80 to 0x9F is of Windows.
+// encodingOf returns the encoding with the given name, or nil. It prefers the names that browsers use,
+// because a file that claims to be Latin-1 but has bytes from 0x80 to 0x9F is really Windows-1252.
 func encodingOf(name string) encoding.Encoding {
 	if isWide(name) {
 		return unicode.UTF8
@@ -110,7 +109,7 @@ func encodingOf(name string) encoding.Encoding {
 	return enc
 }
 
-// declaration returns the XML declaration that a document begins with, or "".
+// declaration returns the XML declaration at the start of a document, or nil.
 func declaration(data []byte) []byte {
 	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
 	if !bytes.HasPrefix(data, []byte("<?xml")) || len(data) < 6 || !strings.ContainsRune(" \t\r\n", rune(data[5])) {
@@ -138,8 +137,8 @@ func namedEncoding(data []byte) string {
 	return name
 }
 
-// undeclared returns a copy with blanks in the place of the XML declaration, which no
-// longer says the truth.
+// undeclared returns a copy of data in which the XML declaration is replaced by spaces, because the
+// declared encoding no longer applies.
 func undeclared(data []byte) []byte {
 	data = bytes.Clone(bytes.TrimPrefix(data, []byte("\uFEFF")))
 	d := declaration(data)
@@ -158,7 +157,7 @@ func decode(data []byte, enc encoding.Encoding, name string, lim Limits) ([]byte
 	}
 	if at := bytes.IndexRune(out, utf8.RuneError); at >= 0 {
 		r := reader{s: string(out)}
-		return nil, r.fail(at, "this is no character of %s, which the document is said to be in", name)
+		return nil, r.fail(at, "invalid character for the document's encoding, %s", name)
 	}
 	return undeclared(out), nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
-func TestFilesInAnyEncodingAreReadAlike(t *testing.T) {
+func TestParseSupportsAllEncodings(t *testing.T) {
 	const body = "\r\n<cib>\r\n<note text=\"café €\"/></cib>"
 	doc := func(enc string) string { return `<?xml version="1.0" encoding="` + enc + `"?>` + body }
 	must := func(s string, err error) string {
@@ -56,7 +56,7 @@ func TestFilesInAnyEncodingAreReadAlike(t *testing.T) {
 		if plain, err := Text([]byte(text)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		} else if _, err := ParseString(string(plain), DefaultLimits()); err != nil {
-			t.Errorf("%s: what Text gives is no document: %v", name, err)
+			t.Errorf("%s: the result of Text does not parse: %v", name, err)
 		}
 	}
 	if root, err := Parse([]byte("<?xml version='1.0' encoding='ibm850'?><a b='\x82'/>")); err != nil || Get(root, "b") != "é" {
@@ -68,13 +68,13 @@ func TestFilesInAnyEncodingAreReadAlike(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeDecodedSaysWhy(t *testing.T) {
+func TestDecodingErrorsExplainTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"<a b=\"caf\xE9\"/>":                           `line 1, column 10: invalid UTF-8; where the file is in another encoding`,
 		`<?xml version="1.0" encoding="klingon"?><a/>`: `encoding "klingon" is not known`,
 		`<?xml version="1.0" encoding="utf-7"?><a/>`:   `encoding "utf-7" is not known`,
 		"BZh9 no": "damaged bzip2 file",
-		"\xFF\xFE<\x00a\x00 \x00b\x00=\x00\x00\xD8\"\x00": "no character of UTF-16",
+		"\xFF\xFE<\x00a\x00 \x00b\x00=\x00\x00\xD8\"\x00": "invalid character for the document's encoding, UTF-16",
 	} {
 		if _, err := Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
@@ -82,7 +82,7 @@ func TestWhatCannotBeDecodedSaysWhy(t *testing.T) {
 	}
 }
 
-func TestAPackedDocumentIsBounded(t *testing.T) {
+func TestDecompressedSizeIsLimited(t *testing.T) {
 	lim := DefaultLimits()
 	lim.Size = 100
 	if _, err := text(bzip2.Compress([]byte("<a>"+strings.Repeat(" ", 1000)+"</a>")), lim); err == nil {

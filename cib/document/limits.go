@@ -10,18 +10,18 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Limits bound what the reader accepts.
+// Limits restricts the documents that the parser accepts.
 type Limits struct {
-	Size     int // bytes of text
-	Depth    int // elements inside each other
-	Elements int // elements in all
-	Attrs    int // attributes of one element
-	Name     int // bytes of a name
-	Value    int // bytes of one attribute value or one run of text
+	Size     int // total size in bytes
+	Depth    int // nesting depth of elements
+	Elements int // total number of elements
+	Attrs    int // number of attributes per element
+	Name     int // length of a name in bytes
+	Value    int // length of an attribute value or a text node in bytes
 }
 
-// DefaultLimits are the limits of Parse. A cluster of 100 nodes with thousands
-// of resources stays far below them.
+// DefaultLimits returns the limits that [Parse] uses. A cluster of 100 nodes with thousands of resources
+// stays far below them.
 func DefaultLimits() Limits {
 	return Limits{
 		Size:     64 << 20,
@@ -33,8 +33,8 @@ func DefaultLimits() Limits {
 	}
 }
 
-// A SyntaxError tells why and where a text is not a well-formed document, or
-// which limit it exceeds. Line and Col count from 1, Col in bytes.
+// A SyntaxError describes why and where a document is malformed or exceeds a limit. Line and Col start at
+// 1, and Col counts bytes.
 type SyntaxError struct {
 	Line, Col int
 	Msg       string
@@ -45,18 +45,17 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("document: line %d, column %d: %s", e.Line, e.Col, e.Msg)
 }
 
-// Check tells whether a tree keeps the limits, so that its text can be read
-// back.
+// Check returns an error if a tree exceeds the limits, so that its text could not be parsed again.
 func Check(root *etree.Element, lim Limits) error {
 	_, err := Weigh(root, lim)
 	return err
 }
 
-// A Weight is what a tree has of what is limited as a whole: elements, and the length
-// of the text that [Format] makes of it, which has to be read back.
+// A Weight holds the totals of a tree that are subject to limits: the number of elements, and the length of
+// the text that [Format] produces.
 type Weight struct{ elements, size int }
 
-// Weigh gives the weight of a tree that keeps the limits.
+// Weigh returns the weight of a tree, and an error if the tree exceeds the limits.
 func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	each(nil, root, func(above Trail, e *etree.Element) {
 		if err == nil {
@@ -67,8 +66,7 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After gives the weight of the next version of a tree that has the weight w, looking
-// at what changed only.
+// After returns the weight of next, given that w is the weight of old. It examines only the elements that changed.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	Compare(old, next, func(above Trail, e *etree.Element) {
@@ -88,8 +86,8 @@ func (w *Weight) add(above Trail, e *etree.Element) {
 	w.size += size(len(above), e)
 }
 
-// Length is the length of the text that [AppendFormat] makes of an element at a depth, or
-// a little more where it has text in it.
+// Length returns the length of the text that [AppendFormat] produces for an element at the given depth. It
+// slightly overestimates elements that contain text.
 func Length(e *etree.Element, depth int) int {
 	n := size(depth, e)
 	for c := range Children(e, "") {
@@ -98,8 +96,8 @@ func Length(e *etree.Element, depth int) int {
 	return n
 }
 
-// size is the length of the lines of an element at a depth, without those of its
-// children. Where the element or one above it has text, it is a little more than that.
+// size returns the formatted length of an element at the given depth, excluding its child elements. It
+// slightly overestimates if the element or an ancestor contains text.
 func size(depth int, e *etree.Element) int {
 	name := len(e.FullTag())
 	n := 2*depth + len("</>\n") + name
@@ -110,7 +108,7 @@ func size(depth int, e *etree.Element) int {
 	if len(e.Child) == 0 {
 		return n
 	}
-	n += 2*depth + len("</>") + name // the start tag has no slash but a line of its own
+	n += 2*depth + len("</>") + name // add the end tag
 	for _, t := range e.Child {
 		switch t := t.(type) {
 		case *etree.CharData:
@@ -132,8 +130,8 @@ func (w *Weight) within(lim Limits) error {
 	return nil
 }
 
-// element checks what is limited for each element. Values count as they are written,
-// since they have to be read back: a > takes one byte of a request and four of a text.
+// element checks the per-element limits. Values are measured in their escaped form, which is what must be
+// parsed again: a '>' may take one byte in a request but takes four when written.
 func (lim Limits) element(depth int, e *etree.Element) error {
 	for i := range e.Attr {
 		a := &e.Attr[i]

@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What is accepted has to be read back, so no text may be longer than its weight.
-func TestATreeWeighsWhatItsTextHas(t *testing.T) {
+// An accepted document must be parsable again, so its text must never be longer than its weight says.
+func TestWeightBoundsFormattedSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawTree(t, 4), drawTree(t, 4)
 		was, err := Weigh(a, DefaultLimits())

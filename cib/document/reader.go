@@ -11,11 +11,11 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Lines tells on which line of the text each element began.
+// Lines maps each element to the line number of its start tag.
 type Lines map[*etree.Element]int
 
-// Parse reads a document as files have it, see [Text], with the default limits, and
-// gives its root element.
+// Parse parses a document with the default limits and returns its root element. It accepts the encodings
+// and the compression that [Text] supports.
 func Parse(data []byte) (*etree.Element, error) {
 	data, err := Text(data)
 	if err != nil {
@@ -24,13 +24,13 @@ func Parse(data []byte) (*etree.Element, error) {
 	return ParseString(string(data), DefaultLimits())
 }
 
-// ParseString reads a document in UTF-8 with the limits given.
+// ParseString parses a UTF-8 document with the given limits.
 func ParseString(text string, lim Limits) (*etree.Element, error) {
 	r := reader{s: text, lim: lim}
 	return r.document()
 }
 
-// ParseLines reads a document as [Parse] does and tells where each element began.
+// ParseLines is like [Parse], but also returns the line number of each element.
 func ParseLines(data []byte) (*etree.Element, Lines, error) {
 	data, err := Text(data)
 	if err != nil {
@@ -56,8 +56,7 @@ type start struct {
 	pos int
 }
 
-// slab sizes: elements and attributes are allocated many at a time, which is
-// what makes the reader fast.
+// Slab sizes. Elements and attributes are allocated in slabs, which makes parsing much faster.
 const (
 	firstSlab = 32
 	maxSlab   = 512
@@ -68,7 +67,7 @@ type reader struct {
 	i      int
 	lim    Limits
 	count  int
-	starts []start // nil unless lines are asked for
+	starts []start // nil unless line numbers were requested
 
 	elems  []etree.Element
 	attrs  []etree.Attr
@@ -77,7 +76,7 @@ type reader struct {
 	cur    *etree.Element
 	root   *etree.Element
 	mark   int  // first byte not yet copied while a value is unescaped
-	spaced bool // a prefix or xmlns occurs, so that scopes matter
+	spaced bool // the document uses namespaces, so prefixes must be checked
 }
 
 func (r *reader) fail(pos int, format string, args ...any) error {
@@ -117,7 +116,7 @@ func (r *reader) document() (*etree.Element, error) {
 	return r.root, nil
 }
 
-// checkText refuses bytes that no XML document may hold, wherever they stand.
+// checkText rejects characters that are not allowed anywhere in an XML document.
 func (r *reader) checkText() error {
 	for i := 0; i < len(r.s); i++ {
 		c := r.s[i]
@@ -140,7 +139,7 @@ func (r *reader) checkText() error {
 	return nil
 }
 
-// content reads one piece: text, or what a '<' begins.
+// content parses the next text node or the next piece of markup.
 func (r *reader) content() error {
 	if r.s[r.i] != '<' {
 		return r.text()
@@ -274,10 +273,10 @@ func join(space, key string) string {
 	return space + ":" + key
 }
 
-// short is the length of a text up to which its elements are counted ahead.
+// short is the maximum length of a text whose elements are counted in advance.
 const short = 8 << 10
 
-// reserve takes for a short text, as requests and patchsets are, no more than it needs.
+// reserve sizes the first slabs to fit a short text, such as a request or a patchset, to avoid wasting memory.
 func (r *reader) reserve() {
 	if len(r.s) <= short {
 		r.grow()

@@ -13,8 +13,8 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Feature set and schema of new documents: those of Pacemaker 2.1.5, whose
-// clients and configurations this stack serves.
+// The feature set and schema of new documents. They match Pacemaker 2.1.5, whose clients and configurations
+// this stack supports.
 const (
 	FeatureSet    = "3.16.1"
 	DefaultSchema = "pacemaker-3.9"
@@ -39,8 +39,8 @@ var sections = map[string][]string{
 	"tickets":          {"status", "tickets"},
 }
 
-// SectionPath gives the tags that lead from the root to a section; ok is false
-// for a name that is no section. "" is the root.
+// SectionPath returns the tags that lead from the root to a section. An empty name means the root. ok is
+// false if name is not a section.
 func SectionPath(name string) (tags []string, ok bool) {
 	if name == "" {
 		return nil, true
@@ -49,8 +49,8 @@ func SectionPath(name string) (tags []string, ok bool) {
 	return tags, ok
 }
 
-// Section gives the element of a section, or nil where it is absent or the
-// name is no section. "" is the root itself.
+// Section returns the element of a section, or nil if it is absent or name is not a section. An empty name
+// means the root.
 func Section(root *etree.Element, name string) *etree.Element {
 	tags, ok := SectionPath(name)
 	if !ok {
@@ -59,9 +59,9 @@ func Section(root *etree.Element, name string) *etree.Element {
 	return At(root, tags...)
 }
 
-// Path gives the place of an element as Pacemaker writes it: tags with the id
-// where there is one, /cib/configuration/resources/primitive[@id='ip']. The element
-// has to know its parents; where it is of a [Draft], its [Trail] has the path.
+// Path returns the location of an element in Pacemaker's notation, such as
+// /cib/configuration/resources/primitive[@id='ip']. It follows parent pointers, so use [Trail.Path] for an
+// element of a [Draft].
 func Path(e *etree.Element) string {
 	var t Trail
 	for ; e != nil && e.Tag != ""; e = e.Parent() {
@@ -79,7 +79,7 @@ func appendStep(b []byte, e *etree.Element) []byte {
 	return b
 }
 
-// Empty makes a CIB without content, as cibadmin --empty prints it.
+// Empty returns an empty CIB, like cibadmin --empty.
 func Empty(schema string) *etree.Element {
 	if schema == "" {
 		schema = DefaultSchema
@@ -94,8 +94,7 @@ func Empty(schema string) *etree.Element {
 	return root
 }
 
-// Versions gives the three numbers that order documents; what is absent or no
-// number counts as 0.
+// Versions returns the three version numbers of a document. A missing or invalid number is returned as 0.
 func Versions(root *etree.Element) (adminEpoch, epoch, numUpdates uint64) {
 	num := func(name string) uint64 {
 		n, err := strconv.ParseUint(Get(root, name), 10, 64)
@@ -107,22 +106,22 @@ func Versions(root *etree.Element) (adminEpoch, epoch, numUpdates uint64) {
 	return num("admin_epoch"), num("epoch"), num("num_updates")
 }
 
-// SetVersions sets the three numbers.
+// SetVersions sets the three version numbers of a document.
 func SetVersions(root *etree.Element, adminEpoch, epoch, numUpdates uint64) {
 	Set(root, "epoch", strconv.FormatUint(epoch, 10))
 	Set(root, "num_updates", strconv.FormatUint(numUpdates, 10))
 	Set(root, "admin_epoch", strconv.FormatUint(adminEpoch, 10))
 }
 
-// Digest is the SHA-256 of the element's compact text, in hexadecimal. Equal
-// text, equal digest: the order of attributes counts.
+// Digest returns the SHA-256 hash of the element's compact text in hexadecimal. The order of attributes
+// affects the result.
 func Digest(e *etree.Element) string {
 	sum := sha256.Sum256(Compact(e))
 	return hex.EncodeToString(sum[:])
 }
 
-// MD5 is the digest that cibadmin --md5-sum prints: over the unformatted text
-// between a blank and a newline.
+// MD5 returns the digest that cibadmin --md5-sum prints. It hashes the compact text with a leading space
+// and a trailing newline.
 func MD5(e *etree.Element) string {
 	b := append([]byte{' '}, Compact(e)...)
 	sum := md5.Sum(append(b, '\n')) //nolint:gosec // see the import

@@ -150,7 +150,8 @@ func (r *reader) text() error {
 	return nil
 }
 
-// addText joins neighbouring runs, so that a document has one form.
+// addText appends text to the current element. It merges adjacent text nodes, so that equal documents have
+// equal trees.
 func (r *reader) addText(s string) {
 	if n := len(r.cur.Child); n > 0 {
 		if cd, ok := r.cur.Child[n-1].(*etree.CharData); ok {
@@ -170,11 +171,11 @@ func newlines(s string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
 }
 
-// maxReference bounds the text of a character reference.
+// maxReference is the maximum length of a character reference.
 const maxReference = 12
 
-// reference reads what an '&' at i begins and gives the character and the
-// length of the text. Only XML's five entities and numbers are known.
+// reference parses the reference that starts with the '&' at offset i, and returns its character and
+// length. It supports numeric references and XML's five predefined entities.
 func (r *reader) reference(i int) (rune, int, error) {
 	s := r.s[i:min(len(r.s), i+maxReference)]
 	end := strings.IndexByte(s, ';')
@@ -221,7 +222,7 @@ func isChar(n uint64) bool {
 	return true
 }
 
-// nameByte marks ASCII bytes of names: 1 may begin one, 2 may follow.
+// nameByte classifies ASCII bytes: 1 may start a name, and 2 may only continue one.
 var nameByte = func() (t [256]byte) {
 	for c := 'a'; c <= 'z'; c++ {
 		t[c], t[c-'a'+'A'] = 1, 1
@@ -275,8 +276,8 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	return interned(r.s[from:r.i]), nil
 }
 
-// interned returns the names that long lists are searched by as constants. Comparing them
-// then reads no text, of which each result has its own somewhere in memory.
+// interned returns a constant for each name that is commonly searched for in long lists. Comparing such
+// names then compares pointers instead of reading text that is scattered in memory.
 func interned(name string) string {
 	switch name {
 	case "id":
@@ -291,7 +292,7 @@ func interned(name string) string {
 	return name
 }
 
-// nameRune is XML 1.0's NameStartChar and NameChar beyond ASCII.
+// nameRune implements XML 1.0's NameStartChar and NameChar for non-ASCII characters.
 func nameRune(c rune, first bool) bool {
 	switch {
 	case c >= 0xC0 && c <= 0x2FF:

@@ -9,16 +9,16 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Format gives the element as text, indented by two spaces per level, with a
-// newline at the end: what cibadmin prints and the disk holds.
+// Format returns an element as text, indented by two spaces per level and ending in a newline. This is the
+// format that cibadmin prints and that is stored on disk.
 func Format(e *etree.Element) []byte { return written(e, 0) }
 
-// AppendFormat appends the element's indented text, begun at the given depth.
+// AppendFormat appends the element's indented text, starting at the given depth.
 func AppendFormat(b []byte, e *etree.Element, depth int) []byte {
 	return appendElement(b, e, depth)
 }
 
-// Compact gives the element as text on one line, without a newline.
+// Compact returns an element as a single line of text without a trailing newline.
 func Compact(e *etree.Element) []byte { return written(e, inline) }
 
 // AppendCompact appends the element's text on one line.
@@ -26,15 +26,16 @@ func AppendCompact(b []byte, e *etree.Element) []byte {
 	return appendElement(b, e, inline)
 }
 
-// inline, as a depth, asks for no line breaks.
+// inline is the depth value that disables indentation and line breaks.
 const inline = -1
 
-// written returns the text of an element. Growing it step by step would cost more than writing it.
+// written returns the text of an element. It preallocates the buffer, because growing it would cost more
+// than the formatting.
 func written(e *etree.Element, depth int) []byte {
 	return appendElement(make([]byte, 0, roughLength(e, depth)), e, depth)
 }
 
-// roughLength is the length of an element's text without escapes, texts and comments.
+// roughLength estimates the length of an element's text, ignoring escapes, text nodes and comments.
 func roughLength(e *etree.Element, depth int) int {
 	n := len(e.Tag) + len("</>\n")
 	if depth != inline {
@@ -94,8 +95,7 @@ func appendElement(b []byte, e *etree.Element, depth int) []byte {
 	return appendBreak(b, depth)
 }
 
-// appendText appends text, as it is where it is a CDATA section. Documents that were
-// read have none.
+// appendText appends a text node, escaped or as a CDATA section. Parsed documents never contain CDATA nodes.
 func appendText(b []byte, t *etree.CharData) []byte {
 	if !t.IsCData() {
 		return appendEscaped(b, t.Data, false)
@@ -105,7 +105,7 @@ func appendText(b []byte, t *etree.CharData) []byte {
 	return append(b, "]]>"...)
 }
 
-// AppendStartTag appends the element's start tag, closed at once if empty.
+// AppendStartTag appends the element's start tag, or an empty-element tag if empty is set.
 func AppendStartTag(b []byte, e *etree.Element, empty bool) []byte {
 	b = append(b, '<')
 	b = appendName(b, e.Space, e.Tag)
@@ -156,7 +156,7 @@ func hasText(e *etree.Element) bool {
 	return false
 }
 
-// EscapeAttr gives a value as it stands between double quotes.
+// EscapeAttr escapes a value for use in a double-quoted attribute.
 func EscapeAttr(s string) string { return string(appendEscaped(nil, s, true)) }
 
 func appendEscaped(b []byte, s string, attr bool) []byte {
@@ -174,7 +174,7 @@ func appendEscaped(b []byte, s string, attr bool) []byte {
 	return append(b, s[from:]...)
 }
 
-// escapedLen is the length of what appendEscaped appends.
+// escapedLen returns the number of bytes that appendEscaped would append.
 func escapedLen(s string, attr bool) int {
 	n := len(s)
 	for i := range len(s) {
@@ -188,10 +188,10 @@ func escapedLen(s string, attr bool) int {
 	return n
 }
 
-// longestEscape is the length of the longest text that stands for a character.
+// longestEscape is the length of the longest escape sequence.
 const longestEscape = len("&quot;")
 
-// escape returns what stands for a character, "" for itself.
+// escape returns the escape sequence for a character, or "" if it needs none.
 func escape(c byte, attr bool) string {
 	switch c {
 	case '&':
@@ -218,5 +218,5 @@ func escape(c byte, attr bool) string {
 	return ""
 }
 
-// special are the characters that may need an escape.
+// special marks the characters that may need escaping.
 var special = [256]bool{'&': true, '<': true, '>': true, '\r': true, '"': true, '\n': true, '\t': true}

@@ -18,11 +18,11 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// As returns the CIB as a user has it: the access control lists decide what he reads
-// and changes. Closing it does nothing.
+// As returns a view of the CIB in which all reads and writes are subject to the ACLs of user u. Closing the
+// returned store has no effect.
 func (e *Engine) As(u acl.User) cib.Store { return &userStore{e, u} }
 
-// userStore is the CIB of one user.
+// userStore is the CIB as seen by one user.
 type userStore struct {
 	*Engine
 	user acl.User
@@ -75,16 +75,16 @@ func (s *userStore) Watch(ctx context.Context) (cib.Watch, error) {
 // Close implements cib.Store.
 func (s *userStore) Close() error { return nil }
 
-// maxViews bounds the users whose views of one document are kept.
+// maxViews is the maximum number of per-user views that are cached for one document.
 const maxViews = 64
 
-// views are what the users of one document see of it.
+// views caches the ACL-filtered views of one document.
 type views struct {
 	mu     sync.Mutex
 	byUser map[string]func() (*present, error) // guarded by mu
 }
 
-// as returns the document as a user sees it, or an error if he sees nothing.
+// as returns the document filtered by a user's ACLs, or an error if the user may not read any of it.
 func (p *present) as(u acl.User) (*present, error) {
 	if _, bound := acl.Of(p.root, u); !bound {
 		return p, nil
@@ -113,16 +113,15 @@ func (p *present) as(u acl.User) (*present, error) {
 	return view()
 }
 
-// userWatch is the watch of a user who may be bound by access control lists. While he
-// is not, he gets the changes as they are. Else he gets what the present document
-// shows him beyond the one that he has: several changes may come as one, and those that
-// he cannot see do not come.
+// userWatch is the watch of a user who may be subject to ACLs. While no ACLs apply, changes are passed on
+// unmodified. Otherwise the user gets the difference between the last view delivered and the current view,
+// so several changes may be combined and invisible changes are skipped.
 type userWatch struct {
 	all    *watcher
 	engine *Engine
 	user   acl.User
-	seq    uint64         // of the document that he has
-	seen   *etree.Element // what he has of it, nil for all
+	seq    uint64         // sequence number of the last document delivered
+	seen   *etree.Element // the last view delivered, or nil if it was unfiltered
 }
 
 // Next implements cib.Watch.
@@ -133,18 +132,18 @@ func (w *userWatch) Next(ctx context.Context) (cib.Change, error) {
 			return cib.Change{}, err
 		}
 		if ch.seq <= w.seq {
-			continue // it was in what he got last
+			continue // the last delivery already included this change
 		}
 		p := w.engine.present.Load()
 		view, err := p.as(w.user)
 		if err != nil {
 			return cib.Change{}, err
 		}
-		if view == p && w.seen == nil && !ch.lists {
+		if view == p && w.seen == nil && !ch.aclsOn {
 			w.seq = ch.seq
 			return ch.Change, nil
 		}
-		had := w.seen // nil also where a change of a time with lists is read after it
+		had := w.seen // also nil if a change made with ACLs enabled is read after they were disabled
 		w.seq, w.seen = p.seq, view.root
 		if view == p {
 			w.seen = nil

@@ -24,7 +24,7 @@ func (e *Engine) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	if e.ctx.Err() != nil {
 		return cib.NotSent(cib.ErrClosed)
 	}
-	ctx, cancel := e.patient(ctx)
+	ctx, cancel := e.withDefaultTimeout(ctx)
 	defer cancel()
 	if len(up.ID) > cib.MaxID {
 		return &cib.Error{Code: cib.CodeUsage, Op: op, Msg: fmt.Sprintf("The update's ID is longer than %d bytes", cib.MaxID)}
@@ -45,11 +45,11 @@ func (e *Engine) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	return err
 }
 
-// target returns name and id of the node that an update is for; "" is this one.
+// target returns the name and ID of the node that an update applies to. An empty node means this node.
 func (e *Engine) target(ctx context.Context, node string) (name, id string, err error) {
 	selfID, self := e.self(ctx)
 	if node == "" && self == "" {
-		return "", "", e.unsent(ctx, cib.OpModify) // it has not met the messaging layer yet
+		return "", "", e.unsent(ctx, cib.OpModify) // the messaging layer has not been reached yet
 	}
 	if node == "" {
 		node = self
@@ -67,8 +67,7 @@ func (e *Engine) target(ctx context.Context, node string) (name, id string, err 
 	return node, id, nil
 }
 
-// askID asks the messaging layer for the id of a node that the document does
-// not know yet.
+// askID asks the messaging layer for the ID of a node that is not in the document yet.
 func (e *Engine) askID(ctx context.Context, name string) string {
 	st, err := e.cfg.Bus.Status(ctx)
 	if err != nil {
@@ -112,14 +111,14 @@ func (e *Engine) permanent(ctx context.Context, up cib.AttrUpdate, nodeID string
 		}
 	}
 	if len(nodes.Child) == 0 {
-		return nil // none is there, which is what was wanted
+		return nil // there is nothing to change or delete
 	}
 	req.Data = document.Compact(nodes)
 	_, err := e.Do(ctx, req)
 	return err
 }
 
-// matching returns the names at a place that a pattern matches.
+// matching returns the names of the attributes at place that match a pattern.
 func matching(root *etree.Element, place attrs.Place, pattern string) ([]string, error) {
 	if len(pattern) > attrs.MaxPattern {
 		return nil, &cib.Error{Code: cib.CodeDataErr, Op: cib.OpModify, Msg: fmt.Sprintf("The pattern is longer than %d bytes", attrs.MaxPattern)}

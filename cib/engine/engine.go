@@ -28,53 +28,53 @@ import (
 // Group is the process group of the replicas.
 const Group = messaging.GroupCIB
 
-// Bounds of the engine.
+// Limits and timeouts of the engine.
 const (
-	maxEvents   = 1024 // queued for the owner
-	maxInFlight = 1024 // writes without an answer
+	maxEvents   = 1024 // events queued for the goroutine that owns the replica
+	maxInFlight = 1024 // unanswered writes
 	maxInBytes  = 64 << 20
 	firstRetry  = 20 * time.Millisecond
-	lastRetry   = 250 * time.Millisecond // the socket is local: asking costs nothing, waiting costs failover
-	tellEvery   = 30 * time.Second
-	maxVersions = 256 // of the document that wait for the disk; more become one
+	lastRetry   = 250 * time.Millisecond // short, because retries are cheap and delay slows failover
+	logEvery    = 30 * time.Second
+	maxVersions = 256 // versions queued for the disk; further ones are merged
 )
 
-// A Config is what an engine is made of.
+// Config configures an [Engine].
 type Config struct {
-	// Bus is this node's messaging. It must be given.
+	// Bus is this node's messaging layer. It is required.
 	Bus messaging.Bus
-	// Dir is the folder of the CIB; "" keeps nothing on disk.
+	// Dir is the CIB directory. If it is "", nothing is stored on disk.
 	Dir string
-	// Backups is how many older documents are kept; 0 is disk.DefaultBackups.
+	// Backups is the number of older documents to keep; 0 means disk.DefaultBackups.
 	Backups int
-	// RunDir is a folder that is emptied at each boot, for what a process leaves to
-	// the next one; "" leaves nothing.
+	// RunDir is a directory that is emptied at each boot. It holds the state that is passed to the next
+	// process of the daemon. If it is "", no state is passed on.
 	RunDir string
-	// Inputs is the folder of the policy engine's inputs, the oldest of which are
-	// removed where there is no room for the CIB; "" removes none.
+	// Inputs is the directory of the saved scheduler inputs. The oldest are removed if there is no space
+	// for the CIB. If it is "", none are removed.
 	Inputs string
-	// NodeName is this node's name; "" asks the bus.
+	// NodeName is this node's name. If it is "", the name is taken from the messaging layer.
 	NodeName string
-	// Timeout is how long a write without a deadline waits; 0 is 30 s.
+	// Timeout applies to writes whose context has no deadline; 0 means 30 seconds.
 	Timeout time.Duration
-	// WatchQueue is how many changes a watch may be behind; 0 is 4096.
+	// WatchQueue is the number of changes by which a watch may fall behind; 0 means 4096.
 	WatchQueue int
 	Clock      clock.Clock
 	Log        *slog.Logger
-	// Metrics is where metrics are registered; nil registers none.
+	// Metrics is the registry for the engine's metrics. It may be nil.
 	Metrics prometheus.Registerer
 }
 
 func (cfg *Config) complete() error {
 	var faults []error
 	if cfg.Bus == nil {
-		faults = append(faults, errors.New("engine: no bus"))
+		faults = append(faults, errors.New("engine: Config.Bus is required"))
 	}
 	if cfg.Clock == nil {
-		faults = append(faults, errors.New("engine: no clock"))
+		faults = append(faults, errors.New("engine: Config.Clock is required"))
 	}
 	if cfg.Log == nil {
-		faults = append(faults, errors.New("engine: no logger"))
+		faults = append(faults, errors.New("engine: Config.Log is required"))
 	}
 	if cfg.Timeout <= 0 {
 		cfg.Timeout = 30 * time.Second
@@ -95,12 +95,12 @@ type Engine struct {
 	events  chan any // replica.Event, *call or func()
 	present atomic.Pointer[present]
 	identity
-	slots chan struct{} // one per write in flight
-	bytes atomic.Int64  // of data in flight
-	size  atomic.Int64  // of the document, as it was when it was last written or read
-	// requests are the writes in flight but those of attributes, which gather by themselves.
+	slots chan struct{} // holds one token per write in flight
+	bytes atomic.Int64  // total size of the writes in flight
+	size  atomic.Int64  // size of the document when it was last stored or loaded
+	// requests counts the writes in flight. It excludes attribute updates, which the replica batches itself.
 	requests atomic.Int32
-	// failing is why the document cannot be stored, "" if it can.
+	// failing is the reason why the document cannot be stored, or "" if it can be stored.
 	failing atomic.Pointer[string]
 	out     queue[[]byte]
 	saves   queue[*replica.Persist]
@@ -108,7 +108,7 @@ type Engine struct {
 	discards queue[*etree.Element]
 	snapshot snapshotFile
 	watch    watchers
-	ctx      context.Context //nolint:containedctx // the life of the engine's goroutines
+	ctx      context.Context //nolint:containedctx // spans the lifetime of the engine's goroutines
 	cancel   context.CancelFunc
 	done     sync.WaitGroup
 	closed   sync.Once
@@ -121,7 +121,7 @@ type Engine struct {
 	ticking bool
 }
 
-// identity is who this node is, as far as it is known.
+// identity holds this node's ID and name once they are known.
 type identity struct {
 	mu    sync.Mutex
 	id    messaging.NodeID // guarded by mu
@@ -129,11 +129,11 @@ type identity struct {
 	named chan struct{}    // closed when the name is known
 }
 
-// present is one state of the document, as readers see it.
+// present is one immutable version of the document, as published to readers.
 type present struct {
 	root    *etree.Element
 	version cib.Version
-	seq     uint64 // counts the states since the start
+	seq     uint64 // number of versions published since the engine started
 	text    func() []byte
 	views   views
 }
@@ -145,14 +145,14 @@ func newPresent(root *etree.Element, seq uint64) *present {
 	}
 }
 
-// call is one client's write.
+// call is a client's write together with the channel for its reply.
 type call struct {
 	ev    replica.Event
 	id    uint64
 	reply chan replica.Answer
 }
 
-// Open loads the document and starts.
+// Open loads the stored document and starts an engine.
 func Open(cfg Config) (*Engine, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func Open(cfg Config) (*Engine, error) {
 		return nil, err
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
-	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.tellStorage, e.keepSnapshot} {
+	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.reportStorage, e.keepSnapshot} {
 		e.done.Go(f)
 	}
 	return e, nil
@@ -185,7 +185,7 @@ func Open(cfg Config) (*Engine, error) {
 
 // load reads what earlier processes have stored.
 func (e *Engine) load() (replica.Config, error) {
-	e.disk = storage{wait: firstSave, restart: make(chan struct{}), awaited: make(chan struct{}, 1), bornStale: stale(e.cfg.Dir)}
+	e.disk = storage{wait: firstSave, restart: make(chan struct{}), awaited: make(chan struct{}, 1), startedStale: stale(e.cfg.Dir)}
 	stored := replica.Config{Seed: rand.Text(), Now: e.clk.Wall()}
 	if e.cfg.Dir != "" {
 		var err error
@@ -205,7 +205,7 @@ func (e *Engine) load() (replica.Config, error) {
 		stored.Mark = e.disk.mark
 	}
 	if stored.Root == nil {
-		e.cfg.Log.Info("beginning with an empty configuration", "folder", e.cfg.Dir)
+		e.cfg.Log.Info("starting with an empty configuration", "folder", e.cfg.Dir)
 	}
 	stored.Snapshot, stored.SnapshotAge = e.snapshot.open(e.cfg.RunDir)
 	return stored, nil
@@ -220,7 +220,7 @@ func (e *Engine) Close() error {
 	return nil
 }
 
-// Check comes back when the owner of the replica answers: a watchdog's check.
+// Check returns nil once the goroutine that owns the replica responds. It is the daemon's watchdog check.
 func (e *Engine) Check(ctx context.Context) error {
 	done := make(chan struct{})
 	if err := e.post(ctx, func() { close(done) }); err != nil {
@@ -230,7 +230,7 @@ func (e *Engine) Check(ctx context.Context) error {
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("engine: owner does not answer: %w", ctx.Err())
+		return fmt.Errorf("engine: event loop is not responding: %w", ctx.Err())
 	}
 }
 
@@ -245,7 +245,7 @@ func (e *Engine) post(ctx context.Context, ev any) error {
 	}
 }
 
-// run owns the replica.
+// run is the event loop. It is the only goroutine that uses the replica.
 func (e *Engine) run() {
 	defer e.stopTimers()
 	for {
@@ -254,14 +254,14 @@ func (e *Engine) run() {
 			return
 		case ev := <-e.events:
 			e.handle(ev)
-			e.tell()
+			e.publishState()
 		}
 	}
 }
 
-// tell lets metrics and error texts know what the replica is at, and keeps the
-// time for it.
-func (e *Engine) tell() {
+// publishState publishes the replica's state for metrics and error messages, wakes the disk writer if a
+// reply is waiting for it, and schedules the next tick.
+func (e *Engine) publishState() {
 	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs()}
 	if *e.met.state.Load() != now {
 		e.met.state.Store(&now)
@@ -275,7 +275,7 @@ func (e *Engine) tell() {
 	if e.core.Waiting() && !e.ticking {
 		e.ticking = true
 		e.clk.AfterFunc(replica.TickEvery, func() {
-			_ = e.post(e.ctx, &replica.Tick{}) // only the end of the engine prevents it
+			_ = e.post(e.ctx, &replica.Tick{}) // fails only if the engine is closing
 		})
 	}
 }
@@ -315,7 +315,7 @@ func (e *Engine) act(actions []replica.Action) {
 			e.publish(a)
 		case *replica.Persist:
 			if e.disk.store == nil {
-				// Nothing is kept: it is stored at once, behind what is queued now.
+				// There is no disk, so report success as soon as the remaining actions have run.
 				idx := a.Index
 				defer func() { e.act(e.core.Step(&replica.Stored{Index: idx})) }()
 				continue
@@ -346,7 +346,7 @@ func (e *Engine) startTimer(a *replica.StartTimer) {
 	}
 	name := a.Name
 	e.timers[name] = e.clk.AfterFunc(a.After, func() {
-		_ = e.post(e.ctx, &replica.TimerFired{Name: name}) // only the end of the engine prevents it
+		_ = e.post(e.ctx, &replica.TimerFired{Name: name}) // fails only if the engine is closing
 	})
 }
 

@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// logTo makes a logger whose text a test can read.
+// logBuffer collects log output so that a test can read it.
 type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -81,7 +81,7 @@ func text(t testing.TB, s cib.Store) string {
 	return string(res.Output)
 }
 
-func TestThreeNodesHaveOneDocumentThroughKillPartitionAndMerge(t *testing.T) {
+func TestThreeNodesConvergeAfterCrashPartitionAndMerge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		var es []*Engine
@@ -108,7 +108,7 @@ func TestThreeNodesHaveOneDocumentThroughKillPartitionAndMerge(t *testing.T) {
 		}
 		same("at first")
 
-		// A partition: both sides write, the side with more changes wins.
+		// Both sides of a partition write. The majority's changes win.
 		net.Split([]messaging.NodeID{1}, []messaging.NodeID{2, 3})
 		synctest.Wait()
 		if err := create(ctx, es[0], "lost"); err != nil {
@@ -126,10 +126,10 @@ func TestThreeNodesHaveOneDocumentThroughKillPartitionAndMerge(t *testing.T) {
 		}
 		if log := logs[0].String(); !strings.Contains(log, "configuration changes of this partition are lost") ||
 			!strings.Contains(log, "primitive[@id='lost']") || strings.Contains(log, "lsb") {
-			t.Errorf("the loss is not told:\n%s", log)
+			t.Errorf("the loss is not logged:\n%s", log)
 		}
 
-		// A node dies; the others go on; it comes back with its old disk.
+		// A node crashes, the others continue, and the node returns with an outdated disk.
 		net.Kill(3)
 		if err := es[2].Close(); err != nil {
 			t.Fatal(err)
@@ -150,7 +150,7 @@ func TestThreeNodesHaveOneDocumentThroughKillPartitionAndMerge(t *testing.T) {
 	})
 }
 
-func TestAWriteSurvivesARestart(t *testing.T) {
+func TestWriteSurvivesRestart(t *testing.T) {
 	dir := t.TempDir()
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), dir, nil)
 	if err := create(t.Context(), e, "a"); err != nil {
@@ -167,7 +167,7 @@ func TestAWriteSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestWithoutARingQueriesAreAnsweredAndWritesWait(t *testing.T) {
+func TestQueriesWorkAndWritesWaitWithoutRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		bus := net.Bus(1, "node1")
@@ -181,7 +181,7 @@ func TestWithoutARingQueriesAreAnsweredAndWritesWait(t *testing.T) {
 		if !errors.As(err, &ce) || ce.Code != cib.CodeTimeout || !strings.Contains(ce.Msg, "not connected to the cluster") {
 			t.Errorf("%v", err)
 		}
-		// What would keep all nodes busy is not even sent.
+		// An XPath expression that would keep all nodes busy is refused before it is sent.
 		_, err = e.Do(t.Context(), cib.Request{Op: cib.OpDelete, XPath: `//*[replace(@id,'.','aaaa')='x']`})
 		if !errors.As(err, &ce) || ce.Code != cib.CodeUsage {
 			t.Errorf("a bad XPath: %v", err)
@@ -200,7 +200,7 @@ func TestWithoutARingQueriesAreAnsweredAndWritesWait(t *testing.T) {
 	})
 }
 
-func TestASlowWatchIsCutOff(t *testing.T) {
+func TestSlowWatchIsDisconnected(t *testing.T) {
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), "", nil)
 	w, err := e.Watch(t.Context())
 	if err != nil {

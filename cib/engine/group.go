@@ -13,11 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// readGroup joins the group, hands its events to the owner, and joins again
-// when the group is lost.
+// readGroup joins the process group, forwards its events to the event loop, and rejoins whenever the group is lost.
 func (e *Engine) readGroup() {
 	wait := firstRetry
-	told := -tellEvery
+	logged := -logEvery
 	for e.ctx.Err() == nil {
 		began := e.clk.Now()
 		err := e.inGroup()
@@ -26,11 +25,11 @@ func (e *Engine) readGroup() {
 		}
 		now := e.clk.Now()
 		if now-began > lastRetry {
-			wait, told = firstRetry, -tellEvery
+			wait, logged = firstRetry, -logEvery
 		}
-		if now-told >= tellEvery {
+		if now-logged >= logEvery {
 			e.cfg.Log.Warn("not connected to the messaging layer", "retry_every", lastRetry, "err", err)
-			told = now
+			logged = now
 		}
 		if !e.sleep(wait) {
 			return
@@ -52,12 +51,12 @@ func (e *Engine) inGroup() error {
 		return err
 	}
 	e.learnName(ctx, g.Self().Node)
-	e.out.clear() // what an earlier membership did not send is lost with it
+	e.out.clear() // drop the unsent messages of the previous membership
 	if err := e.post(ctx, &replica.Joined{Self: g.Self()}); err != nil {
 		return err
 	}
 	defer func() {
-		_ = e.post(e.ctx, &replica.Lost{}) // only the end of the engine prevents it
+		_ = e.post(e.ctx, &replica.Lost{}) // fails only if the engine is closing
 	}()
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
@@ -68,7 +67,7 @@ func (e *Engine) inGroup() error {
 		ev, err := g.Next(ctx)
 		if err != nil {
 			if e.ctx.Err() != nil {
-				// An orderly end: the others need not wait for a failure.
+				// Leave cleanly, so that the other members need not detect a failure.
 				bye, stop := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 				_ = g.Leave(bye)
 				stop()
@@ -92,12 +91,12 @@ func (e *Engine) inGroup() error {
 
 // watchQuorum passes the quorum views to the replica until ctx ends.
 func (e *Engine) watchQuorum(ctx context.Context) {
-	for told := false; ctx.Err() == nil; {
+	for logged := false; ctx.Err() == nil; {
 		err := e.passQuorum(ctx)
 		rest(ctx, e.clk, lastRetry, nil)
-		if ctx.Err() == nil && !told {
-			e.cfg.Log.Warn("quorum cannot be watched, so configuration changes may wait", "retry_every", lastRetry, "err", err)
-			told = true
+		if ctx.Err() == nil && !logged {
+			e.cfg.Log.Warn("cannot watch quorum; configuration changes may be delayed", "retry_every", lastRetry, "err", err)
+			logged = true
 		}
 	}
 }
@@ -120,7 +119,7 @@ func (e *Engine) passQuorum(ctx context.Context) error {
 }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
-	writers, sent := 0, time.Duration(0) // at the turn before
+	writers, sent := 0, time.Duration(0) // writes in flight and time at the previous send
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {
@@ -136,7 +135,7 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 		for _, b := range bodies {
 			if err := g.Multicast(ctx, b); err != nil {
 				if ctx.Err() == nil {
-					e.cfg.Log.Warn("message not sent", "bytes", len(b), "err", err)
+					e.cfg.Log.Warn("cannot send message to the other replicas", "bytes", len(b), "err", err)
 				}
 				fail()
 				return
@@ -145,7 +144,7 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// linger gathers messages until there is one for each writer, or for a moment.
+// linger collects messages until there is one for each writer or lingerFor has passed.
 func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	t := e.clk.NewTimer(lingerFor)
 	defer t.Stop()
@@ -162,7 +161,7 @@ func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]b
 	return bodies
 }
 
-// learnName finds out how this node is called.
+// learnName records this node's ID and looks up its name.
 func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) {
 	e.mu.Lock()
 	e.id = id
@@ -174,10 +173,10 @@ func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) {
 	st, err := e.cfg.Bus.Status(ctx)
 	name := st.Name
 	if err == nil && name == "" {
-		name, err = os.Hostname() // as Pacemaker, where corosync.conf names no nodes
+		name, err = os.Hostname() // as Pacemaker does if corosync.conf has no node names
 	}
 	if err != nil {
-		e.cfg.Log.Warn("name of this node not known", "node", id, "err", err)
+		e.cfg.Log.Warn("cannot determine the name of this node", "node", id, "err", err)
 		return
 	}
 	e.setName(name)
@@ -192,8 +191,8 @@ func (e *Engine) setName(name string) {
 	}
 }
 
-// self gives id and name of this node. It waits for the name, which comes with
-// the first contact with the messaging layer.
+// self returns the ID and name of this node. It waits until the name is known, which is after the first
+// contact with the messaging layer.
 func (e *Engine) self(ctx context.Context) (messaging.NodeID, string) {
 	select {
 	case <-e.named:

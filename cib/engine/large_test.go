@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// address is a resource as people configure one: 0.9 kB of the document.
+// address is a typical resource definition of about 0.9 kB.
 const address = `<primitive id="address-%[1]d" class="ocf" provider="heartbeat" type="IPaddr2">
 <instance_attributes id="address-%[1]d-instance_attributes">
 <nvpair id="address-%[1]d-instance_attributes-ip" name="ip" value="192.0.2.1"/>
@@ -23,8 +23,8 @@ const address = `<primitive id="address-%[1]d" class="ocf" provider="heartbeat" 
 <op id="address-%[1]d-start-interval-0s" name="start" interval="0s" timeout="20s"/>
 <op id="address-%[1]d-stop-interval-0s" name="stop" interval="0s" timeout="20s"/></operations></primitive>`
 
-// BenchmarkWriteIn5MB measures all that a write costs a daemon: with its patchset, its
-// record on the disk, and its share of digests and of cib.xml.
+// BenchmarkWriteIn5MB measures the total cost of a write to the daemon, including the patchset, the log
+// record, and the amortized cost of digests and of rewriting cib.xml.
 func BenchmarkWriteIn5MB(b *testing.B) {
 	const resources = 5600
 	e := start(b, cibtest.NewNet().Bus(1, "node1"), b.TempDir(), nil)

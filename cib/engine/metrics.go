@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// metrics are what the daemon counts.
+// metrics holds the daemon's Prometheus collectors.
 type metrics struct {
 	requests   *prometheus.CounterVec
 	latency    *prometheus.HistogramVec
@@ -26,7 +26,7 @@ type metrics struct {
 	state      atomic.Pointer[coreState]
 }
 
-// coreState is what the owner last told of the replica.
+// coreState is the replica's state as last published by the event loop.
 type coreState struct {
 	mode      replica.Mode
 	members   int
@@ -50,7 +50,7 @@ func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
 			Name: "quorate_cib_save_errors_total", Help: "Documents that could not be stored.",
 		}),
 		notices: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_cib_replica_events_total", Help: "Remarkable events of the replication: meetings, replaced documents, differences.",
+			Name: "quorate_cib_replica_events_total", Help: "Replication events, such as synchronizations, replaced documents and differences between replicas.",
 		}, []string{"event"}),
 	}
 	m.state.Store(&coreState{mode: replica.ModeAlone})
@@ -67,8 +67,8 @@ func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
 		gauge("quorate_cib_num_updates", "num_updates of the document.", func() float64 { return float64(e.present.Load().version.NumUpdates) }),
 		gauge("quorate_cib_document_bytes", "Size of the document as text.", func() float64 { return float64(len(e.present.Load().text())) }),
 		gauge("quorate_cib_watches", "Running watches.", func() float64 { return float64(e.watch.count()) }),
-		gauge("quorate_cib_members", "Replicas in the group, 0 while there is none.", func() float64 { return float64(m.state.Load().members) }),
-		gauge("quorate_cib_ready", "1 while writes are taken.", func() float64 {
+		gauge("quorate_cib_members", "Number of replicas in the group, or 0 if this replica is not in a group.", func() float64 { return float64(m.state.Load().members) }),
+		gauge("quorate_cib_ready", "1 if this replica accepts writes, otherwise 0.", func() float64 {
 			if m.mode() == replica.ModeReady {
 				return 1
 			}
@@ -85,10 +85,10 @@ func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
 
 func (m *metrics) mode() replica.Mode { return m.state.Load().mode }
 
-// opAttribute is the label of updates of transient attributes.
+// opAttribute is the value of the op label for updates of transient attributes.
 const opAttribute cib.Op = "attribute"
 
-// known bounds the values of the label op.
+// known lists the allowed values of the op label, to limit its cardinality.
 var known = map[cib.Op]bool{
 	cib.OpQuery: true, cib.OpCreate: true, cib.OpModify: true, cib.OpReplace: true, cib.OpDelete: true, cib.OpDeleteAll: true,
 	cib.OpErase: true, cib.OpBump: true, cib.OpUpgrade: true, cib.OpApplyPatch: true, cib.OpSync: true, opAttribute: true,

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// muteBus swallows what its groups send while it is mute.
+// muteBus drops outgoing messages while mute is set.
 type muteBus struct {
 	messaging.Bus
 	mute atomic.Bool
@@ -40,8 +40,8 @@ func (g *muteGroup) Multicast(ctx context.Context, body []byte) error {
 	return g.Group.Multicast(ctx, body)
 }
 
-// Every way in which a write ends without a result says what became of it.
-func TestEachErrorSaysWhatBecameOfTheWrite(t *testing.T) {
+// Every error from a write must say whether the write took effect.
+func TestWriteErrorsReportTheirOutcome(t *testing.T) {
 	const soon = time.Second
 	cases := map[string]struct {
 		before func(*Engine, *cibtest.Net, *muteBus)
@@ -50,28 +50,28 @@ func TestEachErrorSaysWhatBecameOfTheWrite(t *testing.T) {
 		want   cib.Outcome
 		is     error
 	}{
-		"the schema refuses it": {req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte("<x/>")}, want: cib.OutcomeRefused},
-		"it is no XML":          {req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte("<x")}, want: cib.OutcomeRefused},
-		"its number is too long": {
+		"schema violation": {req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte("<x/>")}, want: cib.OutcomeRefused},
+		"malformed XML":    {req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte("<x")}, want: cib.OutcomeRefused},
+		"ID too long": {
 			req: cib.Request{Op: cib.OpBump, ID: strings.Repeat("x", cib.MaxID+1)}, want: cib.OutcomeRefused,
 		},
-		"too much is under way": {before: func(e *Engine, _ *cibtest.Net, _ *muteBus) { e.bytes.Store(maxInBytes + 1) }, want: cib.OutcomeLater},
-		"the daemon has ended":  {before: func(e *Engine, _ *cibtest.Net, _ *muteBus) { _ = e.Close() }, want: cib.OutcomeLater, is: cib.ErrClosed},
-		"there is no cluster":   {before: func(_ *Engine, n *cibtest.Net, _ *muteBus) { n.Kill(1); synctest.Wait() }, want: cib.OutcomeLater},
-		"there is no cluster, and nobody waits": {
+		"too much data in flight": {before: func(e *Engine, _ *cibtest.Net, _ *muteBus) { e.bytes.Store(maxInBytes + 1) }, want: cib.OutcomeLater},
+		"engine closed":           {before: func(e *Engine, _ *cibtest.Net, _ *muteBus) { _ = e.Close() }, want: cib.OutcomeLater, is: cib.ErrClosed},
+		"no cluster":              {before: func(_ *Engine, n *cibtest.Net, _ *muteBus) { n.Kill(1); synctest.Wait() }, want: cib.OutcomeLater},
+		"no cluster, context canceled": {
 			before: func(_ *Engine, n *cibtest.Net, _ *muteBus) { n.Kill(1); synctest.Wait() },
 			during: func(_ *Engine, _ *cibtest.Net, cancel context.CancelFunc) { cancel() }, want: cib.OutcomeLater, is: context.Canceled,
 		},
-		"it is sent, and time passes": {before: func(_ *Engine, _ *cibtest.Net, b *muteBus) { b.mute.Store(true) }, want: cib.OutcomeOpen},
-		"it is sent, and nobody waits": {
+		"sent, then timed out": {before: func(_ *Engine, _ *cibtest.Net, b *muteBus) { b.mute.Store(true) }, want: cib.OutcomeOpen},
+		"sent, then context canceled": {
 			before: func(_ *Engine, _ *cibtest.Net, b *muteBus) { b.mute.Store(true) },
 			during: func(_ *Engine, _ *cibtest.Net, cancel context.CancelFunc) { cancel() }, want: cib.OutcomeOpen, is: context.Canceled,
 		},
-		"it is sent, and the cluster is lost": {
+		"sent, then cluster lost": {
 			before: func(_ *Engine, _ *cibtest.Net, b *muteBus) { b.mute.Store(true) },
 			during: func(_ *Engine, n *cibtest.Net, _ context.CancelFunc) { n.Kill(1) }, want: cib.OutcomeOpen,
 		},
-		"it is sent, and the daemon ends": {
+		"sent, then engine closed": {
 			before: func(_ *Engine, _ *cibtest.Net, b *muteBus) { b.mute.Store(true) },
 			during: func(e *Engine, _ *cibtest.Net, _ context.CancelFunc) { _ = e.Close() }, want: cib.OutcomeOpen, is: cib.ErrClosed,
 		},
@@ -79,7 +79,7 @@ func TestEachErrorSaysWhatBecameOfTheWrite(t *testing.T) {
 	for name, tc := range cases {
 		for _, attribute := range []bool{false, true} {
 			if attribute && len(tc.req.Op) > 0 && tc.req.ID == "" {
-				continue // these are about the XML of a request
+				continue // these cases concern XML data, which attribute updates do not have
 			}
 			synctest.Test(t, func(t *testing.T) {
 				net := cibtest.NewNet()

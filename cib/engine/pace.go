@@ -10,31 +10,31 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// Most of what a small change costs is waking those who handle it: a watching process,
-// the disk, the ring. So what comes alone is handled at once, and in a flood things
-// wait a moment for each other.
+// Most of the cost of a small change is in waking up the watchers, the disk and the ring. An isolated
+// change is therefore handled immediately, but under heavy load changes are delayed briefly so that they
+// can be batched.
 const (
-	paceBurst = 32                    // turns that may follow each other without a pause
-	paceStep  = 10 * time.Millisecond // between turns after that
-	// From this many writes in flight on, as many go to the ring together, or those that
-	// come within lingerFor. A pause of floodLasts ends that.
+	paceBurst = 32                    // turns allowed in a burst
+	paceStep  = 10 * time.Millisecond // minimum interval between turns after a burst
+	// With at least lingerFrom writes in flight, the sender waits up to lingerFor to send them together. It
+	// stops doing so after being idle for floodLasts.
 	lingerFrom = 6
 	floodLasts = 50 * time.Millisecond
 	lingerFor  = 5 * time.Millisecond
 )
 
-// A pace spaces out the turns of one goroutine. The zero value is ready.
+// A pace rate-limits the turns of one goroutine's loop. The zero value is ready to use.
 type pace struct {
-	due time.Duration // when the turns so far would be over, one each paceStep
+	due time.Duration // when the turns so far would end at a rate of one per paceStep
 }
 
-// turn counts a turn and returns how long it is to wait.
+// turn records a turn and returns how long the caller should wait before taking it.
 func (p *pace) turn(now time.Duration) time.Duration {
 	p.due = min(max(p.due, now), now+paceBurst*paceStep) + paceStep
 	return max(0, p.due-now-paceBurst*paceStep)
 }
 
-// rest waits for a time, unless sooner has something or the context ends.
+// rest sleeps for d. It returns early if it receives from sooner or ctx is done.
 func rest(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
 	if d == 0 {
 		return

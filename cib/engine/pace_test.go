@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/cibtest"
 )
 
-func TestOnlyAFloodWaits(t *testing.T) {
+func TestPaceDelaysOnlyAfterABurst(t *testing.T) {
 	var p pace
 	now := time.Hour
-	for range 2 { // a calm makes up for it
+	for range 2 { // an idle period restores the burst allowance
 		for i := range paceBurst {
 			if wait := p.turn(now); wait != 0 {
 				t.Fatalf("turn %d waits %v", i, wait)
@@ -30,7 +30,7 @@ func TestOnlyAFloodWaits(t *testing.T) {
 	}
 }
 
-func TestAWriterNeverWaitsForThePace(t *testing.T) {
+func TestWritesAreNotDelayedByPacing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), &logBuffer{})
 		began := time.Now()

@@ -13,22 +13,22 @@ import (
 	"github.com/quorate/quorate/cib/acl"
 )
 
-// Bounds of the changes that are kept for watches that go on from one of them.
+// Limits on the changes that are kept for resuming watches.
 const (
 	maxPast      = 4096
 	maxPastBytes = 16 << 20
 )
 
-// past is the latest changes, from the first watch on: before, nobody had any.
+// past holds the most recent changes, so that watches can be resumed. Recording starts with the first watch.
 //
-// A version alone does not name a document. A daemon that starts goes on from the version
-// on its disk with an empty status section, a partition counts for itself, and the
-// administrator may put an older document in place. So each such step begins another line,
-// in which versions only grow.
+// A version number alone does not identify a document: a restarted daemon continues from the stored version
+// with an empty status section, each partition counts on its own, and an administrator may restore an older
+// document. Each such event therefore starts a new line (see [cib.Change]), within which versions only
+// increase.
 type past struct {
-	run   string // names this daemon's life
+	run   string // identifies this process
 	lines int
-	// before is the state that the first of list changes.
+	// before is the state to which the first change in list applies.
 	before queued
 	list   []queued
 	bytes  int
@@ -36,7 +36,7 @@ type past struct {
 
 func (p *past) begun() bool { return p.lines > 0 }
 
-// begin starts a line with a state.
+// begin starts a new line at the given state.
 func (p *past) begin(state queued) {
 	if p.run == "" {
 		p.run = rand.Text()
@@ -48,7 +48,7 @@ func (p *past) begin(state queued) {
 
 func (p *past) line() string { return fmt.Sprintf("%s.%d", p.run, p.lines) }
 
-// add keeps a change and returns its line.
+// add records a change and returns its line.
 func (p *past) add(ch queued) string {
 	last := &p.before
 	if len(p.list) > 0 {
@@ -71,7 +71,8 @@ func (p *past) add(ch queued) string {
 	return ch.Line
 }
 
-// since returns the changes behind one, and the state that it led to.
+// since returns the changes that follow last, and the state that last produced. known is false if last is
+// not in the history.
 func (p *past) since(last cib.Change) (changes []queued, state queued, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queued{}, false
@@ -105,9 +106,9 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 	return w, err
 }
 
-// watchFrom begins a watch behind a change where that is kept, else with a snapshot. It
-// returns the number of the state that the change led to, 0 with a snapshot. Who may be
-// bound by access control lists goes on only from a state without them.
+// watchFrom starts a watch after the change last if that is still in the history, and otherwise with a
+// snapshot. It returns the sequence number of the state that last produced, or 0 with a snapshot. An
+// unprivileged user can resume only from a state in which ACLs were disabled.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
 	err = e.ask(ctx, func() {
 		p := e.present.Load()
@@ -118,7 +119,7 @@ func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool
 			e.watch.past.begin(now)
 		}
 		changes, state, known := e.watch.past.since(last)
-		if known && len(changes) < e.cfg.WatchQueue/2 && (privileged || !state.lists) {
+		if known && len(changes) < e.cfg.WatchQueue/2 && (privileged || !state.aclsOn) {
 			w, from = e.watch.addLocked(append([]queued{}, changes...)...), state.seq
 			return
 		}

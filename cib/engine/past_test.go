@@ -13,7 +13,7 @@ import (
 
 func version(n uint64) cib.Version { return cib.Version{Epoch: 1, NumUpdates: n} }
 
-func TestThePastIsBounded(t *testing.T) {
+func TestChangeHistoryIsBounded(t *testing.T) {
 	var p past
 	p.begin(queued{Change: cib.Change{Version: version(0)}})
 	change := func(n uint64, size int) cib.Change {
@@ -41,9 +41,8 @@ func TestThePastIsBounded(t *testing.T) {
 	}
 }
 
-// The same version may stand for another document when versions went back, and when the
-// whole document was replaced.
-func TestALineEndsWhereAVersionCouldMeanTwoDocuments(t *testing.T) {
+// A version number can be reused after versions go backward or the whole document is replaced.
+func TestNewLineStartsWhenVersionsBecomeAmbiguous(t *testing.T) {
 	var p past
 	p.begin(queued{Change: cib.Change{Version: version(5)}})
 	had := cib.Change{Version: version(6), Patchset: []byte("a")}
@@ -60,8 +59,8 @@ func TestALineEndsWhereAVersionCouldMeanTwoDocuments(t *testing.T) {
 	}
 }
 
-// Whom access control lists bind gets no patchset for a document that he does not have.
-func TestAWatchOfABoundUserGoesOnOnlyFromWhatHeHas(t *testing.T) {
+// A user who is subject to ACLs must not get a patchset against a document that the user never received.
+func TestWatchOfRestrictedUserResumesWithSnapshot(t *testing.T) {
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), "", nil)
 	ctx := t.Context()
 	s := e.As(acl.User{Name: "u"})
@@ -73,19 +72,19 @@ func TestAWatchOfABoundUserGoesOnOnlyFromWhatHeHas(t *testing.T) {
 	if err != nil || free.Line == "" {
 		t.Fatalf("%+v, %v", free, err)
 	}
-	lists := func(on string) {
+	aclsOn := func(on string) {
 		if _, err := e.Do(ctx, cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: []byte(
 			`<configuration><crm_config><cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="` + on + `"/></cluster_property_set></crm_config>` +
 				`<acls><acl_role id="r"><acl_permission id="p" kind="read" xpath="/cib/configuration/resources"/></acl_role><acl_target id="u"><role id="r"/></acl_target></acls></configuration>`)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	lists("true")
+	aclsOn("true")
 	whole, err := e.Watch(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	bound, err := whole.Next(ctx) // as if he had got it
+	bound, err := whole.Next(ctx) // an unfiltered change that the user claims to have received
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +100,7 @@ func TestAWatchOfABoundUserGoesOnOnlyFromWhatHeHas(t *testing.T) {
 			t.Errorf("from %s: %s, %v", what, ch.Patchset, err)
 		}
 	}
-	lists("false")
+	aclsOn("false")
 	w, err = cib.WatchAfter(ctx, s, bound)
 	if err != nil {
 		t.Fatal(err)

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// queue hands items over without ever holding up the giver. What it holds is
-// bounded by what the givers may have under way.
+// queue passes items between goroutines without blocking the producer. It has no limit of its own; the
+// producers limit how much they have in flight.
 type queue[T any] struct {
 	mu    sync.Mutex
 	items []T // guarded by mu
@@ -28,7 +28,7 @@ func (q *queue[T]) put(item T) {
 	}
 }
 
-// putOver puts an item in the place of the last one where there are as many as most.
+// putOver appends an item. If the queue already holds most items, the new item replaces the last one.
 func (q *queue[T]) putOver(item T, most int) {
 	q.mu.Lock()
 	q.items = q.items[:min(len(q.items), most-1)]
@@ -36,7 +36,7 @@ func (q *queue[T]) putOver(item T, most int) {
 	q.put(item)
 }
 
-// all takes all items that there are.
+// all removes and returns all items without waiting.
 func (q *queue[T]) all() []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -45,7 +45,7 @@ func (q *queue[T]) all() []T {
 	return items
 }
 
-// take waits for items and takes all of them.
+// take waits until the queue is not empty, then removes and returns all items.
 func (q *queue[T]) take(ctx context.Context) ([]T, bool) {
 	for {
 		if items := q.all(); len(items) > 0 {

@@ -27,13 +27,13 @@ const (
 	// A changed state is saved after snapshotEvery, and an unchanged one after snapshotRefresh.
 	snapshotEvery   = 250 * time.Millisecond
 	snapshotRefresh = replica.MaxSnapshotAge / 4
-	// snapshotShare limits the saving of large snapshots to one part in so many of the time.
+	// snapshotShare spaces out large snapshots, so that saving takes about 1/snapshotShare of the time at most.
 	snapshotShare = 50
 )
 
 // snapshotFile keeps a replica's snapshot for the next process of this boot. It is not synced.
 type snapshotFile struct {
-	path  string // "" keeps nothing
+	path  string // if "", no snapshot is kept
 	boot  string
 	taken atomic.Uint64
 
@@ -66,14 +66,14 @@ func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 	return body, sinceBoot() - savedAt
 }
 
-// number orders the snapshots. The owner of the replica calls it when it takes one.
+// number returns the next snapshot number. The event loop calls it whenever it takes a snapshot.
 func (f *snapshotFile) number() uint64 { return f.taken.Add(1) }
 
 // write replaces the file. After a failure there is no file, so that an outdated one is never resumed.
 func (f *snapshotFile) write(body []byte) error {
 	head := fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body))
 	temp := f.path + ".new"
-	// The file system must not start writing the file to disk, which ext4 does if a rename replaces a file.
+	// Exchange the files instead of renaming over the old one, which would make ext4 flush the new file to disk.
 	_ = os.Remove(temp)
 	file, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
@@ -110,7 +110,7 @@ func (e *Engine) saveSnapshot(number uint64, s *replica.Snapshot) {
 	}
 	err := f.write(body)
 	if err != nil && !f.failing {
-		e.cfg.Log.Warn("status section cannot be kept for a restart of this daemon", "file", f.path, "err", err)
+		e.cfg.Log.Warn("cannot save the status section for a restart of this daemon", "file", f.path, "err", err)
 	}
 	f.written, f.failing = number, err != nil
 }

@@ -18,44 +18,43 @@ import (
 )
 
 const (
-	// storageCheck is how often the folder is looked at while nothing is written.
+	// storageCheck is the interval at which the CIB directory is checked while nothing is being written.
 	storageCheck = 10 * time.Second
-	firstSave    = time.Second // before a document that was not stored is tried again
-	// The changes are durable at once. cib.xml, which people and other programs read,
-	// follows when there is a pause between them, and after a while in any case.
-	settlePause  = time.Second
-	settleLatest = 10 * time.Second
-	tellTimeout  = 5 * time.Second
-	mountinfo    = "/proc/self/mountinfo"
+	firstSave    = time.Second // initial delay before a failed save is retried
+	// Changes are logged durably right away. cib.xml, which administrators and other programs read, is
+	// rewritten after settlePause without changes, or after settleLatest at most.
+	settlePause   = time.Second
+	settleLatest  = 10 * time.Second
+	reportTimeout = 5 * time.Second
+	mountinfo     = "/proc/self/mountinfo"
 )
 
-// ErrRestart ends an engine that has to be a new process to store anything.
-var ErrRestart = errors.New("engine: this process has an outdated view of the CIB folder, a new one is needed")
+// ErrRestart means that the daemon must be restarted before it can store the CIB again.
+var ErrRestart = errors.New("engine: this process's mount of the CIB directory is stale, so the daemon must restart")
 
-// storage is what the saving goroutine knows of the folder.
+// storage is the state of the goroutine that writes to disk.
 type storage struct {
 	store *disk.Store
-	// bornStale: the process began like that, and another one would not help.
-	bornStale bool
-	unsaved   []*replica.Persist // versions of the document that are not stored yet
-	mark      replica.Mark       // of the latest version
-	discards  []*etree.Element   // to be saved before any version
-	rescued   bool               // what is unsaved is still with what the last process left
-	wait      time.Duration      // before what could not be stored is tried again
-	behind    bool               // cib.xml lacks changes
-	since     time.Duration      // the first of them
-	settle    time.Duration      // when it gets them
-	restart   chan struct{}
-	awaited   chan struct{} // has something when a client of this node waits for the disk
-	pace      pace
+	// startedStale is set if the mount was already stale at startup, so a restart would not help.
+	startedStale bool
+	unsaved      []*replica.Persist // versions of the document that are not stored yet
+	mark         replica.Mark       // mark of the latest version
+	discards     []*etree.Element   // discarded documents, which must be saved before any version
+	rescued      bool               // the copy that the previous process left in RunDir is still needed
+	wait         time.Duration      // delay before the next retry of a failed save
+	behind       bool               // cib.xml lacks some logged changes
+	since        time.Duration      // time of the first change that cib.xml lacks
+	settle       time.Duration      // time at which cib.xml will be rewritten
+	restart      chan struct{}
+	awaited      chan struct{} // signaled when a reply is waiting for the disk
+	pace         pace
 }
 
-// Restart is closed when the process should end so that a new one can store the
-// CIB; what this one has is kept in Config.RunDir.
+// Restart returns a channel that is closed when the process should exit so that a new one can store the
+// CIB. The unsaved document has been left in Config.RunDir by then.
 func (e *Engine) Restart() <-chan struct{} { return e.disk.restart }
 
-// saveAll stores the versions of the document as they come, and tries again until the
-// latest is stored.
+// saveAll stores each new version of the document, and retries until the latest version is on disk.
 func (e *Engine) saveAll() {
 	if e.disk.store == nil {
 		return
@@ -79,7 +78,7 @@ func (e *Engine) saveAll() {
 	}
 }
 
-// pause is how long there is nothing to do for the folder if nothing comes.
+// pause returns how long the disk writer may sleep if no new version arrives.
 func (e *Engine) pause() time.Duration {
 	switch {
 	case len(e.disk.unsaved) > 0:
@@ -90,7 +89,7 @@ func (e *Engine) pause() time.Duration {
 	return storageCheck
 }
 
-// saveLast leaves cib.xml as the document is.
+// saveLast brings cib.xml up to date at shutdown.
 func (e *Engine) saveLast() {
 	var err error
 	e.takeQueued()
@@ -98,12 +97,12 @@ func (e *Engine) saveLast() {
 		err = e.add()
 	}
 	if err = errors.Join(err, e.disk.store.Settle()); err != nil {
-		e.cfg.Log.Error("cib not stored at the end", "folder", e.cfg.Dir, "err", err)
+		e.cfg.Log.Error("cannot store cib at shutdown", "folder", e.cfg.Dir, "err", err)
 	}
 }
 
-// saveOnce stores what is not stored, or looks whether that would be possible. It
-// reports whether the engine goes on.
+// saveOnce stores the unsaved versions or, if there are none, checks that the directory is writable. It
+// reports whether the disk writer should continue.
 func (e *Engine) saveOnce() bool {
 	if now := e.present.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
 		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the directory was emptied or replaced
@@ -131,22 +130,22 @@ func (e *Engine) saveOnce() bool {
 		err = e.disk.store.Settle()
 	}
 	e.size.Store(int64(e.disk.store.Size()))
-	e.trouble(err)
+	e.noteStorageError(err)
 	e.plan()
 	if err == nil {
 		if e.disk.rescued {
 			e.disk.rescued = false
-			_ = os.RemoveAll(e.rescue()) // the newer one counts, so what stays does no harm
+			_ = os.RemoveAll(e.rescue()) // a leftover copy is harmless, because the newer document wins
 		}
 		e.disk.unsaved, e.disk.wait = nil, firstSave
 		return true
 	}
 	e.disk.wait = min(2*e.disk.wait, storageCheck)
-	return !e.outdated()
+	return !e.restartIfStale()
 }
 
-// takeQueued takes over what the replica wants stored. A discarded document is queued before the
-// version that replaces it, so it has to be taken afterwards.
+// takeQueued collects the queued versions and discarded documents. A discarded document is queued before
+// the version that replaces it, so reading the discards last ensures that none is missed.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -156,7 +155,7 @@ func (e *Engine) takeQueued() {
 	e.disk.discards = all[max(0, len(all)-disk.MaxDiscarded):]
 }
 
-// add stores the unsaved versions. It overwrites no discarded document that it could not save first.
+// add stores the unsaved versions. It saves the discarded documents first, and stops if that fails.
 func (e *Engine) add() error {
 	for len(e.disk.discards) > 0 {
 		saved, err := e.disk.store.Discard(e.disk.discards[0])
@@ -176,7 +175,7 @@ func (e *Engine) add() error {
 	return e.disk.store.AddMarked(versions...)
 }
 
-// plan decides when cib.xml gets the changes that it lacks.
+// plan schedules the next rewrite of cib.xml.
 func (e *Engine) plan() {
 	now := e.clk.Now()
 	switch {
@@ -184,28 +183,27 @@ func (e *Engine) plan() {
 		e.disk.behind = false
 	case !e.disk.behind:
 		e.disk.behind, e.disk.since, e.disk.settle = true, now, now+settlePause
-	case now >= e.disk.settle: // it did not succeed
+	case now >= e.disk.settle: // the last attempt failed
 		e.disk.settle = now + storageCheck
 	default:
 		e.disk.settle = min(now+settlePause, e.disk.since+settleLatest)
 	}
 }
 
-// makeRoom removes inputs of the policy engine where there is no room for a
-// document.
+// makeRoom checks for n bytes of free space, and removes old scheduler inputs if there is not enough.
 func (e *Engine) makeRoom(n int) error {
 	err := e.disk.store.Room(n)
 	if errors.Is(err, disk.ErrFull) && e.cfg.Inputs != "" {
 		if removed := e.disk.store.MakeRoom(n, e.cfg.Inputs); removed > 0 {
-			e.cfg.Log.Warn("old policy inputs removed to make room for the cib", "files", removed, "folder", e.cfg.Inputs)
+			e.cfg.Log.Warn("removed old scheduler inputs to make room for the cib", "files", removed, "folder", e.cfg.Inputs)
 			err = e.disk.store.Room(n)
 		}
 	}
 	return err
 }
 
-// trouble tells of a change in whether this node can store.
-func (e *Engine) trouble(err error) {
+// noteStorageError records whether this node can store the CIB, and logs each change of that state.
+func (e *Engine) noteStorageError(err error) {
 	now := ""
 	if err != nil {
 		now = reason(err)
@@ -221,7 +219,7 @@ func (e *Engine) trouble(err error) {
 	}
 }
 
-// reason is the trouble in a word or two, for people who look at attributes.
+// reason returns the value of the cib.AttrStorage attribute for a storage error.
 func reason(err error) string {
 	switch {
 	case errors.Is(err, disk.ErrFull):
@@ -232,20 +230,20 @@ func reason(err error) string {
 	return "failed"
 }
 
-// outdated ends the engine where only a new process can store.
-func (e *Engine) outdated() bool {
-	if e.cfg.RunDir == "" || e.disk.bornStale || !stale(e.cfg.Dir) {
+// restartIfStale requests a restart if this process's mount of the CIB directory is stale. It reports
+// whether it did.
+func (e *Engine) restartIfStale() bool {
+	if e.cfg.RunDir == "" || e.disk.startedStale || !stale(e.cfg.Dir) {
 		return false
 	}
 	if err := e.handOver(); err != nil {
-		e.cfg.Log.Error("cib not handed over to a new process, which is needed to store it", "err", err)
+		e.cfg.Log.Error("cannot pass the unsaved cib to a new process, so the restart that is needed to store it is postponed", "err", err)
 		return false
 	}
 	return true
 }
 
-// handOver leaves the document to the next process, for this node may be the only
-// one, and asks for it.
+// handOver saves the document in RunDir, because this node may have the only copy, and requests a restart.
 func (e *Engine) handOver() error {
 	keep, err := disk.Open(e.rescue(), 1)
 	if err != nil {
@@ -272,8 +270,7 @@ func stale(dir string) bool {
 
 func (e *Engine) rescue() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// rescued returns the newer of the document from disk and the one that an earlier
-// process of this boot could not store.
+// rescued returns root, or the unsaved document that an earlier process left in RunDir if that is newer.
 func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
@@ -289,7 +286,7 @@ func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	if left == nil || (root != nil && operation.VersionOf(left).Compare(operation.VersionOf(root)) <= 0) {
 		return root
 	}
-	e.cfg.Log.Warn("taking over the cib that the process before could not store", "version", operation.VersionOf(left).String())
+	e.cfg.Log.Warn("recovering the cib that the previous process could not store", "version", operation.VersionOf(left).String())
 	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.rescuedDiscards()
 	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
 	return left
@@ -308,14 +305,14 @@ func (e *Engine) rescuedDiscards() []*etree.Element {
 		roots = append(roots, root)
 	}
 	if failure != nil {
-		e.cfg.Log.Error("discarded configuration not taken over from the previous process", "err", failure)
+		e.cfg.Log.Error("cannot recover a discarded configuration from the previous process", "err", failure)
 	}
 	return roots
 }
 
-// room refuses a change of the configuration that could not be stored. The status
-// section is in memory only, so changes of it are taken with a full disk.
-func (e *Engine) room(req cib.Request, p *present, meta operation.Meta) error {
+// checkRoom refuses a configuration change that could not be stored. The status section is kept only in
+// memory, so status changes are accepted even if the disk is full.
+func (e *Engine) checkRoom(req cib.Request, p *present, meta operation.Meta) error {
 	if e.disk.store == nil || req.Section == "status" || req.HeldOnly {
 		return nil
 	}
@@ -323,16 +320,16 @@ func (e *Engine) room(req cib.Request, p *present, meta operation.Meta) error {
 	if err == nil {
 		return nil
 	}
-	// What a path or a whole document touches shows when it is tried.
+	// Only a dry run shows whether an XPath or whole-document request changes the configuration.
 	if out, refused := operation.Apply(p.root, req, meta); refused != nil || !out.Config {
 		return nil
 	}
-	// Who is refused asks the log why, before the folder is looked at again.
+	// Log the cause now, so that the user finds it without waiting for the next periodic check.
 	if lasting := e.disk.store.Room(int(e.size.Load())); lasting != nil {
-		e.trouble(lasting)
+		e.noteStorageError(lasting)
 	}
 	return &cib.Error{
 		Code: cib.CodeError, Op: req.Op, What: cib.OutcomeLater,
-		Msg: fmt.Sprintf("Change is refused, it could not be stored: %v", err),
+		Msg: fmt.Sprintf("Change is refused because it could not be stored: %v", err),
 	}
 }

@@ -22,9 +22,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A folder that takes no writes refuses the configuration, and nothing else; the
-// others see it, and it heals by itself.
-func TestADiskThatCannotBeWrittenRefusesTheConfigurationOnly(t *testing.T) {
+// An unwritable directory blocks only configuration changes. The node reports the problem in an attribute
+// and recovers automatically.
+func TestUnwritableDiskRefusesOnlyConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), dir, log)
@@ -50,10 +50,10 @@ func TestADiskThatCannotBeWrittenRefusesTheConfigurationOnly(t *testing.T) {
 		if !strings.Contains(log.String(), "cannot be stored on this node") {
 			t.Errorf("a change was refused, and the log does not say why:\n%s", log)
 		}
-		// What the controllers write names a path or the document itself.
+		// The controllers address their writes by XPath or to the root element, and those must still succeed.
 		must(cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='1']/lrm/lrm_resources/lrm_resource[@id='gone']"})
 		must(cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="1"/>`)})
-		told := func() string {
+		reported := func() string {
 			t.Helper()
 			time.Sleep(storageCheck + 2*time.Second)
 			synctest.Wait()
@@ -63,17 +63,17 @@ func TestADiskThatCannotBeWrittenRefusesTheConfigurationOnly(t *testing.T) {
 			}
 			return list[0].Value
 		}
-		if got := told(); got != "failed" {
+		if got := reported(); got != "failed" {
 			t.Errorf("the others see %q", got)
 		}
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)
 		}
-		if got := told(); got != "" {
+		if got := reported(); got != "" {
 			t.Errorf("after it came back the others see %q", got)
 		}
 		if root, err := disk.Read(filepath.Join(dir, "cib.xml")); err != nil || document.ByID(root, "", "a") == nil {
-			t.Errorf("the new folder has not got the document: %v", err)
+			t.Errorf("the new directory lacks the document: %v", err)
 		}
 		if err := create(ctx, e, "b"); err != nil {
 			t.Errorf("after the disk came back: %v", err)
@@ -86,8 +86,8 @@ func TestADiskThatCannotBeWrittenRefusesTheConfigurationOnly(t *testing.T) {
 	})
 }
 
-// What a process could not store is not lost with it.
-func TestAnUnsavedDocumentGoesToTheNextProcess(t *testing.T) {
+// A document that a process could not store survives a restart.
+func TestUnsavedDocumentIsPassedToNextProcess(t *testing.T) {
 	dir, run := t.TempDir(), t.TempDir()
 	open := func() *Engine {
 		t.Helper()
@@ -104,7 +104,7 @@ func TestAnUnsavedDocumentGoesToTheNextProcess(t *testing.T) {
 	if err := create(t.Context(), e, "a"); err != nil {
 		t.Fatal(err)
 	}
-	_ = e.Close() // Only the storing goroutine may call handOver while it runs.
+	_ = e.Close() // handOver is not safe while the disk writer runs
 	if err := e.handOver(); err != nil {
 		t.Fatal(err)
 	}
@@ -121,9 +121,9 @@ func TestAnUnsavedDocumentGoesToTheNextProcess(t *testing.T) {
 	}
 }
 
-// cib.xml is for people and other programs: it follows the changes, and is whole after
-// an orderly stop.
-func TestTheFileFollowsTheChanges(t *testing.T) {
+// cib.xml is read by administrators and other programs, so it must catch up with the log and be current
+// after a clean stop.
+func TestCIBFileCatchesUpWithLoggedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), dir, nil)
@@ -149,7 +149,7 @@ func TestTheFileFollowsTheChanges(t *testing.T) {
 			t.Error("the file does not follow")
 		}
 		began := time.Now()
-		for i := 0; !has("r1"); i++ { // nor does a steady flow of changes keep it from that
+		for i := 0; !has("r1"); i++ { // a steady stream of changes must not postpone the rewrite forever
 			if err := create(t.Context(), e, "r"+strconv.Itoa(i)); err != nil {
 				t.Fatal(err)
 			}
@@ -168,7 +168,7 @@ func TestTheFileFollowsTheChanges(t *testing.T) {
 	})
 }
 
-func TestAHangingDiskEndsTheWriteAndIsReported(t *testing.T) {
+func TestHangingDiskFailsWriteAndIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), nil)
 		if err := create(t.Context(), e, "a"); err != nil {
@@ -176,7 +176,7 @@ func TestAHangingDiskEndsTheWriteAndIsReported(t *testing.T) {
 		}
 		synctest.Wait()
 		wake := e.saves.more
-		e.saves.more = nil // the goroutine that stores no longer learns of new versions
+		e.saves.more = nil // the disk writer no longer learns of new versions
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
 		if err := create(ctx, e, "b"); cib.OutcomeOf(err) != cib.OutcomeMade {
@@ -195,7 +195,7 @@ func TestAHangingDiskEndsTheWriteAndIsReported(t *testing.T) {
 			t.Errorf("the others see %q", got)
 		}
 		e.saves.more = wake
-		e.size.Add(0) // This publishes the change: the storing goroutine loads size before it reads the field.
+		e.size.Add(0) // synchronizes with the disk writer, which loads size before it reads the field
 		wake <- struct{}{}
 		if got := reported(); got != "" {
 			t.Errorf("after the disk has answered the others see %q", got)
@@ -203,7 +203,7 @@ func TestAHangingDiskEndsTheWriteAndIsReported(t *testing.T) {
 	})
 }
 
-func TestAnUnsavedDiscardedDocumentGoesToTheNextProcess(t *testing.T) {
+func TestUnsavedDiscardedDocumentIsPassedToNextProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{Dir: t.TempDir(), RunDir: t.TempDir(), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}
 		open := func() *Engine {

@@ -32,7 +32,7 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		if err != nil {
 			return cib.Result{}, err
 		}
-		req.User = "" // what is left is his to read
+		req.User = "" // the document is already filtered by the user's ACLs
 		if req.XPath == "" && !req.NoChildren && (req.Section == "" || req.Section == "all" || req.Section == "cib") {
 			return cib.Result{Output: p.text(), Version: p.version}, nil
 		}
@@ -51,14 +51,14 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if err := operation.CheckAgents(p.root, req); err != nil {
 		return cib.Result{}, err
 	}
-	ctx, cancel := e.patient(ctx)
+	ctx, cancel := e.withDefaultTimeout(ctx)
 	defer cancel()
 	_, name := e.self(ctx)
 	meta := operation.Meta{
 		Node: name, Client: req.Client, User: req.User,
 		Written: e.clk.Wall().Format(operation.WrittenLayout), KeepStatus: true,
 	}
-	if err := e.room(req, p, meta); err != nil {
+	if err := e.checkRoom(req, p, meta); err != nil {
 		return cib.Result{}, err
 	}
 	if req.DryRun {
@@ -70,8 +70,8 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	return e.submit(ctx, req.Op, len(req.Data), &replica.Write{Req: req, Meta: meta})
 }
 
-// patient gives a deadline to a write that has none.
-func (e *Engine) patient(ctx context.Context) (context.Context, context.CancelFunc) {
+// withDefaultTimeout applies Config.Timeout to a context that has no deadline.
+func (e *Engine) withDefaultTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, has := ctx.Deadline(); has {
 		return context.WithCancel(ctx)
 	}
@@ -90,7 +90,7 @@ func (e *Engine) submit(ctx context.Context, op cib.Op, size int, ev replica.Eve
 	}
 	if e.bytes.Add(int64(size)) > maxInBytes {
 		e.bytes.Add(int64(-size))
-		return cib.Result{}, &cib.Error{Code: cib.CodeTimeout, Op: op, What: cib.OutcomeLater, Msg: "Too many large changes at a time, try again"}
+		return cib.Result{}, &cib.Error{Code: cib.CodeTimeout, Op: op, What: cib.OutcomeLater, Msg: "Too many large changes are in progress; try again"}
 	}
 	defer e.bytes.Add(int64(-size))
 	c := &call{ev: ev, reply: make(chan replica.Answer, 1)}
@@ -106,8 +106,8 @@ func (e *Engine) submit(ctx context.Context, op cib.Op, size int, ev replica.Eve
 	case <-e.ctx.Done():
 		return cib.Result{}, cib.ErrClosed
 	}
-	// Only the replica knows how far the write came.
-	_ = e.post(e.ctx, func() { e.act(e.core.Step(&replica.GiveUp{ID: c.id})) }) // only the end of the engine prevents it
+	// Ask the replica, which knows whether the write may have taken effect.
+	_ = e.post(e.ctx, func() { e.act(e.core.Step(&replica.GiveUp{ID: c.id})) }) // fails only if the engine is closing
 	select {
 	case a := <-c.reply:
 		if errors.Is(ctx.Err(), context.Canceled) && a.Err != nil {
@@ -126,7 +126,7 @@ func answered(op cib.Op, a replica.Answer) (cib.Result, error) {
 	return a.Result, a.Err
 }
 
-// canceled returns the end of a context with the outcome of the write that it ended.
+// canceled returns the context's error, marked with cib.NotSent if the write was never sent.
 func canceled(ctx context.Context, answer error) error {
 	if cib.OutcomeOf(answer) == cib.OutcomeLater {
 		return cib.NotSent(ctx.Err())
@@ -134,7 +134,7 @@ func canceled(ctx context.Context, answer error) error {
 	return ctx.Err()
 }
 
-// unsent says that the time of a write was over before it was begun.
+// unsent returns the error for a write whose context ended before the write was submitted.
 func (e *Engine) unsent(ctx context.Context, op cib.Op) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return cib.NotSent(ctx.Err())
@@ -142,7 +142,7 @@ func (e *Engine) unsent(ctx context.Context, op cib.Op) error {
 	return replica.Unsent(op, e.met.mode() == replica.ModeAlone)
 }
 
-// ask has the owner of the replica call f, and waits for it.
+// ask runs f in the event loop and waits for it to return.
 func (e *Engine) ask(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	if err := e.post(ctx, func() { f(); close(done) }); err != nil {

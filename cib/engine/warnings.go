@@ -21,8 +21,8 @@ import (
 // The DC sends the alert, so a report that is made while there is none reaches only crm_mon.
 const joinWait = 10
 
-// tellStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded in line with the CIB directory.
-func (e *Engine) tellStorage() {
+// reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.
+func (e *Engine) reportStorage() {
 	waited := 0
 	for e.sleep(time.Second) {
 		e.mu.Lock()
@@ -41,7 +41,7 @@ func (e *Engine) tellStorage() {
 		discarded, err := e.openDiscarded()
 		state := document.ChildWith(document.Section(e.present.Load().root, "status"), "node_state", "id", id)
 		switch {
-		case err != nil: // the directory fails, which cib.AttrStorage reports
+		case err != nil: // cib.AttrStorage already reports that the directory is unusable
 		case discarded != "" && document.Get(state, "join") != "member" && waited < joinWait:
 			waited++
 		default:
@@ -62,7 +62,7 @@ func (e *Engine) openDiscarded() (string, error) {
 	return "", err
 }
 
-// keepAttr sets a transient attribute of this node if the document has another value. An empty value deletes it.
+// keepAttr sets a transient attribute of this node unless it already has that value. An empty value deletes it.
 func (e *Engine) keepAttr(nodeID, node, name, value string) {
 	present := ""
 	place := attrs.Place{Scope: attrs.ScopeStatus, NodeID: nodeID, Name: name}
@@ -72,10 +72,10 @@ func (e *Engine) keepAttr(nodeID, node, name, value string) {
 	if present == value {
 		return
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, tellTimeout)
+	ctx, cancel := context.WithTimeout(e.ctx, reportTimeout)
 	defer cancel()
 	err := e.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: name, Value: value, Delete: value == ""})
 	if err != nil && e.ctx.Err() == nil {
-		e.cfg.Log.Warn("attribute not set", "name", name, "err", err)
+		e.cfg.Log.Warn("cannot set attribute", "name", name, "err", err)
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// maxWatchBytes bounds the text that waits for one watch.
+// maxWatchBytes is the maximum total size of the changes queued for one watch.
 const maxWatchBytes = 128 << 20
 
-// watchers are the running watches.
+// watchers is the set of active watches.
 type watchers struct {
 	clk     clock.Clock
 	mu      sync.Mutex
@@ -29,11 +29,11 @@ type watchers struct {
 	past    past                  // guarded by mu
 }
 
-// queued is a change with the number of the state that it leads to.
+// queued is a change together with the sequence number of the document that it produces.
 type queued struct {
 	cib.Change
-	seq   uint64
-	lists bool // access control lists are on in that state
+	seq    uint64
+	aclsOn bool // ACLs are enabled in that document
 }
 
 func (q *queued) size() int { return len(q.Patchset) + len(q.Snapshot) }
@@ -44,7 +44,7 @@ type watcher struct {
 	mu     sync.Mutex
 	queue  []queued // guarded by mu
 	bytes  int      // guarded by mu
-	broken error    // guarded by mu; given once the queue is empty
+	broken error    // guarded by mu; returned once the queue is empty
 	more   chan struct{}
 	pace   pace // guarded by mu
 }
@@ -77,7 +77,7 @@ func (ws *watchers) close(err error) {
 	}
 }
 
-// publish gives a change to all watches. It never waits.
+// publish queues a change for every watch. It never blocks.
 func (ws *watchers) publish(p *replica.Publish, seq uint64, limit int) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -145,7 +145,7 @@ func (w *watcher) next(ctx context.Context) (queued, error) {
 			return ch, nil
 		}
 		select {
-		case <-w.more: // of changes that are read already
+		case <-w.more: // drop a wakeup for changes that were already read
 		default:
 		}
 		err, pause := w.broken, w.pace.turn(w.all.clk.Now())

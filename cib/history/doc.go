@@ -1,11 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package history reads what became of the configuration over time out of the changes
-// that cib/disk keeps: the document as it was at a version, what a change did in words,
-// and what undoes it.
+// Package history reconstructs past configurations from the change log that cib/disk keeps. It can return
+// the document at an earlier version, describe a change in words, and undo a change.
 //
-// [Undo] works on the present document, which went on since: it takes back what the
-// change did where that still stands, and refuses with a reason where somebody has
-// changed the same thing again.
+// [Undo] works on the current document, which may have later changes. It reverts the parts of a change that
+// are still in effect, and returns an error if any of them was modified again.
 package history

@@ -35,19 +35,19 @@ const (
 	ip      = `<primitive id="ip" class="ocf" type="IPaddr2"/>`
 )
 
-func TestUndoTakesBackWhatStillStands(t *testing.T) {
+func TestUndoRevertsChangeOrReportsConflict(t *testing.T) {
 	for _, c := range []struct{ name, before, after, now, want string }{
 		{"a value", web + db, stopped + db, stopped + db + ip, web + db + ip},
 		{"a new resource", db, db + ip, db + ip + web, db + web},
 		{"a removed one, in its place", db + web + ip, db + ip, db + ip, db + web + ip},
 		{"an order", db + web + ip, ip + db + web, ip + db + web, db + web + ip},
-		{"what was taken back by hand", web, stopped, web, web},
-		{"what is gone as a whole", "", ip, db, db},
+		{"already reverted by hand", web, stopped, web, web},
+		{"already deleted", "", ip, db, db},
 		{"changed again", web, stopped, strings.Replace(stopped, "Stopped", "Promoted", 1), "target"},
-		{"the new resource was changed", db, db + web, db + stopped, "not as it came"},
-		{"its resource is gone", web + db, stopped + db, db, "has no primitive web"},
-		{"it came again and differs", web, "", stopped, "differs"},
-		{"another order since", db + web + ip, ip + db + web, web + ip + db, "another order"},
+		{"the new resource was changed", db, db + web, db + stopped, "modified after it was added"},
+		{"its resource is gone", web + db, stopped + db, db, "no longer contains primitive web"},
+		{"recreated with other content", web, "", stopped, "different content"},
+		{"another order since", db + web + ip, ip + db + web, web + ip + db, "reordered again"},
 	} {
 		got, err := Undo(parse(t, c.now), parse(t, c.before), parse(t, c.after))
 		switch {
@@ -65,7 +65,7 @@ func TestUndoTakesBackWhatStillStands(t *testing.T) {
 	}
 }
 
-// draw makes a configuration of a few resources with attributes.
+// draw returns a random configuration with a few resources and attributes.
 func draw(t *rapid.T) *etree.Element {
 	root := document.Empty("")
 	resources := document.Section(root, "resources")
@@ -78,7 +78,7 @@ func draw(t *rapid.T) *etree.Element {
 	return root
 }
 
-// Nothing came in between: undo gives the document from before, and back again.
+// Without later changes, undoing a change restores the previous document exactly.
 func TestUndoOfTheLastChangeGivesTheDocumentBefore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before, after := draw(t), draw(t)
@@ -89,7 +89,7 @@ func TestUndoOfTheLastChangeGivesTheDocumentBefore(t *testing.T) {
 	})
 }
 
-// past returns the changes between documents, newest first.
+// changesOf returns the changes between successive documents, newest first.
 func changesOf(versions []*etree.Element) Changes {
 	return func(yield func(disk.Change, error) bool) {
 		for i := len(versions) - 1; i > 0; i-- {
@@ -101,7 +101,7 @@ func changesOf(versions []*etree.Element) Changes {
 	}
 }
 
-func TestEachVersionComesBack(t *testing.T) {
+func TestAtAndAroundReconstructEveryVersion(t *testing.T) {
 	var versions []*etree.Element
 	for i, resources := range []string{"", db, db + web, db + stopped, ip + db + stopped, stopped} {
 		root := parse(t, resources)
@@ -109,7 +109,7 @@ func TestEachVersionComesBack(t *testing.T) {
 		versions = append(versions, root)
 	}
 	now := document.Clone(versions[5])
-	document.SetVersions(now, 0, 8, 99) // the status section went on
+	document.SetVersions(now, 0, 8, 99) // simulate later status updates
 	document.Add(document.Child(now, "status"), "node_state", "id", "1")
 	for i, want := range versions[:5] {
 		got, err := At(now, changesOf(versions), cib.Version{Epoch: uint64(i + 3)})
@@ -130,7 +130,7 @@ func TestEachVersionComesBack(t *testing.T) {
 	}
 }
 
-func TestWordsSayWhatChanged(t *testing.T) {
+func TestWordsDescribeEachChange(t *testing.T) {
 	for _, c := range []struct {
 		before, after string
 		want          []string
@@ -151,7 +151,7 @@ func TestWordsSayWhatChanged(t *testing.T) {
 	}
 }
 
-func TestVersionsAreReadAsPeopleWriteThem(t *testing.T) {
+func TestParseVersionAcceptsShortForms(t *testing.T) {
 	for text, want := range map[string]cib.Version{"12": {Epoch: 12}, "1.12": {AdminEpoch: 1, Epoch: 12}, "0.7.33": {Epoch: 7}} {
 		if got, err := ParseVersion(text); err != nil || got != want {
 			t.Errorf("%s: %v, %v", text, got, err)

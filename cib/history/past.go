@@ -18,26 +18,26 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// Errors of the package.
+// Errors that the package returns.
 var (
-	// ErrUnknown: the history does not have the version.
+	// ErrUnknown means that the change log does not contain the version.
 	ErrUnknown = errors.New("history: version is not known")
-	// ErrConflict: something that a change did was changed again since.
-	ErrConflict = errors.New("history: changed again since")
+	// ErrConflict means that a later change modified something that the change had modified.
+	ErrConflict = errors.New("history: cannot undo because of a later change")
 )
 
-// Changes are changes of the configuration, newest first, as disk.Changes has them.
+// Changes iterates over configuration changes, newest first, as disk.Changes does.
 type Changes = iter.Seq2[disk.Change, error]
 
-// ParseVersion reads admin_epoch.epoch.num_updates, or only the last two or one
-// without their neighbours: 7 is epoch 7, as 0.7 and 0.7.0 are.
+// ParseVersion parses a version of the form EPOCH, ADMIN_EPOCH.EPOCH or ADMIN_EPOCH.EPOCH.NUM_UPDATES. It
+// ignores num_updates, so "7", "0.7" and "0.7.0" are the same version.
 func ParseVersion(text string) (cib.Version, error) {
 	parts := strings.Split(text, ".")
 	n := make([]uint64, len(parts))
 	for i, p := range parts {
 		var err error
 		if n[i], err = strconv.ParseUint(p, 10, 32); err != nil || len(parts) > 3 {
-			return cib.Version{}, fmt.Errorf("%q is no version such as 0.12.0 or 12", text)
+			return cib.Version{}, fmt.Errorf("%q is not a version: use a form such as 0.12.0 or 12", text)
 		}
 	}
 	if len(n) == 1 {
@@ -46,8 +46,8 @@ func ParseVersion(text string) (cib.Version, error) {
 	return cib.Version{AdminEpoch: n[0], Epoch: n[1]}, nil
 }
 
-// Versions returns the versions before and after a change. num_updates says nothing of
-// the configuration and is 0.
+// Versions returns the versions before and after a change. Their NumUpdates is always 0, because it is
+// unrelated to the configuration.
 func Versions(ch disk.Change) (before, after cib.Version) {
 	a, e, _, _ := patch.Source(ch.Forward)
 	before = cib.Version{AdminEpoch: a, Epoch: e}
@@ -60,8 +60,7 @@ func versionOf(root *etree.Element) cib.Version {
 	return cib.Version{AdminEpoch: a, Epoch: e}
 }
 
-// At returns the configuration as it was when it had a version, going back from the
-// present document.
+// At returns the configuration at an earlier version, by reverting changes from the current document.
 func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Element, error) {
 	_, root, err := walk(now, changes, func(ch disk.Change) bool {
 		before, _ := Versions(ch)
@@ -73,20 +72,20 @@ func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Elemen
 	return root, err
 }
 
-// Around returns the configuration before and after the change that led to a version.
+// Around returns the configurations before and after the change that produced a version.
 func Around(now *etree.Element, changes Changes, version cib.Version) (before, after *etree.Element, err error) {
 	after, before, err = walk(now, changes, func(ch disk.Change) bool {
 		_, after := Versions(ch)
 		return after == version
 	}, false)
 	if errors.Is(err, ErrUnknown) {
-		err = fmt.Errorf("%w: no change that led to %d.%d", err, version.AdminEpoch, version.Epoch)
+		err = fmt.Errorf("%w: no logged change produced %d.%d", err, version.AdminEpoch, version.Epoch)
 	}
 	return before, after, err
 }
 
-// walk goes back to the change that fits and returns the documents after and before
-// it; where it is there already, the present one.
+// walk reverts changes until fits returns true for one, and returns the documents after and before that
+// change. If there is true, it returns the current configuration for both.
 func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, there bool) (after, before *etree.Element, err error) {
 	at := document.Clone(now)
 	if st := document.Child(at, "status"); st != nil {
@@ -101,17 +100,17 @@ func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, ther
 		}
 		_, to := Versions(ch)
 		if to.Compare(versionOf(at)) > 0 {
-			continue // the document that was given is older
+			continue // the change is newer than the given document
 		}
 		if to != versionOf(at) {
-			return nil, nil, fmt.Errorf("%w, for the changes between %d.%d and %d.%d are missing", ErrUnknown,
+			return nil, nil, fmt.Errorf("%w, because the changes between %d.%d and %d.%d are missing", ErrUnknown,
 				to.AdminEpoch, to.Epoch, versionOf(at).AdminEpoch, versionOf(at).Epoch)
 		}
 		after := document.Clone(at)
 		back := document.Clone(ch.Back)
 		patch.WithoutVersions(back)
 		if at, err = patch.Apply(at, back); err != nil {
-			return nil, nil, fmt.Errorf("history: go back from %d.%d: %w", to.AdminEpoch, to.Epoch, err)
+			return nil, nil, fmt.Errorf("history: revert change %d.%d: %w", to.AdminEpoch, to.Epoch, err)
 		}
 		if fits(ch) {
 			return after, at, nil

@@ -13,9 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Undo returns the present document without the change of the configuration that made
-// after of before. None of the three is changed. Where the change does not stand any
-// more, nothing is to be done.
+// Undo returns a copy of now in which the configuration change from before to after is reverted. It
+// modifies none of its arguments. Parts of the change that are already reverted are skipped.
 func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	next := document.Clone(now)
 	u := undoer{}
@@ -39,7 +38,7 @@ func (u *undoer) conflict(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// element takes the change from after back to before out of now.
+// element reverts in now the change from before to after.
 func (u *undoer) element(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
@@ -59,18 +58,18 @@ func (u *undoer) element(now, before, after *etree.Element) {
 	}
 	u.order(now, was, is)
 	for i, k := range was.keys {
-		switch mate, stays := is.at[k]; {
+		switch counterpart, stays := is.at[k]; {
 		case !stays:
 			u.removed(now, here.at[k], was, i)
 		case here.at[k] != nil:
-			u.element(here.at[k], was.at[k], mate)
-		case !document.Equal(was.at[k], mate):
-			u.conflict(now, "has no %s any more", name(mate))
+			u.element(here.at[k], was.at[k], counterpart)
+		case !document.Equal(was.at[k], counterpart):
+			u.conflict(now, "no longer contains %s", name(counterpart))
 		}
 	}
 	if a, b := text(before), text(after); a != b {
 		if text(now) != b {
-			u.conflict(now, "has another text")
+			u.conflict(now, "now has different text")
 			return
 		}
 		setText(now, a)
@@ -86,7 +85,7 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 		}
 		v, there := document.Lookup(now, n)
 		switch {
-		case there == had && v == was: // it is back already
+		case there == had && v == was: // already reverted
 		case there != has || v != is:
 			u.conflict(now, "has %s=%q now, not %q", n, v, is)
 		case had:
@@ -97,24 +96,23 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 	}
 }
 
-// added takes an element away that the change had brought.
-func (u *undoer) added(now, here, mate *etree.Element) {
+// added removes an element that the change had added.
+func (u *undoer) added(now, here, counterpart *etree.Element) {
 	switch {
 	case here == nil:
-	case !document.Equal(here, mate):
-		u.conflict(here, "is not as it came")
+	case !document.Equal(here, counterpart):
+		u.conflict(here, "was modified after it was added")
 	default:
 		now.RemoveChild(here)
 	}
 }
 
-// removed brings an element back that the change had taken away, behind the one that
-// it stood behind.
+// removed restores an element that the change had removed, after its former predecessor.
 func (u *undoer) removed(now, here *etree.Element, was list, i int) {
 	e := was.at[was.keys[i]]
 	if here != nil {
 		if !document.Equal(here, e) {
-			u.conflict(here, "came again, but differs")
+			u.conflict(here, "was added again with different content")
 		}
 		return
 	}
@@ -129,7 +127,7 @@ func (u *undoer) removed(now, here *etree.Element, was list, i int) {
 	now.InsertChildAt(at, document.Clone(e))
 }
 
-// order puts the elements in the order from before, if the change altered it.
+// order restores the order of the children if the change had altered it.
 func (u *undoer) order(now *etree.Element, was, is list) {
 	both := func(l, other list) []key {
 		return slices.DeleteFunc(slices.Clone(l.keys), func(k key) bool { return other.at[k] == nil })
@@ -144,7 +142,7 @@ func (u *undoer) order(now *etree.Element, was, is list) {
 		return
 	}
 	if !slices.Equal(present, changed) {
-		u.conflict(now, "has another order")
+		u.conflict(now, "was reordered again")
 		return
 	}
 	children := slices.Clone(now.Child)
@@ -159,7 +157,7 @@ func (u *undoer) order(now *etree.Element, was, is list) {
 	}
 }
 
-// key is what an element is known by among its siblings.
+// key identifies an element among its siblings.
 type key struct {
 	tag, id string
 	nth     int
@@ -205,7 +203,7 @@ func setText(e *etree.Element, s string) {
 	}
 }
 
-// name is how people call an element.
+// name returns a short description of an element, such as "primitive web".
 func name(e *etree.Element) string {
 	if id := document.ID(e); id != "" {
 		return e.Tag + " " + id

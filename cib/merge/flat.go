@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The flat form of a configuration has all resources side by side in a pool. A member
-// stands where each of them was, and comments are elements, so that one algorithm merges
-// content, membership and order.
+// In the flat form of a configuration, all resources are siblings in a pool element. A member element marks
+// the original location of each resource, and comments are turned into elements. One algorithm can then
+// merge content, group membership and order.
 const (
 	tagPool    = "merge-pool"
 	tagMember  = "merge-member"
@@ -30,7 +30,7 @@ func flatten(root *etree.Element) *etree.Element {
 	var resources []*etree.Element
 	var flat func(e *etree.Element) *etree.Element
 	flat = func(e *etree.Element) *etree.Element {
-		out := bare(e)
+		out := shallowCopy(e)
 		for _, token := range e.Child {
 			switch c := token.(type) {
 			case *etree.Comment:
@@ -55,8 +55,8 @@ func flatten(root *etree.Element) *etree.Element {
 	return out
 }
 
-// bare copies an element without its children.
-func bare(e *etree.Element) *etree.Element {
+// shallowCopy copies an element without its children.
+func shallowCopy(e *etree.Element) *etree.Element {
 	out := document.New(e.FullTag())
 	for _, a := range e.Attr {
 		document.Set(out, a.FullKey(), a.Value)
@@ -64,25 +64,25 @@ func bare(e *etree.Element) *etree.Element {
 	return out
 }
 
-// assemble turns the flat form into a configuration. A resource whose group is gone stands
-// alone.
+// assemble converts the flat form back into a configuration. A resource whose group was deleted becomes a
+// top-level resource.
 func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	pool := slices.Collect(document.Children(document.Child(flat, tagPool), ""))
 	unplaced := map[string]*etree.Element{}
 	for _, r := range pool {
 		unplaced[document.ID(r)] = r
 	}
-	homes := m.homes(flat)
+	placements := m.placements(flat)
 	var fill func(e *etree.Element) *etree.Element
 	fill = func(e *etree.Element) *etree.Element {
-		out := bare(e)
+		out := shallowCopy(e)
 		for c := range document.Children(e, "") {
 			switch id := document.ID(c); c.Tag {
 			case tagPool:
 			case tagComment:
 				out.AddChild(etree.NewComment(id))
 			case tagMember:
-				if r := unplaced[id]; r != nil && homes[id] == c {
+				if r := unplaced[id]; r != nil && placements[id] == c {
 					delete(unplaced, id)
 					out.AddChild(fill(r))
 				}
@@ -94,11 +94,11 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	}
 	out := fill(flat)
 	for _, r := range pool {
-		if section := document.Child(out, "resources"); section != nil && homes[document.ID(r)] == nil {
+		if section := document.Child(out, "resources"); section != nil && placements[document.ID(r)] == nil {
 			section.AddChild(fill(r))
 		}
 	}
-	for id := range homes {
+	for id := range placements {
 		if !slices.ContainsFunc(pool, func(r *etree.Element) bool { return document.ID(r) == id }) {
 			m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: true})
 		}
@@ -106,29 +106,29 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	return out
 }
 
-// homes picks one place for each resource. Where the two sides put it into different
-// places, that of the change counts.
-func (m *merger) homes(flat *etree.Element) map[string]*etree.Element {
+// placements picks one location for each resource. If the two sides put a resource in different locations,
+// the change's location wins.
+func (m *merger) placements(flat *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for member := range document.All(flat, tagMember) {
 		id := document.ID(member)
 		if out[id] != nil {
 			m.conflicts = append(m.conflicts, Conflict{Object: id})
 		}
-		if out[id] == nil || m.brought[member] || m.brought[member.Parent()] {
+		if out[id] == nil || m.added[member] || m.added[member.Parent()] {
 			out[id] = member
 		}
 	}
 	return out
 }
 
-// A key is what an element is known by among its siblings.
+// A key identifies an element among its siblings.
 type key struct {
 	tag, name string
 	nth       int
 }
 
-// siblings are the children of an element in their order.
+// siblings holds the children of an element in order, with their keys.
 type siblings struct {
 	keys []key
 	at   map[key]*etree.Element
@@ -142,7 +142,7 @@ func childrenOf(e *etree.Element) siblings {
 		switch {
 		case c.Tag == "nvpair":
 			k.name = cmp.Or(document.Get(c, "name"), k.name)
-		case e.Tag == tagPool: // a primitive and a group of one id are rivals
+		case e.Tag == tagPool: // resources with the same ID match even if their tags differ
 			k.tag = ""
 		}
 		seen[k]++
@@ -152,7 +152,7 @@ func childrenOf(e *etree.Element) siblings {
 	return s
 }
 
-// shared returns the keys that both of the others have too, in this order.
+// shared returns the keys of s that are also in both a and b, in the order of s.
 func (s siblings) shared(a, b siblings) []key {
 	return slices.DeleteFunc(slices.Clone(s.keys), func(k key) bool { return a.at[k] == nil || b.at[k] == nil })
 }

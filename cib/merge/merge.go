@@ -15,15 +15,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Change is the difference between two configurations. Of what is the same in both it
-// has the names alone.
+// A Change is the difference between two configurations. For unchanged elements it keeps only their names.
 type Change struct{ before, after *etree.Element }
 
-// A Conflict is something that the change and somebody else changed in different ways.
+// A Conflict identifies something that the change and the target document modified in different ways.
 type Conflict struct {
-	Object string // the id of a resource, constraint, node or set, or the name of a section
-	Name   string // of the parameter or attribute; "" for the object as a whole
-	Gone   bool   // one side deleted it, and it stays deleted
+	Object string // the ID of a resource, constraint, node or set, or the name of a section
+	Name   string // the parameter or attribute, or "" for the object as a whole
+	Gone   bool   // one side deleted the object, and it stays deleted
 }
 
 // String returns OBJECT or OBJECT.NAME.
@@ -36,34 +35,34 @@ func Diff(before, after *etree.Element) Change {
 	return c
 }
 
-// Parse reads what [Change.Bytes] wrote.
+// Parse is the inverse of [Change.Bytes].
 func Parse(data []byte) (Change, error) {
 	e, err := document.Parse(data)
 	if err != nil {
-		return Change{}, fmt.Errorf("merge: read a change: %w", err)
+		return Change{}, fmt.Errorf("merge: parse change: %w", err)
 	}
 	sides := slices.Collect(document.Children(e, "configuration"))
 	if len(sides) != 2 {
-		return Change{}, errors.New("merge: read a change: expected two configurations")
+		return Change{}, errors.New("merge: parse change: expected two configuration elements")
 	}
 	return Change{sides[0], sides[1]}, nil
 }
 
-// Bytes returns the change as text. Clusters store it, so later releases have to read it.
+// Bytes encodes the change as XML. Clusters store this encoding, so later releases must be able to parse it.
 func (c Change) Bytes() []byte {
 	return slices.Concat([]byte("<change>"), document.Compact(c.before), document.Compact(c.after), []byte("</change>"))
 }
 
-// Empty reports whether the change changes nothing.
+// Empty reports whether the change has no effect.
 func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 
-// Apply returns a copy of a document with the change made in it. In a conflict the change
-// wins, except that what is deleted stays deleted.
+// Apply returns a copy of root with the change applied, and the conflicts that it found. The change wins a
+// conflict, except that deleted objects stay deleted.
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
-	m := merger{brought: map[*etree.Element]bool{}}
+	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)
 	m.element(flat, c.before, c.after)
-	next := bare(root)
+	next := shallowCopy(root)
 	next.AddChild(m.assemble(flat))
 	for _, token := range root.Child {
 		if e, ok := token.(*etree.Element); !ok || e.Tag != "configuration" {
@@ -74,7 +73,7 @@ func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	return next, slices.CompactFunc(m.conflicts, func(a, b Conflict) bool { return a.String() == b.String() })
 }
 
-// prune reduces the children that are the same on both sides to their names.
+// prune replaces the children that are equal on both sides with stubs that have only a name.
 func prune(before, after *etree.Element) {
 	is := childrenOf(after)
 	for k, a := range childrenOf(before).at {
@@ -93,7 +92,7 @@ func prune(before, after *etree.Element) {
 
 type merger struct {
 	conflicts []Conflict
-	brought   map[*etree.Element]bool // what the change added
+	added     map[*etree.Element]bool // elements that the change added
 }
 
 // conflict records a conflict at an element of a flat configuration.
@@ -108,7 +107,7 @@ func (m *merger) conflict(e *etree.Element, attribute string, gone bool) {
 	m.conflicts = append(m.conflicts, Conflict{cmp.Or(document.ID(object), object.Tag), attribute, gone})
 }
 
-// element makes in now the change from before to after.
+// element applies the difference between before and after to now.
 func (m *merger) element(now, before, after *etree.Element) {
 	if before.Tag != after.Tag {
 		now.Tag = after.Tag
@@ -127,7 +126,7 @@ func (m *merger) element(now, before, after *etree.Element) {
 			m.element(here.at[k], was.at[k], is.at[k])
 		}
 	}
-	at := 0 // behind the sibling that it follows in the change
+	at := 0 // insertion index: after the preceding sibling in the change
 	for _, k := range is.keys {
 		e := here.at[k]
 		if was.at[k] == nil {
@@ -159,9 +158,9 @@ func (m *merger) attributes(now, before, after *etree.Element) {
 	}
 }
 
-// isHolder reports whether an element is only there for its children, so that both sides
-// may create it and put their own inside.
-func isHolder(e *etree.Element) bool {
+// isContainer reports whether an element merely groups its children. Both sides may create such an element,
+// and their children are then merged.
+func isContainer(e *etree.Element) bool {
 	switch e.Tag {
 	case "instance_attributes", "meta_attributes", "utilization", "cluster_property_set":
 		return document.Child(e, "rule") == nil
@@ -169,14 +168,14 @@ func isHolder(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// add brings in an element that is new in the change, and returns it. Here is the one of
-// that name that the other side added, or nil.
+// add inserts an element e that the change created, and returns the element that ends up in the tree. here
+// is the element with the same key that the other side added, or nil.
 func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
 	switch {
 	case here == nil:
 	case document.Equal(here, e), e.Tag == "nvpair" && document.Get(here, "value") == document.Get(e, "value"):
 		return here
-	case isHolder(e) && isHolder(here):
+	case isContainer(e) && isContainer(here):
 		m.element(here, document.New(e.Tag), e)
 		return here
 	default:
@@ -186,18 +185,18 @@ func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etr
 	}
 	e = document.Clone(e)
 	parent.InsertChildAt(at, e)
-	m.brought[e] = true
+	m.added[e] = true
 	return e
 }
 
-// remove takes out an element that the change deleted when it looked like was.
+// remove deletes the element here, which the change deleted. was is its content before the change.
 func (m *merger) remove(here, was *etree.Element) {
 	switch {
 	case here == nil:
 		return
 	case document.Equal(here, was):
-	case isHolder(was):
-		if m.element(here, was, bare(was)); len(here.Child) > 0 {
+	case isContainer(was):
+		if m.element(here, was, shallowCopy(was)); len(here.Child) > 0 {
 			return
 		}
 	default:
@@ -206,7 +205,7 @@ func (m *merger) remove(here, was *etree.Element) {
 	here.Parent().RemoveChild(here)
 }
 
-// order gives the children that all three have the order of the change, if it altered that.
+// order applies the change's reordering, if any, to the children that exist in all three versions.
 func (m *merger) order(now *etree.Element, was, is, here siblings) {
 	old, wanted, present := was.shared(is, here), is.shared(was, here), here.shared(was, is)
 	if slices.Equal(old, wanted) || slices.Equal(present, wanted) {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// build makes a document of a short notation: a is a primitive, a:x=1 one with a parameter,
-// and "g( a b )" a group.
+// build creates a document from a short notation: "a" is a primitive, "a:x=1" is a primitive with a
+// parameter, and "g( a b )" is a group.
 func build(text string) *etree.Element {
 	root := document.Empty("")
 	at := document.Section(root, "resources")
@@ -42,7 +42,7 @@ func build(text string) *etree.Element {
 	return root
 }
 
-func TestBothChangesStandWhereTheyFit(t *testing.T) {
+func TestApplyMergesChangesAndReportsConflicts(t *testing.T) {
 	for _, c := range []struct{ base, ours, theirs, want, conflicts string }{
 		{"a", "a b", "a c", "a b c", "[]"},
 		{"a", "a b", "a b", "a b", "[]"},
@@ -66,7 +66,7 @@ func TestBothChangesStandWhereTheyFit(t *testing.T) {
 	}
 }
 
-func TestAChangeHasNoValuesThatItLeavesAlone(t *testing.T) {
+func TestChangeOmitsUnchangedValues(t *testing.T) {
 	c := Diff(build("a:p=secret:x=1 b:p=secret"), build("g( a:p=secret:x=2 b:p=secret )"))
 	if bytes.Contains(c.Bytes(), []byte("secret")) {
 		t.Errorf("%s", c.Bytes())
@@ -87,7 +87,7 @@ func anyDocument(t *rapid.T) *etree.Element {
 	return build(text)
 }
 
-func TestAStoredChangeLeadsToItsTargetAndLosesNoResource(t *testing.T) {
+func TestParsedChangeProducesTargetAndLosesNoResource(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base, ours, theirs := anyDocument(t), anyDocument(t), anyDocument(t)
 		c, err := Parse(Diff(base, ours).Bytes())

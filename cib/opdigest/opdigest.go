@@ -11,22 +11,21 @@ import (
 	"strings"
 )
 
-// MetaPrefix begins the name of each parameter that comes from a
-// meta-attribute.
+// MetaPrefix is the prefix of parameters that are derived from meta-attributes.
 const MetaPrefix = "CRM_meta_"
 
-// MetaName gives the parameter name of a meta-attribute.
+// MetaName returns the parameter name for a meta-attribute.
 func MetaName(meta string) string {
 	return MetaPrefix + strings.ReplaceAll(meta, "-", "_")
 }
 
-// notParameters never count, whatever their value.
+// notParameters lists the names that are always excluded from a digest.
 var notParameters = map[string]bool{
 	"id": true, "crm_feature_set": true, "op-digest": true, "on_node": true, "on_node_uuid": true, "pcmk_external_ip": true,
 }
 
-// Filter gives the parameters that count for a digest: no CRM_meta_* ones
-// except the timeout of a recurring operation. The argument is not changed.
+// Filter returns a copy of params with only the parameters that a digest covers. It drops all CRM_meta_*
+// parameters except the timeout of a recurring operation.
 func Filter(params map[string]string) map[string]string {
 	out := make(map[string]string, len(params))
 	recurring := false
@@ -42,12 +41,12 @@ func Filter(params map[string]string) map[string]string {
 	return out
 }
 
-// Sum is the digest of exactly the parameters given.
+// Sum returns the digest of the given parameters without filtering them.
 func Sum(params map[string]string) string { return sum(params, escape) }
 
-// Foreign returns the digests that releases of Pacemaker give the same parameters where
-// these differ from [Sum]: they escape tabs, ends of lines and apostrophes each in a way
-// of its own. A history that they wrote has one of these.
+// Foreign returns the digests that Pacemaker releases compute for the same parameters, or nil if they equal
+// [Sum]. The releases differ in how they escape tabs, line breaks and apostrophes. A history that Pacemaker
+// wrote contains one of these digests.
 func Foreign(params map[string]string) []string {
 	for _, v := range params {
 		if strings.ContainsAny(v, "\t\n\r'") {
@@ -57,8 +56,8 @@ func Foreign(params map[string]string) []string {
 	return nil
 }
 
-// Escapes are the ways in which releases write a value before they make a digest of it:
-// this one, Pacemaker up to 2.1.7, and since.
+// Escapes returns the functions with which different software escapes a value before hashing it: Quorate,
+// Pacemaker up to 2.1.7, and later Pacemaker releases.
 func Escapes() []func(*strings.Builder, string) {
 	return []func(*strings.Builder, string){escape, escapeClassic, escapeLater}
 }
@@ -83,23 +82,22 @@ func sum(params map[string]string, escape func(*strings.Builder, string)) string
 	return hex.EncodeToString(sum[:])
 }
 
-// All is the op-digest of an operation that ran with the parameters given,
-// CRM_meta_* ones included.
+// All returns the op-digest of an operation. params may include CRM_meta_* parameters.
 func All(params map[string]string) string { return Sum(Filter(params)) }
 
-// Only is the digest of the named parameters among those that count: the
-// op-restart-digest, where the names are those that force a restart.
+// Only returns the digest of the named parameters. It is the op-restart-digest if names lists the
+// parameters that force a restart.
 func Only(params map[string]string, names []string) string {
 	return Sum(keep(Filter(params), names, true))
 }
 
-// Without is the digest of all parameters that count but the named ones: the
-// op-secure-digest, where the names are those that are private.
+// Without returns the digest of all parameters except the named ones. It is the op-secure-digest if names
+// lists the private parameters.
 func Without(params map[string]string, names []string) string {
 	return Sum(keep(Filter(params), names, false))
 }
 
-// keep drops the parameters that are (not) among names.
+// keep keeps only the named parameters if among is true, and only the others if it is false. It modifies params.
 func keep(params map[string]string, names []string, among bool) map[string]string {
 	set := make(map[string]bool, len(names))
 	for _, n := range names {
@@ -113,7 +111,7 @@ func keep(params map[string]string, names []string, among bool) map[string]strin
 	return params
 }
 
-// escape writes an attribute value as libxml2-free Pacemaker does.
+// escape appends an attribute value with XML escapes, as Quorate does for its own digests.
 func escape(b *strings.Builder, s string) {
 	for _, r := range s {
 		switch r {
@@ -137,17 +135,17 @@ func escape(b *strings.Builder, s string) {
 	}
 }
 
-// escapeLater is how Pacemaker escapes since 2.1.8.
+// escapeLater escapes a value as Pacemaker 2.1.8 and later do.
 func escapeLater(b *strings.Builder, s string) {
 	var own strings.Builder
 	escape(&own, s)
-	_, _ = laterReferences.WriteString(b, own.String()) // a builder takes everything
+	_, _ = laterReferences.WriteString(b, own.String()) // writing to a strings.Builder cannot fail
 }
 
 var laterReferences = strings.NewReplacer("&#x9;", "&#x09;", "&#xA;", "&#x0A;", "&#xD;", "&#x0D;")
 
-// escapeClassic is how Pacemaker escaped up to 2.1.7. It stopped at the first letter
-// outside of ASCII.
+// escapeClassic escapes a value as Pacemaker 2.1.7 and earlier do. They stop escaping at the first
+// non-ASCII character.
 func escapeClassic(b *strings.Builder, s string) {
 	end := strings.IndexFunc(s, func(r rune) bool { return r >= 0x80 })
 	if end < 0 {

@@ -11,17 +11,17 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-// TestSums compares with digests that Pacemaker recorded.
+// The expected digests were recorded by Pacemaker.
 func TestSums(t *testing.T) {
 	for name, c := range map[string]struct {
 		params map[string]string
 		want   string
 	}{
 		"no parameters": {nil, "f2317cad3d54cec5d7d7aa7d0bf35cf8"},
-		"a start: the timeout does not count": {
+		"the timeout of a start is excluded": {
 			map[string]string{"CRM_meta_timeout": "20000", "CRM_meta_name": "start", "crm_feature_set": "3.0.9"}, "f2317cad3d54cec5d7d7aa7d0bf35cf8",
 		},
-		"a recurring monitor: the timeout counts": {
+		"the timeout of a recurring monitor is included": {
 			map[string]string{"CRM_meta_timeout": "20000", "CRM_meta_interval": "10000", "CRM_meta_name": "monitor"}, "4811cef7f7f94e3a35a70be7916cb2fd",
 		},
 	} {
@@ -54,7 +54,7 @@ func TestForeignDigests(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}
-	// What releases write between " <parameters" and "/>".
+	// Each key is the text that a Pacemaker release hashes between " <parameters" and "/>".
 	for text, want := range map[string]int{` a="it&apos;s    \n"`: 0, ` a="it's&#x09;&#x0A;"`: 1} {
 		sum := md5.Sum([]byte(" <parameters" + text + "/>\n"))
 		if got := opdigest.Foreign(map[string]string{"a": "it's\t\n"}); len(got) != 2 || got[want] != hex.EncodeToString(sum[:]) {

@@ -14,12 +14,11 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// msgDenied are Pacemaker's words for what access control lists refuse.
+// msgDenied is Pacemaker's message for a request that the ACLs deny.
 const msgDenied = "Permission denied"
 
-// View returns what a user may read of a document: the document itself where access
-// control lists do not count for him, else a copy, and an error if he may read
-// nothing.
+// View returns the part of a document that a user may read. It returns root itself if no ACLs apply to the
+// user, a filtered copy if they do, and an error if the user may read nothing.
 func View(root *etree.Element, u acl.User) (*etree.Element, error) {
 	rules, bound := acl.Of(root, u)
 	if !bound {
@@ -31,7 +30,7 @@ func View(root *etree.Element, u acl.User) (*etree.Element, error) {
 	return nil, &cib.Error{Code: cib.CodeNoPriv, Op: cib.OpQuery, Msg: msgDenied}
 }
 
-// allowed carries the operation out if its user may do what comes of it.
+// allowed runs the operation and checks that the ACLs allow the user to make the resulting changes.
 func (w *writer) allowed() error {
 	rules, bound := acl.Of(w.old, acl.User{Name: w.req.User, Groups: w.req.Groups})
 	if !bound || w.meta.Decided {
@@ -54,23 +53,23 @@ func (w *writer) allowed() error {
 	return nil
 }
 
-// denied makes a refusal. Clients get Pacemaker's words alone; the reason, which may
-// name what the user cannot see, is for the log.
+// denied returns the error for an ACL violation. Clients see only Pacemaker's message. The reason goes to
+// the log, because it may name elements that the user cannot read.
 func (w *writer) denied(reason error) error {
 	return fmt.Errorf("%w (user %s: %w)", w.refuse(cib.CodeNoPriv, msgDenied), w.req.User, reason)
 }
 
-// told leaves out the faults of what the user may not read.
-func (w *writer) told(faults []schema.Fault) []schema.Fault {
+// visibleFaults removes the validation errors that concern elements the user may not read.
+func (w *writer) visibleFaults(faults []schema.Fault) []schema.Fault {
 	if w.guard == nil {
 		return faults
 	}
 	hidden := w.guard.Hidden(w.root)
-	var told []schema.Fault
+	var visible []schema.Fault
 	for _, f := range faults {
 		if !hidden[f.Path] {
-			told = append(told, f)
+			visible = append(visible, f)
 		}
 	}
-	return told
+	return visible
 }

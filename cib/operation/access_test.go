@@ -20,8 +20,7 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// The elements of random documents have an id, a class that permissions may ask for,
-// and a value that may be a secret.
+// Each element of a random document has an id, a class that permissions can select, and a value that may be secret.
 var (
 	things  = []string{"a", "b", "nvpair"}
 	classes = []string{"x", "y"}
@@ -36,7 +35,7 @@ func anyThing(t *rapid.T, id string) *etree.Element {
 	return document.New(pick(t, things, "tag"), "id", id, "class", pick(t, classes, "class"), "v", pick(t, secrets, "value"))
 }
 
-// anyOperand is one of the document's things, perhaps changed, or a new one.
+// anyOperand returns a new element, or a possibly modified copy of one in the document.
 func anyOperand(t *rapid.T, root *etree.Element) *etree.Element {
 	all := valued(root)
 	if len(all) == 0 || rapid.IntRange(0, 3).Draw(t, "new") == 0 {
@@ -46,7 +45,7 @@ func anyOperand(t *rapid.T, root *etree.Element) *etree.Element {
 	return document.New(e.Tag, "id", document.ID(e), "class", pick(t, classes, "class"), "v", pick(t, secrets, "value"))
 }
 
-// valued lists the elements that may have a secret.
+// valued lists the elements that have a value, and so may hold a secret.
 func valued(root *etree.Element) []*etree.Element {
 	var all []*etree.Element
 	for e := range document.All(root, "") {
@@ -59,7 +58,7 @@ func valued(root *etree.Element) []*etree.Element {
 
 func anyID(t *rapid.T) string { return fmt.Sprint("i", rapid.IntRange(0, 7).Draw(t, "id")) }
 
-// anyDocument has up to ten things in random places, and random permissions for u.
+// anyDocument returns a CIB with up to ten elements in random places and random permissions for user u.
 func anyDocument(t *rapid.T) *etree.Element {
 	root := document.Empty("none")
 	document.Add(document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "o"),
@@ -90,7 +89,7 @@ func anyDocument(t *rapid.T) *etree.Element {
 	return root
 }
 
-// digest writes into the history what the parameters of the resources come to.
+// digest stores a stand-in for the digest of the resource parameters in the operation history.
 func digest(root *etree.Element) {
 	sum := ""
 	for nv := range document.All(document.Section(root, "resources"), "nvpair") {
@@ -99,7 +98,7 @@ func digest(root *etree.Element) {
 	document.Set(document.ByID(root, "lrm_rsc_op", "h"), "op-digest", sum)
 }
 
-// anyRequest is made by somebody who sees the view, or does not care.
+// anyRequest returns a random request by user u, which may refer to elements that u cannot read.
 func anyRequest(t *rapid.T, root *etree.Element) cib.Request {
 	req := cib.Request{
 		User: "u", Force: true,
@@ -136,7 +135,7 @@ func anyRequest(t *rapid.T, root *etree.Element) cib.Request {
 	return req
 }
 
-// anyEdit is the whole document with some changes, or the patchset for them.
+// anyEdit returns a randomly edited copy of the document, or the patchset for those edits.
 func anyEdit(t *rapid.T, root *etree.Element, asPatch bool) *etree.Element {
 	next := document.Clone(root)
 	all := valued(next)
@@ -167,7 +166,7 @@ func anyEdit(t *rapid.T, root *etree.Element, asPatch bool) *etree.Element {
 	return document.New("diff", "format", "2")
 }
 
-// answer is all that a client learns of a request.
+// answer formats everything that a client learns from a request.
 func answer(res cib.Result, err error) string {
 	if ce, ok := errors.AsType[*cib.Error](err); ok {
 		return fmt.Sprintf("%d %s\n%s", ce.Code, ce.Msg, ce.Output)
@@ -183,8 +182,8 @@ func seen(root *etree.Element) string {
 	return string(document.Format(v))
 }
 
-// carry carries a request out and returns the document afterwards.
-func carry(root *etree.Element, req cib.Request) (*etree.Element, string) {
+// execute runs a request and returns the resulting document and the client's answer.
+func execute(root *etree.Element, req cib.Request) (*etree.Element, string) {
 	if req.Op == cib.OpQuery {
 		return root, answer(Query(root, req))
 	}
@@ -195,7 +194,7 @@ func carry(root *etree.Element, req cib.Request) (*etree.Element, string) {
 	return out.Root, answer(out.Result, nil)
 }
 
-// rights returns the right of u to each element that has an id.
+// rights returns user u's right to each element, by id.
 func rights(root *etree.Element) map[string]acl.Right {
 	access := acl.List(root, acl.User{Name: "u"}).On(root)
 	m := map[string]acl.Right{}
@@ -205,7 +204,7 @@ func rights(root *etree.Element) map[string]acl.Right {
 	return m
 }
 
-func TestNothingHiddenIsLearned(t *testing.T) {
+func TestRequestsRevealNothingHidden(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		one := anyDocument(t)
 		other := document.Clone(one)
@@ -219,8 +218,8 @@ func TestNothingHiddenIsLearned(t *testing.T) {
 		for range rapid.IntRange(1, 4).Draw(t, "requests") {
 			req := anyRequest(t, rapid.SampledFrom([]*etree.Element{one, other}).Draw(t, "guess"))
 			var a, b string
-			one, a = carry(one, req)
-			other, b = carry(other, req)
+			one, a = execute(one, req)
+			other, b = execute(other, req)
 			if diff := cmp.Diff(a, b); diff != "" {
 				t.Fatalf("%s: the answer tells what is hidden: %s", req.Op, diff)
 			}
@@ -231,13 +230,12 @@ func TestNothingHiddenIsLearned(t *testing.T) {
 	})
 }
 
-// twice reports whether an id occurs twice, which schemas refuse and this test has no
-// names for.
+// twice reports whether any id occurs twice. Schemas forbid that, and this test identifies elements by id.
 func twice(root *etree.Element) bool {
 	ids := map[string]bool{}
 	for e := range document.All(root, "") {
 		id, has := document.Lookup(e, "id")
-		if !has || e.Tag == "role" { // which refers to one
+		if !has || e.Tag == "role" { // the id of a role element is a reference
 			continue
 		}
 		if ids[id] {
@@ -248,7 +246,7 @@ func twice(root *etree.Element) bool {
 	return false
 }
 
-// kept lists the ids of what the user may not write, in the order of the document.
+// kept lists the ids of the elements that the user may not write, in document order.
 func kept(root *etree.Element, rights map[string]acl.Right) []string {
 	var ids []string
 	for e := range document.All(root, "") {
@@ -259,7 +257,7 @@ func kept(root *etree.Element, rights map[string]acl.Right) []string {
 	return ids
 }
 
-// inOwn reports whether an element moves with one that the user may write.
+// inOwn reports whether an element has an ancestor that the user may write, and therefore move.
 func inOwn(e *etree.Element, rights map[string]acl.Right) bool {
 	for e = e.Parent(); e != nil; e = e.Parent() {
 		if rights[document.ID(e)] == acl.Write && document.ID(e) != "" {
@@ -269,13 +267,13 @@ func inOwn(e *etree.Element, rights map[string]acl.Right) bool {
 	return false
 }
 
-func TestNothingDeniedIsChanged(t *testing.T) {
+func TestRequestsChangeNothingDenied(t *testing.T) {
 	done := 0
 	rapid.Check(t, func(t *rapid.T) {
 		before := anyDocument(t)
 		for range 30 {
 			req := anyRequest(t, before)
-			if after, _ := carry(before, req); after != before && !twice(after) {
+			if after, _ := execute(before, req); after != before && !twice(after) {
 				done++
 				denied(t, before, after, req)
 			}
@@ -286,7 +284,7 @@ func TestNothingDeniedIsChanged(t *testing.T) {
 	}
 }
 
-// denied looks for a change that was not the user's to make.
+// denied fails the test if the request made a change that the user was not allowed to make.
 func denied(t *rapid.T, before, after *etree.Element, req cib.Request) {
 	was, is := rights(before), acl.List(before, acl.User{Name: "u"}).On(after)
 	old, now := document.NewIndex(before), document.NewIndex(after)

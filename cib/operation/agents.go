@@ -17,38 +17,39 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// CheckAgents refuses a write that brings in a name which no agent can have. The schemas allow
-// any text there, and so do older releases: so this is asked where a write comes from, and
-// names that the document has already stay possible.
+// CheckAgents refuses a write that introduces an invalid agent type or provider name. The schemas and older
+// releases accept any text there, so only the origin of a write runs this check. Invalid names that are
+// already in the document remain allowed.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil
 	}
 	data, err := document.Parse(req.Data)
 	if err != nil {
-		return nil //nolint:nilerr // the write says so
+		return nil //nolint:nilerr // the write itself reports the syntax error
 	}
-	brought := impossible(data)
+	brought := invalidAgentNames(data)
 	if len(brought) == 0 {
 		return nil
 	}
-	seen, err := View(root, acl.User{Name: req.User, Groups: req.Groups}) // a refusal must not tell what is hidden
+	// The result must not reveal hidden resources.
+	seen, err := View(root, acl.User{Name: req.User, Groups: req.Groups})
 	if err != nil {
 		return err
 	}
-	had := impossible(document.Section(seen, "resources"))
+	had := invalidAgentNames(document.Section(seen, "resources"))
 	slices.Sort(had)
 	for _, name := range brought {
 		if _, old := slices.BinarySearch(had, name); !old {
-			return &cib.Error{Code: cib.CodeConfig, Op: req.Op, Msg: msgSchema + "\n  " + name + " is no name of an agent; crm ra list CLASS shows those there are"}
+			return &cib.Error{Code: cib.CodeConfig, Op: req.Op, Msg: msgSchema + "\n  " + name + " is not a valid agent name; run 'crm ra list CLASS' to see the available agents"}
 		}
 	}
 	return nil
 }
 
-// impossible describes the types and providers in a tree that have blanks or lead out of the
-// agents' folders.
-func impossible(tree *etree.Element) []string {
+// invalidAgentNames lists the types and providers in a tree that contain white space or would escape from
+// the agent directories.
+func invalidAgentNames(tree *etree.Element) []string {
 	var list []string
 	for e := range document.All(tree, "") {
 		if e.Tag != "primitive" && e.Tag != "template" {

@@ -13,13 +13,12 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// maxLooks bounds the changes of a patchset times the longest list of children in the
-// document: each change looks for its place. It stands for some 3 s.
-const maxLooks = 200_000_000
+// maxComparisons limits the number of changes in a patchset multiplied by the longest child list in the
+// document, since each change searches for its element. The limit corresponds to about 3 seconds.
+const maxComparisons = 200_000_000
 
-// CheckCost refuses a write that takes too long: an XPath that does or that cannot be
-// evaluated, or a patchset. A write is tried so where it comes from, since all nodes
-// carry it out at the same time.
+// CheckCost refuses a write whose XPath expression is invalid or too expensive, or whose patchset is too
+// expensive. The origin runs this check first, because an expensive write would stall all nodes at once.
 func CheckCost(root *etree.Element, req cib.Request) error {
 	if req.XPath != "" {
 		if _, err := xpath.Select(root, req.XPath); err != nil {
@@ -31,18 +30,18 @@ func CheckCost(root *etree.Element, req cib.Request) error {
 	}
 	diff, err := document.Parse(req.Data)
 	if err != nil {
-		return nil //nolint:nilerr // the write says so
+		return nil //nolint:nilerr // the write itself reports the syntax error
 	}
-	if len(diff.Child)*document.DefaultLimits().Elements <= maxLooks {
-		return nil // whatever the document is
+	if len(diff.Child)*document.DefaultLimits().Elements <= maxComparisons {
+		return nil // cheap enough for any document
 	}
 	longest := 0
 	for e := range document.All(root, "") {
 		longest = max(longest, len(e.Child))
 	}
-	if n := len(diff.Child); n*longest > maxLooks {
+	if n := len(diff.Child); n*longest > maxComparisons {
 		return &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf(
-			"A patchset of %d changes is too expensive where an element has %d children: replace the element instead", n, longest)}
+			"A patchset of %d changes is too expensive for a CIB in which an element has %d children: replace that element instead", n, longest)}
 	}
 	return nil
 }

@@ -1,18 +1,19 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package operation carries out the requests of the CIB on documents: query,
-// create, modify, replace, delete, erase, bump, upgrade, patch, with the
-// meaning that cibadmin(8) gives them.
+// Package operation applies CIB requests to documents: query, create, modify, replace, delete, erase, bump,
+// upgrade and patch, as cibadmin(8) defines them.
 //
-// [Query] and [Apply] are functions of the document, the request and what
-// [Meta] says about its origin, and of nothing else; each replica that applies
-// the same requests in the same order has the same document. The document
-// given is never changed: a write answers with another one.
+// [Query] and [Apply] depend only on the document, the request and its [Meta], so replicas that apply the
+// same requests in the same order have the same document. The input document is never modified; a write
+// returns a new one.
 //
-// Apply also keeps the books: epoch counts changes of the configuration and
-// sets num_updates back, num_updates counts all other changes, and the
-// attributes cib-last-written and update-* tell who changed the configuration.
+// Apply also maintains the root attributes. A configuration change increments epoch and resets num_updates,
+// and any other change increments num_updates. cib-last-written and the update-* attributes record who last
+// changed the configuration.
 //
-// Refusals are [cib.Error] with Pacemaker's code and words.
+// A refused request returns a [cib.Error] with Pacemaker's code and wording. The replicas remember these
+// errors and include their text in the digests that they compare. If two releases word an error
+// differently, including one that comes from the document, patch, schema, xpath or attrs package, their
+// replicas appear to differ and must synchronize.
 package operation

@@ -23,7 +23,7 @@ func (w *writer) create() error {
 		return err
 	}
 	if w.whole() || in.Tag == "cib" {
-		return w.modify() // there is no section to create it in
+		return w.modify() // no section was given, so treat the request as a modify
 	}
 	parent := w.draft.Edit(w.section())
 	for _, item := range w.items(in) {
@@ -35,7 +35,7 @@ func (w *writer) create() error {
 	return nil
 }
 
-// items gives what the operand has, where it is the section, else the operand.
+// items returns the children of the operand if it is the section element, and otherwise the operand itself.
 func (w *writer) items(in *etree.Element) []*etree.Element {
 	if in.Tag == w.req.Section {
 		return slices.Collect(document.Children(in, ""))
@@ -43,7 +43,7 @@ func (w *writer) items(in *etree.Element) []*etree.Element {
 	return []*etree.Element{in}
 }
 
-// failedBlock tells which object was refused, as cibadmin prints it.
+// failedBlock returns the <failed> element that cibadmin prints for a refused object.
 func failedBlock(op cib.Op, item *etree.Element, reason string) []byte {
 	failed := document.New("failed")
 	up := document.Add(failed, "failed_update")
@@ -67,8 +67,7 @@ func add(parent, item *etree.Element) {
 	document.Append(parent, c)
 }
 
-// find gives the child of parent that is the same thing as item: same tag, and
-// same id if item has one.
+// find returns the child of parent that has the same tag as item, and the same id if item has one.
 func find(parent, item *etree.Element) *etree.Element {
 	id, has := document.Lookup(item, "id")
 	if !has {
@@ -83,7 +82,7 @@ func (w *writer) modify() error {
 		return err
 	}
 	parent := w.section()
-	if target := w.search(parent, in, sameThing); target != nil {
+	if target := w.search(parent, in, sameIdentity); target != nil {
 		w.merge(target, in)
 		return nil
 	}
@@ -94,8 +93,8 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// search returns the trail to the first element that has the operand's tag and id and fits
-// it. Where there can be only one, a section's own children are tried before all that is in them.
+// search returns the trail to the first element that has the operand's tag and satisfies fits. If the
+// schema makes the id unique, it tries the section's direct children before searching the whole subtree.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.books.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
@@ -105,25 +104,25 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 	return from.Search(alike(in, fits))
 }
 
-// alike makes the condition that an element has the tag of the operand and fits it.
+// alike returns a predicate for elements that have the operand's tag and satisfy fits.
 func alike(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
 	return func(e *etree.Element) bool { return e.Tag == in.Tag && fits(e, in) }
 }
 
-// sameThing: same tag and same id, or both without.
-func sameThing(e, in *etree.Element) bool {
+// sameIdentity reports whether e and in have the same namespace and either the same id or no id.
+func sameIdentity(e, in *etree.Element) bool {
 	a, hasA := document.Lookup(e, "id")
 	b, hasB := document.Lookup(in, "id")
 	return e.Space == in.Space && hasA == hasB && a == b
 }
 
-// named: same tag, and same id where the operand has one.
+// named reports whether e has the namespace of in, and also its id if in has one.
 func named(e, in *etree.Element) bool {
 	id, has := document.Lookup(in, "id")
 	return e.Space == in.Space && (!has || document.ID(e) == id)
 }
 
-// matches: same tag, and each attribute of the operand is there with its value.
+// matches reports whether e has the namespace of in and all its attributes, with the same values.
 func matches(e, in *etree.Element) bool {
 	if e.Space != in.Space {
 		return false
@@ -136,8 +135,8 @@ func matches(e, in *etree.Element) bool {
 	return true
 }
 
-// merge puts attributes and children of in into the element at the end of the trail:
-// what is there is changed, what is not is added, nothing is removed.
+// merge merges the attributes and children of in into the element at the end of the trail. It updates
+// existing ones and adds missing ones, but removes nothing.
 func (w *writer) merge(to document.Trail, in *etree.Element) {
 	now := func() *etree.Element { return w.draft.Now(to.End()) }
 	for i := range in.Attr {
@@ -148,7 +147,7 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 		}
 	}
 	if len(in.Child) > few {
-		w.mergeMany(to, in, matesIn(now(), in))
+		w.mergeMany(to, in, indexChildren(now(), in))
 		return
 	}
 	for c := range document.Children(in, "") {
@@ -160,8 +159,8 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 	}
 }
 
-// mergeMany merges the children of in into those that are there.
-func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *mates) {
+// mergeMany merges the children of in, using an index of the existing children.
+func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *childIndex) {
 	for c := range document.Children(in, "") {
 		if target := there.find(c); target != nil {
 			w.merge(to.Down(w.draft.Now(target)), c)
@@ -169,12 +168,12 @@ func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *mates) {
 		}
 		parent := w.draft.Edit(to)
 		add(parent, c)
-		there.add(parent.Child[len(parent.Child)-1].(*etree.Element)) //nolint:forcetypeassert // add appended it
+		there.add(parent.Child[len(parent.Child)-1].(*etree.Element)) //nolint:forcetypeassert // add has just appended an element
 	}
 }
 
-// compute evaluates name++ and name+=n as the value of the attribute name.
-// Other values stay as they are.
+// compute evaluates "name++", "name+=n" and "name-=n" against the old value of the attribute name. It
+// returns any other value unchanged.
 func compute(name, value, old string) string {
 	rest, ok := strings.CutPrefix(value, name)
 	if !ok {
@@ -206,7 +205,7 @@ func compute(name, value, old string) string {
 // Infinity is the score INFINITY.
 const Infinity = 1_000_000
 
-// Number reads an integer or a score.
+// Number parses an integer or a score.
 func Number(s string) (int, error) {
 	switch s {
 	case "INFINITY", "+INFINITY":
@@ -217,7 +216,7 @@ func Number(s string) (int, error) {
 	return strconv.Atoi(s)
 }
 
-// Sum adds as scores are added: -INFINITY wins, then INFINITY.
+// Sum adds two scores. -INFINITY takes precedence over INFINITY, and both over finite values.
 func Sum(a, b int) int {
 	switch {
 	case a <= -Infinity || b <= -Infinity:
@@ -228,7 +227,7 @@ func Sum(a, b int) int {
 	return max(-Infinity, min(Infinity, a+b))
 }
 
-// ScoreText writes a score.
+// ScoreText formats a score.
 func ScoreText(n int) string {
 	switch {
 	case n >= Infinity:
@@ -259,13 +258,13 @@ func (w *writer) replace() error {
 	return nil
 }
 
-// swap puts a copy of in where the trail ends, below the root.
+// swap replaces the element at the end of target, which must not be the root, with a copy of in.
 func (w *writer) swap(target document.Trail, in *etree.Element) {
 	parent := w.draft.Edit(target[:len(target)-1])
 	put(parent, w.draft.Now(target.End()), document.Clone(in))
 }
 
-// put gives a child's place to another one.
+// put replaces parent's child old with child.
 func put(parent, old, child *etree.Element) {
 	if at := slices.Index(parent.Child, etree.Token(old)); at >= 0 {
 		parent.Child[at] = child
@@ -292,7 +291,7 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	w.begin(next)
 	if w.req.Force && older(in, w.old) {
-		// Go on from where the cluster is, or older copies would win a later merge.
+		// Keep the current version, or older copies would win a later merge.
 		a, e, n := document.Versions(w.old)
 		document.SetVersions(w.root, a, e, n)
 	}
@@ -311,7 +310,7 @@ func older(a, b *etree.Element) bool {
 	return an < bn
 }
 
-// keepStatus gives next the status section of the document before.
+// keepStatus puts the previous document's status section into next.
 func (w *writer) keepStatus(next *etree.Element) {
 	old := document.Child(w.old, "status")
 	if old == nil {
@@ -343,7 +342,7 @@ func (w *writer) delete() error {
 	return nil
 }
 
-// remove takes the element at the end of a trail out, below the root.
+// remove deletes the element at the end of a trail. The element must not be the root.
 func (w *writer) remove(found document.Trail) {
 	parent := w.draft.Edit(found[:len(found)-1])
 	document.Remove(parent, w.draft.Now(found.End()))
@@ -367,7 +366,7 @@ func (w *writer) erase() error {
 func (w *writer) upgrade() error {
 	with := document.Get(w.root, "validate-with")
 	to := schema.Target(with)
-	if with == to || w.early() && to != schema.Latest() {
+	if with == to || w.legacy() && to != schema.Latest() {
 		return nil
 	}
 	if with == "none" {

@@ -15,56 +15,55 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// Meta is what a request carries from its origin, the same on every replica.
+// Meta describes the origin of a request. It is the same on every replica.
 type Meta struct {
-	Node    string // the node where the client asked
+	Node    string // the node that received the request
 	Client  string
 	User    string
-	Written string // the origin's wall clock as cib-last-written has it
-	// KeepStatus leaves the status section alone when the whole document is
-	// replaced or erased: in a running cluster it is the controllers' own.
+	Written string // the origin's wall-clock time in the format WrittenLayout
+	// KeepStatus preserves the status section when the whole document is replaced or erased. In a running
+	// cluster, that section belongs to the controllers.
 	KeepStatus bool
-	// File: the document is a file of somebody's. Who wrote it last stays as it says.
+	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
+	// the last writer are then left unchanged.
 	File bool
-	// Decided: the origin has held the write to the access control lists, because
-	// members of older releases do not. It is not held to them again, and does no more
-	// than they can.
+	// Decided is set if the cluster includes older releases that do not check ACLs, so the origin has
+	// already checked the write. The write is not checked again, and behaves as it does in those releases.
 	Decided bool
 }
 
-// WrittenLayout is the form of cib-last-written, for time.Format.
+// WrittenLayout is the time.Format layout of cib-last-written.
 const WrittenLayout = "Mon Jan _2 15:04:05 2006"
 
-// An Outcome is what a write made of a document.
+// An Outcome is the result of applying a write to a document.
 type Outcome struct {
-	Root *etree.Element // the document afterwards; the one given if nothing changed
-	// Changed tells whether anything changed, Config whether the configuration
-	// did, or a version was set.
+	Root *etree.Element // the resulting document; the input document if nothing changed
+	// Changed reports whether anything changed. Config reports whether the configuration, the epochs or the
+	// schema changed.
 	Changed, Config bool
 	Result          cib.Result
 }
 
-// writer is one write under way.
+// writer holds the state of one write while it is applied.
 type writer struct {
 	req  cib.Request
 	meta Meta
 	old  *etree.Element
-	// draft makes the document afterwards, whose root is root.
+	// draft builds the new document, whose root element is root.
 	draft *document.Draft
 	root  *etree.Element
-	data  *etree.Element // the operand, nil where there is none
-	// versioned: the operation itself set the versions.
+	data  *etree.Element // the operand, or nil
+	// versioned is set if the operation has set the version numbers itself.
 	versioned bool
-	// guard holds the write to the rules of its user, nil where he has none.
+	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// series is what the write is one of, nil where it stands alone; the rest is for it.
+	// series is the Series that the write belongs to, or nil. The fields after it update the series.
 	series *Series
 	weight document.Weight
-	enter  func()
+	commit func()
 }
 
-// Apply carries out a write. The document is not changed, and the one afterwards has
-// nothing of it.
+// Apply applies a write. It does not modify root, and a changed document shares no elements with root.
 func Apply(root *etree.Element, req cib.Request, meta Meta) (Outcome, error) {
 	w := writer{req: req, meta: meta, old: root}
 	out, err := w.write()
@@ -78,7 +77,7 @@ func (w *writer) write() (Outcome, error) {
 	w.begin(w.old)
 	if len(w.req.Data) > 0 {
 		read := document.Parse
-		if !w.meta.File { // members of the first release read nothing but UTF-8
+		if !w.meta.File { // replicas of the first release accept only UTF-8
 			read = func(data []byte) (*etree.Element, error) {
 				return document.ParseString(string(data), document.DefaultLimits())
 			}
@@ -94,7 +93,7 @@ func (w *writer) write() (Outcome, error) {
 		switch {
 		case ok:
 		case w.req.Op == cib.OpDelete:
-			w.req.Section = "" // as Pacemaker; what is not there need not be deleted
+			w.req.Section = "" // as in Pacemaker, deleting from an unknown section is not an error
 		default:
 			return Outcome{}, w.refuse(cib.CodeConfig, fmt.Sprintf("%s: unknown section %q", msgSchema, w.req.Section))
 		}
@@ -105,7 +104,7 @@ func (w *writer) write() (Outcome, error) {
 	return w.finish()
 }
 
-// begin goes on from a document.
+// begin starts a new draft from the given document.
 func (w *writer) begin(from *etree.Element) {
 	w.draft = document.NewDraft(from)
 	w.root = w.draft.Root()
@@ -143,15 +142,16 @@ func (w *writer) run() error {
 	return w.refuse(cib.CodeUsage, fmt.Sprintf("Operation %q is not supported", w.req.Op))
 }
 
-// early reports whether members of the first releases take part. They name no schema,
-// sign each CIB and know no upgrade beyond [schema.Latest], and all have to do the same.
-func (w *writer) early() bool { return w.meta.Decided }
+// legacy reports whether the cluster includes replicas of the earliest releases. Those never add
+// validate-with, always set the update-* attributes, and cannot upgrade beyond [schema.Latest]. All
+// replicas must then behave the same way.
+func (w *writer) legacy() bool { return w.meta.Decided }
 
 func (w *writer) refuse(code cib.Code, msg string) error {
 	return &cib.Error{Code: code, Op: w.req.Op, Msg: msg}
 }
 
-// Words of Pacemaker for its most common refusals.
+// Pacemaker's messages for the most common errors.
 const (
 	msgNoSuch  = "No such device or address"
 	msgExists  = "File exists"
@@ -162,8 +162,8 @@ const (
 	msgDiff    = "Application of update diff failed"
 )
 
-// operand gives the data, or its section where the data is a whole CIB and the
-// request names a section.
+// operand returns the request's data. If the data is a whole CIB and the request names a section, it
+// returns only that section.
 func (w *writer) operand() (*etree.Element, error) {
 	in := w.data
 	if in != nil && in.Tag == "cib" && !w.whole() {
@@ -179,8 +179,7 @@ func (w *writer) whole() bool {
 	return w.req.Section == "" || w.req.Section == "all" || w.req.Section == "cib"
 }
 
-// section gives the trail to the element that the request works in, and makes it where
-// a known section is absent.
+// section returns the trail to the request's section, creating the section if it is missing.
 func (w *writer) section() document.Trail {
 	tags, _ := document.SectionPath(w.req.Section)
 	t := document.Trail{w.root}
@@ -195,7 +194,7 @@ func (w *writer) section() document.Trail {
 	return t
 }
 
-// finish keeps the books and validates.
+// finish updates the root attributes and validates the result.
 func (w *writer) finish() (Outcome, error) {
 	if w.root == nil || w.root.Tag != "cib" {
 		return Outcome{}, w.refuse(cib.CodeConfig, msgSchema+": a CIB begins with the element cib")
@@ -208,8 +207,8 @@ func (w *writer) finish() (Outcome, error) {
 	if !config && !w.versioned && document.Equal(w.old, w.root) {
 		return w.outcome(w.old, false, false), nil
 	}
-	if _, ok := document.Lookup(w.old, "validate-with"); !ok && !w.early() {
-		document.Set(w.root, "validate-with", schema.Of(w.root)) // as a saved CIB may come without
+	if _, ok := document.Lookup(w.old, "validate-with"); !ok && !w.legacy() {
+		document.Set(w.root, "validate-with", schema.Of(w.root)) // a saved CIB may lack validate-with
 	}
 	w.count(config)
 	if config {
@@ -218,7 +217,7 @@ func (w *writer) finish() (Outcome, error) {
 	a, e, n := document.Versions(w.root)
 	oa, oe, on := document.Versions(w.old)
 	moved := a != oa || e != oe || document.Get(w.root, "validate-with") != document.Get(w.old, "validate-with")
-	if config || !w.sameFrame() {
+	if config || !w.sameRoot() {
 		if err := w.validate(); err != nil {
 			return Outcome{}, err
 		}
@@ -232,9 +231,10 @@ func (w *writer) finish() (Outcome, error) {
 	return w.outcome(w.root, true, config || moved), nil
 }
 
-// sameFrame tells whether the root is as it was but for the versions, and only
-// the content of the status section may differ: then nothing needs validation.
-func (w *writer) sameFrame() bool {
+// sameRoot reports whether the root element has the same number of children as before and, apart from the
+// versions, the same attributes. If the configuration is unchanged too, only the status has changed and no
+// validation is needed.
+func (w *writer) sameRoot() bool {
 	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
 		return false
 	}
@@ -258,7 +258,7 @@ func (w *writer) outcome(root *etree.Element, changed, config bool) Outcome {
 	}
 }
 
-// VersionOf gives a document's version.
+// VersionOf returns the version of a document.
 func VersionOf(root *etree.Element) cib.Version {
 	a, e, n := document.Versions(root)
 	return cib.Version{AdminEpoch: a, Epoch: e, NumUpdates: n}
@@ -276,7 +276,7 @@ func (w *writer) checkVersions() error {
 	return nil
 }
 
-// count sets the versions. An epoch that the request itself raised stays.
+// count increments the version numbers, unless the operation has set them itself.
 func (w *writer) count(config bool) {
 	if w.versioned {
 		return
@@ -287,7 +287,7 @@ func (w *writer) count(config bool) {
 	case config:
 		e, n = e+1, 0
 	case !w.meta.File && (a != oa || e != oe):
-		n = 0 // with a file it is one more, as with Pacemaker; members of older releases do this
+		n = 0 // as older releases do; for a file, Pacemaker increments num_updates instead
 	default:
 		n++
 	}
@@ -304,7 +304,7 @@ func (w *writer) provenance() {
 		{"update-client", w.meta.Client},
 		{"update-user", w.meta.User},
 	} {
-		if kv[1] == "" || !w.early() && !schema.Signs(document.Get(w.root, "validate-with"), kv[0]) {
+		if kv[1] == "" || !w.legacy() && !schema.Signs(document.Get(w.root, "validate-with"), kv[0]) {
 			document.Unset(w.root, kv[0])
 			continue
 		}
@@ -312,7 +312,7 @@ func (w *writer) provenance() {
 	}
 }
 
-// listed gives each fault a line, as far as they are named.
+// listed formats up to maxReported validation errors, one per line.
 func listed(faults []schema.Fault) string {
 	var b strings.Builder
 	for i, f := range faults {
@@ -325,5 +325,5 @@ func listed(faults []schema.Fault) string {
 	return b.String()
 }
 
-// maxReported bounds the faults that one refusal names.
+// maxReported is the maximum number of validation errors in one error message.
 const maxReported = 10

@@ -22,10 +22,9 @@ func meta() Meta {
 	return Meta{Node: "node1", Client: "test", User: "root", Written: "Fri Nov 20 12:00:00 2026"}
 }
 
-// TestOperations runs the commands of testdata: "cib" sets the document (the
-// configuration's sections and a status), any other command is an operation,
-// with arguments section, xpath and flags. Answered are the versions, the
-// differences as changes, and output or error.
+// TestOperations runs the scripts in testdata. The command "cib" sets the document's sections. Any other
+// command is an operation, with the arguments section, xpath and flags. The output shows the version and
+// the changes, or the query result, or the error.
 func TestOperations(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
@@ -108,7 +107,7 @@ func refusal(t *testing.T, err error) string {
 	t.Helper()
 	var ce *cib.Error
 	if !errors.As(err, &ce) {
-		t.Fatalf("error %v is no cib.Error", err)
+		t.Fatalf("error %v is not a cib.Error", err)
 	}
 	reason := ""
 	if _, why, ok := strings.Cut(err.Error(), "acl: denied: "); ok {
@@ -117,7 +116,7 @@ func refusal(t *testing.T, err error) string {
 	return fmt.Sprintf("error %d: %s\n%s%s", ce.Code, ce.Msg, reason, ce.Output)
 }
 
-// changes gives the difference in short.
+// changes returns a short description of the differences between two documents.
 func changes(a, b *etree.Element) string {
 	diff := patch.Make(a, b)
 	if diff == nil {
@@ -144,7 +143,7 @@ func changes(a, b *etree.Element) string {
 	return out.String()
 }
 
-// drawRequest gives a write of a few things that refer to each other.
+// drawRequest returns a random write to a small set of elements that refer to each other.
 func drawRequest(t *rapid.T) cib.Request {
 	one := func(label string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label) }
 	id := one("id", "p", "q", "r")
@@ -177,9 +176,8 @@ func drawRequest(t *rapid.T) cib.Request {
 	return req
 }
 
-// TestASeriesOfWritesComesToWhatEachAloneComesTo: what a replica remembers between
-// writes decides nothing.
-func TestASeriesOfWritesComesToWhatEachAloneComesTo(t *testing.T) {
+// The information that a Series caches between writes must not affect any result.
+func TestSeriesGivesSameResultsAsApply(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := document.Empty(""), document.Empty("")
 		var series Series

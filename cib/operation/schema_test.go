@@ -10,9 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestAWriteNamesTheSchemaOfACIBThatDoesNot is about files that somebody saved or wrote
-// without validate-with.
-func TestAWriteNamesTheSchemaOfACIBThatDoesNot(t *testing.T) {
+// A saved or handwritten CIB may lack validate-with.
+func TestWriteAddsMissingValidateWith(t *testing.T) {
 	for node, want := range map[string]string{"member": "pacemaker-3.9", "normal": "pacemaker-2.10"} {
 		root := document.Empty("")
 		document.Unset(root, "validate-with")
@@ -34,9 +33,9 @@ func TestAWriteNamesTheSchemaOfACIBThatDoesNot(t *testing.T) {
 	}
 }
 
-// TestFilesOfAnyEncodingAreWrittenTo tells a file of somebody's from the cluster's CIB, of
-// which all members must understand each change.
-func TestFilesOfAnyEncodingAreWrittenTo(t *testing.T) {
+// A request for a standalone file may use any encoding. A request for the live CIB must be UTF-8, so that
+// replicas of every release can parse it.
+func TestOnlyFileRequestsMayUseOtherEncodings(t *testing.T) {
 	req := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(
 		"<?xml version=\"1.0\" encoding=\"ISO-8859-1\"?><primitive id=\"a\" class=\"lsb\" type=\"x\" description=\"caf\xE9\"/>")}
 	out, err := Apply(document.Empty(""), req, Meta{File: true})
@@ -48,19 +47,19 @@ func TestFilesOfAnyEncodingAreWrittenTo(t *testing.T) {
 	}
 }
 
-// TestAllDoWhatTheFirstReleasesDo is about a cluster that is being upgraded.
-func TestAllDoWhatTheFirstReleasesDo(t *testing.T) {
+// During a rolling upgrade, all replicas must apply writes as the oldest one does.
+func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 	add := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="a" class="lsb" type="x"/>`)}
 	for with, req := range map[string]cib.Request{"": add, "pacemaker-1.0": add, "pacemaker-3.10": {Op: cib.OpUpgrade}} {
 		root := document.Empty(with)
 		if with == "" {
 			document.Unset(root, "validate-with")
 		}
-		for _, early := range []bool{false, true} {
+		for _, legacy := range []bool{false, true} {
 			m := meta()
-			m.Decided = early
-			if out, err := Apply(root, req, m); (err == nil && out.Changed) == early {
-				t.Errorf("schema %q, with members of the first releases %t: changed=%t, %v", with, early, out.Changed, err)
+			m.Decided = legacy
+			if out, err := Apply(root, req, m); (err == nil && out.Changed) == legacy {
+				t.Errorf("schema %q, with members of the first releases %t: changed=%t, %v", with, legacy, out.Changed, err)
 			}
 		}
 	}

@@ -11,18 +11,17 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// A Series carries out writes one after the other, each on the document that came of
-// the one before. It remembers what it knows of that document, so that a write costs
-// what it changes; another document only costs more. The zero value is ready.
+// A Series applies consecutive writes, each to the result of the previous one. It caches information about
+// the latest document, so that the cost of a write depends on the size of the change. Passing another
+// document is correct but slower. The zero value is ready to use.
 type Series struct {
-	at     *etree.Element // the document that the rest is about, nil for none
+	at     *etree.Element // the document that the other fields describe, or nil
 	weight document.Weight
-	books  *schema.Books  // nil: not known
-	places map[string]int // by id, where children of sections were seen last
+	books  *schema.Books  // nil if not computed yet
+	places map[string]int // last known index of each section child, by id
 }
 
-// Next carries out a write as [Apply] does. The document afterwards shares what did not
-// change with the one before, as [document.Draft] says.
+// Next applies a write like [Apply], but the result shares its unchanged elements with root (see [document.Draft]).
 func (s *Series) Next(root *etree.Element, req cib.Request, meta Meta) (Outcome, error) {
 	if s.at != root {
 		*s = Series{}
@@ -31,26 +30,26 @@ func (s *Series) Next(root *etree.Element, req cib.Request, meta Meta) (Outcome,
 	out, err := w.write()
 	if err == nil && out.Changed && !req.DryRun {
 		s.at, s.weight = out.Root, w.weight
-		if w.enter != nil {
-			w.enter()
+		if w.commit != nil {
+			w.commit()
 		}
 	}
 	return out, err
 }
 
-// validate checks the document afterwards.
+// validate checks the new document against its schema.
 func (w *writer) validate() error {
 	if w.series == nil {
 		return w.faulty(schema.Validate(w.root, nil))
 	}
 	if b := w.series.books; b != nil {
-		if enter, ok := b.Next(w.old, w.root); ok {
-			w.enter = enter
+		if commit, ok := b.Next(w.old, w.root); ok {
+			w.commit = commit
 			return nil
 		}
 	}
 	books, faults := schema.Open(w.root)
-	w.enter = func() { w.series.books = books }
+	w.commit = func() { w.series.books = books }
 	return w.faulty(faults)
 }
 
@@ -58,10 +57,10 @@ func (w *writer) faulty(faults []schema.Fault) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	return w.refuse(cib.CodeConfig, msgSchema+listed(w.told(faults)))
+	return w.refuse(cib.CodeConfig, msgSchema+listed(w.visibleFaults(faults)))
 }
 
-// bounded refuses a result that could not be read back from disk or network.
+// bounded refuses a result that is too large to be parsed again from disk or the network.
 func (w *writer) bounded() error {
 	var err error
 	if w.series != nil && w.series.at != nil {
@@ -75,7 +74,7 @@ func (w *writer) bounded() error {
 	return nil
 }
 
-// find returns the child of a section that has the tag and the id of item, where only one can.
+// find returns the child of a section that has item's tag and id. The id must be unique.
 func (s *Series) find(section, item *etree.Element) *etree.Element {
 	id := document.ID(item)
 	if at, seen := s.places[id]; seen && at < len(section.Child) {
@@ -97,5 +96,5 @@ func (s *Series) find(section, item *etree.Element) *etree.Element {
 	return found
 }
 
-// maxPlaces bounds the places that are remembered, of which some are of deleted elements.
+// maxPlaces limits the size of Series.places, which also accumulates entries for deleted elements.
 const maxPlaces = 50_000

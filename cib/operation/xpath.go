@@ -15,8 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// byXPath carries out a write on what an XPath selects: the first match, or
-// all of them for delete-all.
+// byXPath applies a write to the first match of an XPath expression, or to all matches for OpDeleteAll.
 func (w *writer) byXPath() error {
 	found, err := w.selected()
 	if err != nil {
@@ -25,7 +24,7 @@ func (w *writer) byXPath() error {
 	deletes := w.req.Op == cib.OpDelete || w.req.Op == cib.OpDeleteAll
 	if len(found) == 0 {
 		if deletes {
-			return nil // it is gone already
+			return nil // there is nothing to delete
 		}
 		return w.refuse(cib.CodeNoSuch, msgNoSuch)
 	}
@@ -43,7 +42,7 @@ func (w *writer) byXPath() error {
 	case cib.OpCreate:
 		add(w.draft.Edit(target), w.data)
 	case cib.OpModify:
-		into := target.Search(alike(w.data, sameThing))
+		into := target.Search(alike(w.data, sameIdentity))
 		if into == nil {
 			return w.refuse(cib.CodeNoSuch, msgNoSuch)
 		}
@@ -71,8 +70,7 @@ func badXPath(op cib.Op, err error) error {
 	return &cib.Error{Code: cib.CodeUsage, Op: op, Msg: "Invalid XPath: " + err.Error()}
 }
 
-// deleteAll removes matches from the last to the first, for one may be inside
-// of another.
+// deleteAll removes the matches in reverse order, because one match may contain another.
 func (w *writer) deleteAll(found []document.Trail) error {
 	for _, t := range slices.Backward(found) {
 		if len(t) == 1 {
@@ -83,7 +81,7 @@ func (w *writer) deleteAll(found []document.Trail) error {
 	return nil
 }
 
-// Query answers a query with what its user may read.
+// Query runs a query against the part of the document that the user may read.
 func Query(root *etree.Element, req cib.Request) (cib.Result, error) {
 	res := cib.Result{Version: VersionOf(root)}
 	root, err := View(root, acl.User{Name: req.User, Groups: req.Groups})
@@ -100,7 +98,7 @@ func Query(root *etree.Element, req cib.Request) (cib.Result, error) {
 	}
 	section := req.Section
 	if _, ok := document.SectionPath(section); !ok {
-		section = "" // as Pacemaker: an unknown name is the whole document
+		section = "" // as in Pacemaker, an unknown name selects the whole document
 	}
 	e := document.Section(root, section)
 	if e == nil {
@@ -135,7 +133,7 @@ func queryXPath(root *etree.Element, req cib.Request) (*etree.Element, error) {
 		if req.NodePath {
 			answer = document.New("xpath-query-path", "id", t.Path())
 		}
-		// An element is part of the answer for each match above it.
+		// Nested matches are repeated in the answer, so it can be much larger than the document.
 		if room -= document.Length(answer, 1); room < 0 {
 			return nil, badXPath(req.Op, fmt.Errorf("%w: the answer would have more than %d bytes", xpath.ErrBound, document.DefaultLimits().Size))
 		}

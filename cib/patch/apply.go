@@ -15,25 +15,25 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// MaxChanges bounds the changes of one patchset.
+// MaxChanges is the maximum number of changes in one patchset.
 const MaxChanges = 1_000_000
 
-// Errors of Apply.
+// Errors that [Apply] returns.
 var (
-	// ErrFormat: the patchset is malformed.
+	// ErrFormat means that the patchset is malformed.
 	ErrFormat = errors.New("patch: malformed patchset")
-	// ErrOld: the patchset starts from an older version than the document has.
+	// ErrOld means that the patchset's source version is older than the document.
 	ErrOld = errors.New("patch: patchset is older than the document")
-	// ErrNew: the patchset starts from a newer version than the document has.
+	// ErrNew means that the patchset's source version is newer than the document.
 	ErrNew = errors.New("patch: patchset is newer than the document")
-	// ErrMismatch: the patchset names something that the document has not.
-	// Deleting what is not there is no fault.
+	// ErrMismatch means that the patchset refers to an element that the document lacks. Deleting a missing
+	// element is not an error.
 	ErrMismatch = errors.New("patch: patchset does not fit the document")
 )
 
-// Apply carries a patchset out on the tree and gives the root, which is
-// another one if the patchset replaces it. After an error the tree is spoiled:
-// apply to a clone.
+// Apply applies a patchset to a tree in place and returns the root, which is a new element if the patchset
+// replaces the root. After an error the tree may be partly modified, so pass a clone if the original is
+// still needed.
 func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	if diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return nil, fmt.Errorf("%w: <diff format=\"2\"> expected", ErrFormat)
@@ -62,13 +62,12 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return root, nil
 }
 
-// Source gives the version that a patchset starts from; ok is false where it
-// names none.
+// Source returns the version that a patchset applies to. ok is false if the patchset has no source version.
 func Source(diff *etree.Element) (admin, epoch, updates uint64, ok bool) {
 	return version(diff, "source")
 }
 
-// Target gives the version that a patchset leads to.
+// Target returns the version that a patchset produces.
 func Target(diff *etree.Element) (admin, epoch, updates uint64, ok bool) {
 	return version(diff, "target")
 }
@@ -120,7 +119,7 @@ func applyChange(root, change *etree.Element) (*etree.Element, error) {
 	}
 	e := find(root, path)
 	if e == nil && op == "delete" {
-		return root, nil // it is gone already, as Pacemaker sees it
+		return root, nil // as in Pacemaker, deleting a missing element is not an error
 	}
 	if e == nil {
 		return nil, fmt.Errorf("%w: there is no %s", ErrMismatch, path)
@@ -169,7 +168,7 @@ func create(parent, change *etree.Element, at int) error {
 	return insert(parent, at, t)
 }
 
-// insert puts a child at a position; none, or one behind the end, is the end.
+// insert inserts a child at a position. It appends the child if the position is negative or out of range.
 func insert(parent *etree.Element, at int, t etree.Token) error {
 	if at < 0 || at > len(parent.Child) {
 		at = len(parent.Child)
@@ -178,7 +177,7 @@ func insert(parent *etree.Element, at int, t etree.Token) error {
 	return nil
 }
 
-// modify sets the attributes to those of the result that the change states.
+// modify replaces the attributes of e with those in the change's change-result element.
 func modify(e, change *etree.Element) error {
 	result := document.Child(document.Child(change, "change-result"), "")
 	if result == nil {
@@ -191,7 +190,7 @@ func modify(e, change *etree.Element) error {
 	return nil
 }
 
-// put inserts a child at an index, which may be one behind the last.
+// put inserts a child at an index, which may equal the number of children.
 func put(w *etree.Element, at int, t etree.Token) {
 	if at >= len(w.Child) {
 		w.AddChild(t)

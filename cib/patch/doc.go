@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package patch computes and applies differences between documents in
-// Pacemaker's patchset format 2:
+// Package patch computes and applies differences between documents in Pacemaker's patchset format 2:
 //
 //	<diff format="2">
 //	  <version>
@@ -15,11 +14,10 @@
 //	  <change operation="delete" path="…"/>
 //	</diff>
 //
-// Changes are applied one after the other; a path or position is meant as the
-// document is when its change comes. For every pair of documents,
-// Apply(a, Make(a, b)) equals b. A path names siblings by tag and id; where
-// that does not tell two of them apart, a number in brackets does.
+// Changes are applied in order, and each path or position refers to the document as the preceding changes
+// left it. For any two documents, Apply(a, Make(a, b)) equals b. A path identifies an element by tag and
+// id, and adds an index in brackets if siblings have the same tag and id.
 //
-// Patchsets come from other programs: Apply refuses what does not fit, and the
-// document is not to be used then. Nothing here panics.
+// Patchsets may come from other programs. Apply returns an error for one that is malformed or does not
+// match the document, and never panics. The document must not be used after an error.
 package patch

@@ -14,18 +14,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Make gives the patchset that turns a into b, with the versions of both, or
-// nil where the documents are equal. Neither is changed. What the documents share, as
-// two versions made by a [document.Draft] do, is not looked at.
+// Make returns the patchset that turns a into b, including both versions, or nil if the documents are
+// equal. It modifies neither document. Subtrees that the documents share (see [document.Draft]) are
+// skipped.
 func Make(a, b *etree.Element) *etree.Element { return new(Series).Make(a, b) }
 
-// Make does what the function [Make] does.
+// Make is like the function [Make], but uses the series' cache.
 func (s *Series) Make(a, b *etree.Element) *etree.Element { return s.makeFrom(nil, a, b) }
 
-func (s *Series) makeFrom(from *stock, a, b *etree.Element) *etree.Element {
-	m := maker{series: s, stock: from, way: s.way[:0]}
-	defer clear(s.way[:])
-	if a.Tag != b.Tag || a.Space != b.Space || whole(a, b) {
+func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
+	m := maker{series: s, pool: from, stack: s.stack[:0]}
+	defer clear(s.stack[:])
+	if a.Tag != b.Tag || a.Space != b.Space || mustRecreate(a, b) {
 		m.create(0, b)
 	} else {
 		m.down([]etree.Token{a}, a)
@@ -34,11 +34,11 @@ func (s *Series) makeFrom(from *stock, a, b *etree.Element) *etree.Element {
 	if len(m.changes) == 0 {
 		return nil
 	}
-	if document.ID(a) == document.ID(b) { // else the paths differ before and after
+	if document.ID(a) == document.ID(b) { // otherwise the paths depend on the order of the changes
 		m.deletesFirst()
 	}
-	diff := m.stock.add(nil, "diff", "format", "2")
-	version := m.stock.add(diff, "version")
+	diff := m.pool.add(nil, "diff", "format", "2")
+	version := m.pool.add(diff, "version")
 	m.addVersion(version, "source", a)
 	m.addVersion(version, "target", b)
 	for _, change := range m.changes {
@@ -47,8 +47,8 @@ func (s *Series) makeFrom(from *stock, a, b *etree.Element) *etree.Element {
 	return diff
 }
 
-// WithoutVersions removes the versions from a patchset, so that it may be
-// applied to any document that has the places that it names.
+// WithoutVersions removes the versions from a patchset, so that it can be applied to any document that has
+// the elements it refers to.
 func WithoutVersions(diff *etree.Element) {
 	if v := document.Child(diff, "version"); v != nil {
 		diff.RemoveChildAt(v.Index())
@@ -57,57 +57,56 @@ func WithoutVersions(diff *etree.Element) {
 
 func (m *maker) addVersion(parent *etree.Element, tag string, root *etree.Element) {
 	admin, epoch, updates := document.Versions(root)
-	m.stock.add(parent, tag,
+	m.pool.add(parent, tag,
 		"admin_epoch", strconv.FormatUint(admin, 10),
 		"epoch", strconv.FormatUint(epoch, 10),
 		"num_updates", strconv.FormatUint(updates, 10))
 }
 
-// maker turns the one document into the other step by step, in lists of children of
-// its own, and notes each step. What it notes is therefore right at the time when it
-// will be applied.
+// maker records the steps that transform one document into another. It applies each step to private copies
+// of the child lists, so that every recorded path and position is correct at the time the step is applied.
 type maker struct {
 	series  *Series
-	stock   *stock
+	pool    *pool
 	changes []*etree.Element
-	deletes bool    // are among them
-	way     []place // from the root to the element at hand
+	deletes bool    // changes includes a deletion
+	stack   []place // path from the root to the current element
 }
 
 func (m *maker) down(siblings []etree.Token, e *etree.Element) {
-	m.way = append(m.way, m.place(siblings, e))
+	m.stack = append(m.stack, m.place(siblings, e))
 }
 
-// place returns the place of a child of the element at hand.
+// place returns the location of a child of the current element.
 func (m *maker) place(siblings []etree.Token, e *etree.Element) place {
-	if _, named := document.Lookup(e, "id"); named && len(m.way) > 0 && m.way[len(m.way)-1].distinct {
-		siblings = nil // none is like it
+	if _, named := document.Lookup(e, "id"); named && len(m.stack) > 0 && m.stack[len(m.stack)-1].distinct {
+		siblings = nil // the id is unique, so the siblings need not be scanned
 	}
 	return place{siblings: siblings, e: e, as: e}
 }
 
-func (m *maker) up() { m.way = m.way[:len(m.way)-1] }
+func (m *maker) up() { m.stack = m.stack[:len(m.stack)-1] }
 
-// path gives the path of the element at hand: tags from the root, with the id where
-// there is one, and a number where siblings are alike.
+// path returns the path of the current element. Each step has the tag, the id if there is one, and an index
+// if that is ambiguous.
 func (m *maker) path() string {
 	path := ""
-	for i := range m.way {
-		if p := &m.way[i]; p.path == "" {
+	for i := range m.stack {
+		if p := &m.stack[i]; p.path == "" {
 			p.path = path + "/" + p.step()
 		}
-		path = m.way[i].path
+		path = m.stack[i].path
 	}
 	return path
 }
 
 func (m *maker) note(operation, path string) *etree.Element {
-	change := m.stock.add(nil, "change", "operation", operation, "path", path)
+	change := m.pool.add(nil, "change", "operation", operation, "path", path)
 	m.changes, m.deletes = append(m.changes, change), m.deletes || operation == "delete"
 	return change
 }
 
-// element compares the element at hand, which is w, with what it is to be.
+// element records the changes that turn the current element w into b.
 func (m *maker) element(w, b *etree.Element) {
 	if w == b {
 		return
@@ -124,12 +123,12 @@ func (m *maker) element(w, b *etree.Element) {
 	}
 	inPlace := aligned(was, is)
 	if len(w.Child) > few {
-		m.way[len(m.way)-1].distinct = m.series.distinct(m.path(), w, b, inPlace)
+		m.stack[len(m.stack)-1].distinct = m.series.distinct(m.path(), w, b, inPlace)
 	}
 	if inPlace {
 		for i, t := range is {
 			if e, ok := t.(*etree.Element); ok && !document.Shared(t, was[i]) {
-				m.child(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // aligned compared the kinds
+				m.child(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // aligned has checked that both are elements
 			}
 		}
 		return
@@ -143,8 +142,7 @@ func (m *maker) child(siblings []etree.Token, w, b *etree.Element) {
 	m.up()
 }
 
-// children makes one list of children of the other. What both begin and end with is
-// left alone.
+// children records the changes that turn w's children into b's. It skips their shared prefix and suffix.
 func (m *maker) children(w, b *etree.Element) {
 	same, most := 0, min(len(w.Child), len(b.Child))
 	for same < most && document.Shared(w.Child[same], b.Child[same]) {
@@ -157,37 +155,36 @@ func (m *maker) children(w, b *etree.Element) {
 	wanted := b.Child[same : len(b.Child)-tail]
 	now := slices.Clone(w.Child)
 	partner := m.pair(&now, same, tail, wanted)
-	stay := steady(now[same:len(now)-tail], partner)
+	stay := unmoved(now[same:len(now)-tail], partner)
 	for i, t := range wanted {
-		mate := partner[i]
+		match := partner[i]
 		switch {
-		case mate == nil:
-			at := m.behind(now, same, partner, i)
+		case match == nil:
+			at := m.indexAfterPredecessor(now, same, partner, i)
 			m.create(at, t)
 			now, partner[i] = slices.Insert(now, at, t), t
 			continue
 		case !stay[i]:
-			now = m.move(now, m.behind(now, same, partner, i), mate)
+			now = m.move(now, m.indexAfterPredecessor(now, same, partner, i), match)
 		}
-		if e, ok := mate.(*etree.Element); ok {
-			m.child(now, e, t.(*etree.Element)) //nolint:forcetypeassert // pair joins like with like
+		if e, ok := match.(*etree.Element); ok {
+			m.child(now, e, t.(*etree.Element)) //nolint:forcetypeassert // pair matches elements only with elements
 		}
 	}
 }
 
-// behind returns the index behind the predecessor of the i-th child that is wanted.
-func (m *maker) behind(now []etree.Token, first int, partner []etree.Token, i int) int {
+// indexAfterPredecessor returns the index in now that follows the predecessor of the i-th wanted child.
+func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
 	}
-	from := first + i - 1 // those before it are in their places
+	from := first + i - 1 // the earlier children are already in place
 	return from + slices.Index(now[from:], partner[i-1]) + 1
 }
 
-// deletesFirst puts the deletions before all other changes, where Pacemaker has them.
-// Within a parent they are noted first anyway, so that they change no place that
-// others name, unless a place is a number among things that are alike: then all
-// changes stay in their order.
+// deletesFirst moves the deletions before all other changes, as Pacemaker does. This is normally safe,
+// because deletions within one parent are recorded first anyway. If any path contains an index or any
+// deletion has a position, the order matters and is left unchanged.
 func (m *maker) deletesFirst() {
 	if !m.deletes {
 		return
@@ -208,7 +205,7 @@ func (m *maker) deletesFirst() {
 	m.changes = append(deletes, others...)
 }
 
-// numbered reports whether a path may have a step like tag[2].
+// numbered reports whether a path may contain an indexed step such as tag[2].
 func numbered(path string) bool {
 	for {
 		_, after, ok := strings.Cut(path, "[")
@@ -222,7 +219,7 @@ func numbered(path string) bool {
 	}
 }
 
-// key is what must be equal for two children to be the same thing.
+// key is the identity by which old and new children are matched.
 type key struct {
 	kind    byte
 	tag, id string
@@ -242,8 +239,7 @@ func keyOf(t etree.Token) key {
 	return key{}
 }
 
-// aligned tells whether the children are the same things in the same order,
-// which is so nearly everywhere.
+// aligned reports whether both lists have matching children in the same order, which is the common case.
 func aligned(was, is []etree.Token) bool {
 	if len(was) != len(is) {
 		return false
@@ -255,15 +251,15 @@ func aligned(was, is []etree.Token) bool {
 		if keyOf(t) != keyOf(was[i]) {
 			return false
 		}
-		if e, ok := t.(*etree.Element); ok && whole(was[i].(*etree.Element), e) { //nolint:forcetypeassert // same kind
+		if e, ok := t.(*etree.Element); ok && mustRecreate(was[i].(*etree.Element), e) { //nolint:forcetypeassert // equal keys imply equal types
 			return false
 		}
 	}
 	return true
 }
 
-// pair finds for each child that is wanted its partner among those that are there now
-// between the first and the last ones, and deletes what has none.
+// pair matches each wanted child with one of the current children, excluding the shared prefix and suffix.
+// It deletes the current children that have no match.
 func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
 	free := map[key][]etree.Token{}
 	there := slices.Clone((*now)[first : len(*now)-tail])
@@ -279,7 +275,7 @@ func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) 
 			continue
 		}
 		free[k] = queue[1:]
-		if e, ok := t.(*etree.Element); ok && whole(queue[0].(*etree.Element), e) { //nolint:forcetypeassert // same kind
+		if e, ok := t.(*etree.Element); ok && mustRecreate(queue[0].(*etree.Element), e) { //nolint:forcetypeassert // equal keys imply equal types
 			*now = m.remove(*now, queue[0])
 			continue
 		}
@@ -293,12 +289,12 @@ func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) 
 	return partner
 }
 
-// whole reports whether one element is deleted and the other created, because what is
-// between them has no words in the format or too many.
-func whole(a, b *etree.Element) bool { return mixed(a, b) || crowded(a, b) }
+// mustRecreate reports whether a must be deleted and b created, because the format cannot express their
+// difference or it would take too many changes.
+func mustRecreate(a, b *etree.Element) bool { return mixed(a, b) || tooManyChanges(a, b) }
 
-// mixed tells whether the elements differ and one of them has text, for which
-// the format has no words.
+// mixed reports whether the elements differ and either contains text. The patchset format cannot express
+// changes to text.
 func mixed(a, b *etree.Element) bool {
 	return (text(a) || text(b)) && !document.Equal(a, b)
 }
@@ -312,15 +308,14 @@ func text(e *etree.Element) bool {
 	return false
 }
 
-// steady chooses the partners that need not move: a longest sequence of them
-// that is in the right order already.
-func steady(now, partner []etree.Token) []bool {
+// unmoved selects the matched children that need not move: a longest subsequence that is already in the right order.
+func unmoved(now, partner []etree.Token) []bool {
 	at := make(map[etree.Token]int, len(now))
 	for i, t := range now {
 		at[t] = i
 	}
 	stay := make([]bool, len(partner))
-	var tails []int // tails[n] ends the best sequence of length n+1
+	var tails []int // tails[n] is the last item of the best subsequence of length n+1
 	before := make([]int, len(partner))
 	for i, p := range partner {
 		if p == nil {
@@ -347,24 +342,24 @@ func steady(now, partner []etree.Token) []bool {
 
 func (m *maker) modify(w, b *etree.Element) {
 	change := m.note("modify", m.path())
-	list := m.stock.add(change, "change-list")
+	list := m.pool.add(change, "change-list")
 	for i, a := range b.Attr {
 		if v, ok := lookup(w, a, i); !ok || v != a.Value {
-			m.stock.add(list, "change-attr", "name", a.FullKey(), "operation", "set", "value", a.Value)
+			m.pool.add(list, "change-attr", "name", a.FullKey(), "operation", "set", "value", a.Value)
 		}
 	}
 	for i, a := range w.Attr {
 		if _, ok := lookup(b, a, i); !ok {
-			m.stock.add(list, "change-attr", "name", a.FullKey(), "operation", "unset")
+			m.pool.add(list, "change-attr", "name", a.FullKey(), "operation", "unset")
 		}
 	}
-	result := m.stock.add(m.stock.add(change, "change-result"), b.Tag)
+	result := m.pool.add(m.pool.add(change, "change-result"), b.Tag)
 	result.Space, result.Attr = b.Space, append(result.Attr, b.Attr...)
-	p := &m.way[len(m.way)-1]
+	p := &m.stack[len(m.stack)-1]
 	p.as, p.path = b, ""
 }
 
-// lookup returns the value that an element has for an attribute, most likely at an index.
+// lookup returns e's value for the attribute a. It starts searching at the index likely.
 func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 	for n := range e.Attr {
 		if i := (likely + n) % len(e.Attr); e.Attr[i].Key == a.Key && e.Attr[i].Space == a.Space {
@@ -376,7 +371,7 @@ func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 
 func (m *maker) create(at int, t etree.Token) {
 	path := ""
-	if len(m.way) > 0 {
+	if len(m.stack) > 0 {
 		path = m.path()
 	}
 	change := m.note("create", path)
@@ -386,22 +381,22 @@ func (m *maker) create(at int, t etree.Token) {
 	}
 }
 
-// move notes and does a move behind the predecessor, which stands at at-1 now.
-// The position counts without the mover itself.
-func (m *maker) move(now []etree.Token, at int, mate etree.Token) []etree.Token {
-	from := slices.Index(now, mate)
+// move records and performs a move of a child to just after index at-1. The recorded position does not
+// count the moved child itself.
+func (m *maker) move(now []etree.Token, at int, match etree.Token) []etree.Token {
+	from := slices.Index(now, match)
 	if from < at {
 		at--
 	}
-	switch t := mate.(type) {
+	switch t := match.(type) {
 	case *etree.Element:
 		document.Set(m.note("move", m.path()+"/"+m.place(now, t).step()), "position", strconv.Itoa(at))
 	case *etree.Comment:
-		// The format cannot move a comment: it goes and comes again.
+		// The format cannot move a comment, so delete and recreate it.
 		m.noteComment(from)
 		m.create(at, t)
 	}
-	return slices.Insert(slices.Delete(now, from, from+1), at, mate)
+	return slices.Insert(slices.Delete(now, from, from+1), at, match)
 }
 
 func (m *maker) remove(now []etree.Token, t etree.Token) []etree.Token {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Names tells what a patchset changes by ids and names of attributes alone: for
-// logs, whose readers may not know the values.
+// Names summarizes a patchset using only ids and attribute names. It is meant for logs, whose readers may
+// not be allowed to see the values.
 func Names(diff *etree.Element) string {
 	var out []string
 	for change := range document.Children(diff, "change") {

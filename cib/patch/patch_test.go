@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestMake shows the patchset between two documents, separated by ----.
+// TestMake prints the patchset between the two documents in each test case.
 func TestMake(t *testing.T) {
 	datadriven.RunTest(t, "testdata/make", func(t *testing.T, d *datadriven.TestData) string {
 		a, b := split(t, d.Input)
@@ -36,7 +36,7 @@ func TestMake(t *testing.T) {
 	})
 }
 
-// TestApply shows what a patchset, behind ----, makes of a document.
+// TestApply prints the result of applying the patchset in each test case to its document.
 func TestApply(t *testing.T) {
 	datadriven.RunTest(t, "testdata/apply", func(t *testing.T, d *datadriven.TestData) string {
 		a, diff := split(t, d.Input)
@@ -48,9 +48,8 @@ func TestApply(t *testing.T) {
 	})
 }
 
-// Each change looks at all siblings of what it changes, so that a patchset of single
-// changes takes a minute where a list of 30,000 is another one.
-func TestALongListThatIsAnotherOneIsReplaced(t *testing.T) {
+// Each change scans all siblings, so rewriting a list of 30,000 elements one change at a time would take a minute.
+func TestHeavilyChangedLongListIsRecreated(t *testing.T) {
 	list := func(from, to, step int) *etree.Element {
 		root := document.New("cib")
 		e := document.Add(document.Add(root, "status"), "list", "id", "l")
@@ -65,7 +64,7 @@ func TestALongListThatIsAnotherOneIsReplaced(t *testing.T) {
 		document.Set(document.At(edited, "status", "list").Child[i].(*etree.Element), "v", "1")
 	}
 	for name, b := range map[string]*etree.Element{
-		"other": list(30000, 60000, 1), "turned round": list(29999, -1, -1), "fewer": list(10000, 10001, 1), "edited": edited,
+		"other": list(30000, 60000, 1), "reversed": list(29999, -1, -1), "fewer": list(10000, 10001, 1), "edited": edited,
 		"one more": list(0, 30001, 1), "one less": list(1, 30000, 1),
 	} {
 		diff := Make(all, b)
@@ -90,7 +89,7 @@ func split(t *testing.T, in string) (a, b *etree.Element) {
 	return document.Clone(parts[0]), document.Clone(parts[1])
 }
 
-func TestApplyOfMakeGivesTheTarget(t *testing.T) {
+func TestApplyOfMakeProducesTarget(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := drawTree(t, 3)
 		var b *etree.Element
@@ -113,7 +112,7 @@ func TestApplyOfMakeGivesTheTarget(t *testing.T) {
 			}
 			return
 		}
-		// A patchset travels as text.
+		// Patchsets are sent as text, so format and parse this one.
 		wire, err := document.Parse(document.Format(diff))
 		if err != nil {
 			t.Fatal(err)
@@ -158,7 +157,7 @@ func drawChild(t *rapid.T, depth int) etree.Token {
 	return drawTree(t, depth)
 }
 
-// mutate does some random edits.
+// mutate makes random edits to a tree in place.
 func mutate(t *rapid.T, root *etree.Element) *etree.Element {
 	for range rapid.IntRange(0, 5).Draw(t, "edits") {
 		all := slices.Collect(document.All(root, ""))
@@ -185,21 +184,21 @@ func mutate(t *rapid.T, root *etree.Element) *etree.Element {
 	return root
 }
 
-// draft does some random edits in a version that shares the rest.
+// draft makes random edits in a new version that shares the unchanged elements.
 func draft(t *rapid.T, root *etree.Element) *etree.Element {
 	d := document.NewDraft(root)
 	for range rapid.IntRange(0, 5).Draw(t, "edits") {
 		all := slices.Collect(document.All(d.Root(), ""))
-		way := document.To(d.Root(), rapid.SampledFrom(all).Draw(t, "where"))
+		trail := document.To(d.Root(), rapid.SampledFrom(all).Draw(t, "where"))
 		edit := rapid.IntRange(0, 3).Draw(t, "edit")
 		switch {
 		case edit == 0:
-			document.Set(d.Edit(way), "value", rapid.SampledFrom([]string{"1", "2", "3"}).Draw(t, "value"))
-		case edit == 1 && !text(way.End()):
-			e := d.Edit(way)
+			document.Set(d.Edit(trail), "value", rapid.SampledFrom([]string{"1", "2", "3"}).Draw(t, "value"))
+		case edit == 1 && !text(trail.End()):
+			e := d.Edit(trail)
 			e.Child = slices.Insert(e.Child, rapid.IntRange(0, len(e.Child)).Draw(t, "at"), drawChild(t, 1))
-		case edit >= 2 && len(way) > 1:
-			p, e := d.Edit(way[:len(way)-1]), way.End()
+		case edit >= 2 && len(trail) > 1:
+			p, e := d.Edit(trail[:len(trail)-1]), trail.End()
 			document.Remove(p, e)
 			if edit == 3 {
 				p.Child = slices.Insert(p.Child, rapid.IntRange(0, len(p.Child)).Draw(t, "to"), etree.Token(e))

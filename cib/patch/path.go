@@ -12,17 +12,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A place is an element among its siblings as they are at the moment.
+// A place is an element together with its current siblings.
 type place struct {
 	siblings []etree.Token
-	e        *etree.Element // as it stands among them
-	as       *etree.Element // with the attributes that it has by now
-	path     string         // "" until it is needed
-	distinct bool           // no two of its own children have the same id
+	e        *etree.Element // the element as it appears in siblings
+	as       *etree.Element // the element with its current attributes
+	path     string         // computed on demand
+	distinct bool           // all children of the element have different ids
 }
 
-// step gives the part of a path that names the element: its tag, with the id where
-// there is one, and a number where siblings are alike.
+// step returns the path component for the element: its tag, its id if it has one, and an index if that is ambiguous.
 func (p place) step() string {
 	id, has := document.Lookup(p.as, "id")
 	step := p.as.FullTag()
@@ -54,15 +53,15 @@ var (
 	unquoter = strings.NewReplacer("&amp;", "&", "&apos;", "'")
 )
 
-// escape keeps an id inside of single quotes.
+// escape escapes an id for use between single quotes.
 func escape(id string) string { return quoter.Replace(id) }
 
 func unescape(id string) string { return unquoter.Replace(id) }
 
-// maxSteps bounds the depth of a path.
+// maxSteps is the maximum depth of a path.
 const maxSteps = 256
 
-// find gives the element that a path names, or nil.
+// find returns the element at a path, or nil.
 func find(root *etree.Element, path string) *etree.Element {
 	rest, ok := strings.CutPrefix(path, "/")
 	if !ok {
@@ -95,7 +94,7 @@ func find(root *etree.Element, path string) *etree.Element {
 type step struct {
 	tag, id string
 	hasID   bool
-	n       int // 0: the first
+	n       int // index among matching siblings, starting at 1; 0 also means the first
 }
 
 func (s step) fits(e *etree.Element) bool {
@@ -121,7 +120,7 @@ func (s step) child(parent *etree.Element) *etree.Element {
 	return nil
 }
 
-// cutStep takes the first step off a path.
+// cutStep splits off the first component of a path.
 func cutStep(path string) (s step, rest string, ok bool) {
 	end := strings.IndexAny(path, "/[")
 	if end < 0 {

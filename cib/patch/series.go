@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	few        = 32  // siblings are simply looked at
-	maxLists   = 256 // that a series remembers
+	few        = 32  // child lists up to this length are scanned instead of cached
+	maxLists   = 256 // maximum number of child lists that a Series caches
 	usualDepth = 8
 )
 
-// A Series makes patchsets between versions of a document that are never changed in place.
-// A path has to say where siblings are alike; a series remembers of long lists that none
-// are, so that a change in one costs no look at the others. The zero value is ready.
+// A Series creates patchsets between successive immutable versions of a document. A path needs an index if
+// siblings have the same id, which takes a scan of all siblings to find out. A Series avoids that scan by
+// remembering which long child lists have unique ids. The zero value is ready to use.
 type Series struct {
-	lists map[string][2]*etree.Element // by path, the latest two versions
-	stock stock
-	way   [usualDepth]place // memory for a maker
+	lists map[string][2]*etree.Element // the latest two versions of each list, by path
+	pool  pool
+	stack [usualDepth]place // reused as the stack of each maker
 }
 
-// Format returns the patchset from a to b as [document.Format] writes it, nil for none.
+// Format returns the patchset from a to b, formatted like [document.Format], or nil if the documents are equal.
 func (s *Series) Format(a, b *etree.Element) []byte {
-	defer s.stock.takeBack()
-	if diff := s.makeFrom(&s.stock, a, b); diff != nil {
+	defer s.pool.reset()
+	if diff := s.makeFrom(&s.pool, a, b); diff != nil {
 		return document.Format(diff)
 	}
 	return nil
@@ -37,15 +37,15 @@ func (s *Series) Format(a, b *etree.Element) []byte {
 
 // AppendCompact appends the patchset from a to b on one line, if there is one.
 func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
-	defer s.stock.takeBack()
-	if diff := s.makeFrom(&s.stock, a, b); diff != nil {
+	defer s.pool.reset()
+	if diff := s.makeFrom(&s.pool, a, b); diff != nil {
 		return document.AppendCompact(text, diff)
 	}
 	return text
 }
 
-// distinct reports whether in neither version of an element two children have the same id.
-// Both have the same ids where inPlace is set.
+// distinct reports whether the children have unique ids in both versions of an element. inPlace means that
+// both versions have the same ids.
 func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && repeats(a.Child, a.Child) {
@@ -63,7 +63,7 @@ func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	return true
 }
 
-// repeats reports whether the id of one of some children stands twice among all.
+// repeats reports whether the id of any child in some occurs more than once in all.
 func repeats(some, all []etree.Token) bool {
 	seen := make(map[string]int, len(some))
 	for _, t := range some {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestASeriesTellsAlikeSiblingsApartInLongLists(t *testing.T) {
+func TestSeriesDistinguishesDuplicateIDsInLongLists(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := document.New("list")
 		for i := range few + 4 {
@@ -32,10 +32,10 @@ func TestASeriesTellsAlikeSiblingsApartInLongLists(t *testing.T) {
 			default:
 				document.Set(d.Edit(document.Trail{a, e}), "value", strconv.Itoa(step))
 			}
-			for _, way := range [][2]*etree.Element{{a, b}, {b, a}} {
-				diff := s.Make(way[0], way[1])
-				if got, err := Apply(document.Clone(way[0]), diff); err != nil || !document.Equal(got, way[1]) {
-					t.Fatalf("%s of %s: %v", document.Compact(diff), document.Compact(way[0]), err)
+			for _, pair := range [][2]*etree.Element{{a, b}, {b, a}} {
+				diff := s.Make(pair[0], pair[1])
+				if got, err := Apply(document.Clone(pair[0]), diff); err != nil || !document.Equal(got, pair[1]) {
+					t.Fatalf("%s of %s: %v", document.Compact(diff), document.Compact(pair[0]), err)
 				}
 			}
 			a = b
@@ -43,13 +43,13 @@ func TestASeriesTellsAlikeSiblingsApartInLongLists(t *testing.T) {
 	})
 }
 
-func TestASeriesWritesThePatchsetsThatItMakes(t *testing.T) {
+func TestSeriesFormatMatchesMake(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Series
 		a := document.New("list")
 		for range 6 {
 			b := document.New("list")
-			for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3*maxStock), 0, 2*maxStock).Draw(t, "children") {
+			for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3*maxPoolSize), 0, 2*maxPoolSize).Draw(t, "children") {
 				document.Add(b, []string{"e", "x:e"}[n/3%2], "id", strconv.Itoa(n/3), "a"+strconv.Itoa(n%3), "<")
 			}
 			var indented, compact []byte

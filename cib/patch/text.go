@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// Text shows a patchset to people: the versions, then for each change where it is
-// and what becomes of it, as in "+  /cib:  @epoch=4".
+// Text formats a patchset for display: first the versions, then one entry per change, such as "+ /cib: @epoch=4".
 func Text(diff *etree.Element) string {
 	var b strings.Builder
 	line := func(format string, args ...any) {
@@ -73,7 +72,7 @@ func written(t etree.Token) []byte {
 	return nil
 }
 
-// attributes lists what a modify sets and removes.
+// attributes lists the attributes that a modify change sets and removes.
 func attributes(change *etree.Element) (set, unset []string) {
 	for a := range document.Children(document.Child(change, "change-list"), "change-attr") {
 		name := "@" + document.Get(a, "name")

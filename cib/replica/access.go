@@ -13,17 +13,16 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// sinceAccess is the version in which each replica holds writes to the access control
-// lists at their place in the order, so that all decide alike. Where a member speaks
-// less, all carry out whatever they are sent, and the origin alone decides, by the
-// document that it has at that moment.
+// sinceAccess is the protocol version from which every replica checks a write against the ACLs when it
+// applies the write, so that all replicas decide alike. In a group with an older version, only the origin
+// checks, against its current document, and the other members apply whatever they receive.
 const sinceAccess = 3
 
-// refuses returns why the user of a new message may not have what it asks for. A
-// repetition of a numbered request gets its first answer instead.
-func (c *Core) refuses(m *message) error {
+// checkAccess returns an error if the ACLs deny a new request. A retry of a request that was already
+// applied is not checked, because it gets the first result.
+func (c *Core) checkAccess(m *message) error {
 	if key := m.key(); key != "" {
-		if _, again := c.done.byKey[key]; again {
+		if _, again := c.results.byKey[key]; again {
 			return nil
 		}
 	}
@@ -54,10 +53,10 @@ func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
 	if denied(err) {
 		return err
 	}
-	if err != nil || c.terms.version >= sinceAccess {
+	if err != nil || c.negotiated.version >= sinceAccess {
 		return nil
 	}
-	// The others will not leave out what the user cannot see.
+	// Older replicas apply the write without ACL filtering, so deny it if that would give a different result.
 	meta.Decided = true
 	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
 		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}
@@ -65,8 +64,8 @@ func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
 	return nil
 }
 
-// maySet decides on an update of transient attributes: the user must be allowed to
-// write them to the document at once, whether or when that will happen.
+// maySet checks an update of transient attributes against the ACLs. The user must be allowed to write the
+// values to the document now, even if the write is delayed or never happens.
 func (c *Core) maySet(up attrs.Update) error {
 	u := acl.User{Name: up.User, Groups: up.Groups}
 	rules, bound := acl.Of(c.root, u)
@@ -75,7 +74,7 @@ func (c *Core) maySet(up attrs.Update) error {
 	}
 	targets, err := c.table.Targets(c.root, up)
 	if err != nil {
-		return nil //nolint:nilerr // the update will fail with it
+		return nil //nolint:nilerr // the update itself fails with the same error
 	}
 	access := rules.On(c.root)
 	for _, t := range targets {

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// aclsOn lets u read everything and, while kind is write, write resources and the
-// attribute standby.
+// aclsOn returns a request that enables ACLs. User u may read everything, and has the permission kind on
+// resources and on the standby attribute.
 func aclsOn(kind string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: fmt.Appendf(nil, `<configuration>
 		<crm_config><cluster_property_set id="o"><nvpair id="o-acl" name="enable-acl" value="true"/></cluster_property_set></crm_config>
@@ -55,9 +55,8 @@ func isDenied(err error) bool {
 	return errors.As(err, &ce) && ce.Code == cib.CodeNoPriv && ce.Msg == "Permission denied"
 }
 
-// The permission is taken away while the write is under way: its place in the order
-// decides, everywhere.
-func TestEachReplicaHoldsAWriteToTheListsAtItsPlaceInTheOrder(t *testing.T) {
+// The permission is revoked while the write is in flight. Its position in the message order decides on every node.
+func TestEveryReplicaChecksACLsWhenItAppliesAWrite(t *testing.T) {
 	r := three(t)
 	all := []messaging.NodeID{1, 2, 3}
 	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
@@ -69,7 +68,7 @@ func TestEachReplicaHoldsAWriteToTheListsAtItsPlaceInTheOrder(t *testing.T) {
 	r.flow(all...)
 	r.asU(2, 5, "c")
 	if !isDenied(r.answers[5]) || len(r.sent) > 0 {
-		t.Errorf("a hopeless write is answered with %v, and %d messages are sent", r.answers[5], len(r.sent))
+		t.Errorf("a denied write returned %v and sent %d messages", r.answers[5], len(r.sent))
 	}
 	if !r.answered(2) || r.answers[2] != nil || !isDenied(r.answers[4]) {
 		t.Errorf("allowed: %v, denied: %v", r.answers[2], r.answers[4])
@@ -85,8 +84,8 @@ func TestEachReplicaHoldsAWriteToTheListsAtItsPlaceInTheOrder(t *testing.T) {
 	}
 }
 
-// The first release carries out whatever it is sent.
-func TestBesideTheFirstReleaseTheOriginDecides(t *testing.T) {
+// The first release applies every write that it receives, without checking ACLs.
+func TestOnlyOriginChecksACLsWithProtocolVersion1(t *testing.T) {
 	r, all := speaking(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
 	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
 	r.flow(all...)
@@ -103,13 +102,12 @@ func TestBesideTheFirstReleaseTheOriginDecides(t *testing.T) {
 	r.agree()
 }
 
-func TestAttributesAreHeldToTheLists(t *testing.T) {
+func TestAttributeUpdatesAreCheckedAgainstACLs(t *testing.T) {
 	r := three(t)
 	all := []messaging.NodeID{1, 2, 3}
 	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
 	r.step(1, &SetAttr{ID: 2, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "node1", Name: "terminate", Value: "false"}}})
-	// A node's state is the cluster's own; without it there is nothing to put
-	// attributes in.
+	// The update above also creates the node_state element that will hold the user's attributes.
 	r.flow(all...)
 	id := uint64(10)
 	for _, tt := range []struct {
@@ -120,7 +118,7 @@ func TestAttributesAreHeldToTheLists(t *testing.T) {
 		{cib.AttrUpdate{Name: "standby", Value: "off", Dampen: 1e9}, false},
 		{cib.AttrUpdate{Name: "standby", Delete: true}, false},
 		{cib.AttrUpdate{Name: "terminate", Value: "true"}, true},
-		{cib.AttrUpdate{Name: "terminate", Value: "false"}, true}, // as it is
+		{cib.AttrUpdate{Name: "terminate", Value: "false"}, true}, // denied even though the value is unchanged
 		{cib.AttrUpdate{Name: "terminate", Delete: true}, true},
 		{cib.AttrUpdate{Name: "terminate", Value: "true", Dampen: 1e9}, true},
 		{cib.AttrUpdate{Name: "terminate", Value: "true", Private: true}, true},

@@ -14,21 +14,21 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of the core.
+// Limits and timeouts of the core.
 const (
-	PartSize   = 512 << 10 // bytes of one piece of a document
+	PartSize   = 512 << 10 // maximum size of one chunk of a document, in bytes
 	maxParts   = 1024
-	maxHeld    = 100_000   // held requests of a meeting
-	maxHeldLen = 256 << 20 // and their bytes
-	checkEvery = 128       // writes between comparisons of digests
+	maxHeld    = 100_000   // maximum number of requests held during a synchronization
+	maxHeldLen = 256 << 20 // maximum total size of the held requests, in bytes
+	checkEvery = 128       // number of writes between digest comparisons
 	maxPatch   = 64 << 10
 
-	// TickEvery is the time between two ticks. A member that does not tell what it
-	// has within goOnAfter ticks is left out of a meeting; a meeting whose chosen
-	// members send nothing for anewAfter ticks begins anew.
-	TickEvery = 500 * time.Millisecond
-	goOnAfter = 4
-	anewAfter = 8
+	// TickEvery is the interval between [Tick] events. A synchronization continues without a member that
+	// has sent no statement after skipAfter ticks. It restarts if the chosen members send nothing for
+	// restartSyncAfter ticks.
+	TickEvery        = 500 * time.Millisecond
+	skipAfter        = 4
+	restartSyncAfter = 8
 	// compareAfter is the number of ticks without a configuration write after which digests are compared.
 	compareAfter = 2
 	// hangsAfter is the number of ticks after which a disk that does not answer counts as failed.
@@ -36,29 +36,28 @@ const (
 	hangsAfter = 40
 )
 
-// An Event is one input of the core.
+// An Event is an input to the core.
 type Event interface{ event() }
 
-// Joined tells that this replica is the member Self of the group; a View
-// follows.
+// Joined reports that this replica has joined the group as the member Self. A [View] follows.
 type Joined struct{ Self messaging.MemberID }
 
-// View is a configuration change of the group.
+// View reports a membership change of the group.
 type View struct{ Change *messaging.ConfigChange }
 
-// Deliver is a message of the group, also an own one.
+// Deliver carries a message from a member of the group, which may be this replica.
 type Deliver struct {
 	From messaging.MemberID
 	Body []byte
 }
 
-// Lost tells that the membership of the group ended.
+// Lost reports that this replica is no longer in the group.
 type Lost struct{}
 
 // Quorum delivers the messaging layer's quorum view: after each Joined, and whenever it changes.
 type Quorum struct{ View messaging.QuorumView }
 
-// Write submits a client's write. ID is the caller's, to be answered.
+// Write submits a client's write. The caller chooses ID, which is returned in the [Answer].
 type Write struct {
 	ID   uint64
 	Req  cib.Request
@@ -71,20 +70,20 @@ type SetAttr struct {
 	Up attrs.Update
 }
 
-// Stored tells how a Persist ended: all up to Index is on disk, or why not.
+// Stored reports the result of a [Persist]. If Err is nil, everything up to Index is on disk.
 type Stored struct {
 	Index uint64
 	Err   error
 }
 
-// TimerFired tells that the timer of an attribute fired.
+// TimerFired reports that the dampening timer of an attribute has expired.
 type TimerFired struct{ Name string }
 
-// Tick tells that TickEvery has passed. It is asked for by Core.Waiting.
+// Tick reports that TickEvery has passed. The core needs ticks while [Core.Waiting] is true.
 type Tick struct{}
 
-// GiveUp tells that the caller's time is over. The answer, if it was not given before,
-// says how far the write came.
+// GiveUp reports that the caller of a write has timed out. If the write is still unanswered, the core
+// answers it with an error that says whether it may have taken effect.
 type GiveUp struct{ ID uint64 }
 
 func (*Joined) event()     {}
@@ -99,23 +98,23 @@ func (*GiveUp) event()     {}
 func (*Tick) event()       {}
 func (*Quorum) event()     {}
 
-// An Action is one output of the core; actions are to be carried out in order.
+// An Action is an output of the core. Actions must be executed in order.
 type Action interface{ action() }
 
 // Multicast sends a message to the group.
 type Multicast struct{ Body []byte }
 
-// Publish tells that the document changed from Old to New.
+// Publish announces that the document changed from Old to New.
 type Publish struct {
 	Old, New *etree.Element
 	Client   string
-	// Whole: the document was replaced by another member's.
+	// Whole is set if the document was replaced by another member's document.
 	Whole bool
 	Op    cib.Op
 }
 
-// Persist stores the document, to be answered by Stored. A later one stands for
-// all before it.
+// Persist asks for the document to be stored and must be answered with [Stored]. A later Persist supersedes
+// all earlier ones.
 type Persist struct {
 	Index uint64
 	Root  *etree.Element
@@ -131,24 +130,24 @@ type Discard struct{ Root *etree.Element }
 // the previous snapshot removed, before any later action is run.
 type Checkpoint struct{ Snapshot *Snapshot }
 
-// Answer answers a Write or SetAttr.
+// Answer is the reply to a [Write] or [SetAttr].
 type Answer struct {
 	ID     uint64
 	Result cib.Result
 	Err    error
 }
 
-// StartTimer asks for a TimerFired; one that runs for the name goes on.
+// StartTimer asks for a [TimerFired] event. If a timer with the same name is running, it is left alone.
 type StartTimer struct {
 	Name  string
 	After time.Duration
 }
 
-// Notice is a remarkable event, with a constant name.
+// Notice is an event to be logged. Its Name is a constant, and is also used as a metric label.
 type Notice struct {
-	Level int // 0 info, 1 warning, 2 error
+	Level int // 0 for info, 1 for warning, 2 for error
 	Name  string
-	Attrs []any // keys and values
+	Attrs []any // alternating keys and values
 }
 
 func (*Multicast) action()  {}
@@ -160,15 +159,15 @@ func (*Notice) action()     {}
 func (*Discard) action()    {}
 func (*Checkpoint) action() {}
 
-// Mode is what a replica is at.
+// Mode is the state of a replica.
 type Mode string
 
-// The modes.
+// The modes of a replica.
 const (
-	ModeAlone   Mode = "alone"   // in no group: reads only
-	ModeMeeting Mode = "meeting" // members state what they have
+	ModeAlone   Mode = "alone"   // not in a group; serves only reads
+	ModeMeeting Mode = "meeting" // the group is synchronizing its documents
 	ModeReady   Mode = "ready"
-	// ModeRefused: the others use a version of the protocol that this replica does
-	// not speak. It answers reads.
+	// ModeRefused means that the group uses a protocol version that this replica does not support. The
+	// replica serves only reads.
 	ModeRefused Mode = "refused"
 )

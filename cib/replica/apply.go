@@ -13,8 +13,8 @@ import (
 )
 
 func (c *Core) deliver(from messaging.MemberID, body []byte) {
-	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.terms.refused, from) {
-		return // before the first configuration change, or of who is not taken along
+	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
+		return // this replica is not in a group yet, or it or the sender is excluded
 	}
 	m, err := decodeMessage(body)
 	if err != nil {
@@ -37,13 +37,13 @@ func (c *Core) deliver(from messaging.MemberID, body []byte) {
 			return
 		}
 		if c.mode == ModeReady {
-			c.along = slices.Clone(c.members)
+			c.continuing = slices.Clone(c.members)
 		}
-		c.beginMeeting(c.tag+"+", c.mode == ModeReady)
-	case kindGoOn:
-		c.goOn(m)
+		c.beginSync(c.tag+"+", c.mode == ModeReady)
+	case kindSkip:
+		c.skipUnresponsive(m)
 	case kindState:
-		c.stated(from, m)
+		c.handleStatement(from, m)
 	case kindPart:
 		c.received(from, m)
 	}
@@ -70,7 +70,7 @@ func (c *Core) deliverInGroup(from messaging.MemberID, m message) {
 	}
 }
 
-// apply carries out one write at its place in the order.
+// apply applies one write at its position in the message order.
 func (c *Core) apply(from messaging.MemberID, m message) {
 	var o *op
 	if from == c.self {
@@ -79,21 +79,21 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 			c.gathered = 0
 		}
 	}
-	if m.Kind == kindAttrs && c.terms.version < sinceAttributes {
-		if o != nil { // nobody carries it out, and older releases do not even count it
+	if m.Kind == kindAttrs && c.negotiated.version < sinceAttributes {
+		if o != nil { // no member applies the message, and older releases do not even count it
 			delete(c.ops, o.seq)
-			c.apart(o.asks, o.seq)
+			c.resubmitSeparately(o.asks, o.seq)
 		}
 		return
 	}
 	c.applied++
 	c.changes++
-	res, light, err := c.once(from, &m, o)
+	res, volatile, err := c.applyOnce(from, &m, o)
 	if c.checkpointDue {
 		c.checkpoint()
 	}
 	c.noteOutcome(from, &m, err)
-	durable := m.Kind == kindWrite && !m.Req.HeldOnly && !light && err == nil
+	durable := m.Kind == kindWrite && !m.Req.HeldOnly && !volatile && err == nil
 	if from != c.self {
 		onDisk := durable && c.hasTerms()
 		if m.All || c.echoes(from, onDisk) {
@@ -112,10 +112,11 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.settle()
 }
 
-// once carries a message out, or answers the repetition of a numbered request with
-// the first result. The updates of an own message, which is o, learn theirs one by one.
-func (c *Core) once(from messaging.MemberID, m *message, o *op) (cib.Result, bool, error) {
-	if c.terms.version >= sinceAttributes && (m.Kind == kindAttr || m.Kind == kindAttrs) {
+// applyOnce executes a message. For a retry of a request with a known ID, it returns the first result
+// instead. If this replica sent the message, o is its pending write, and each attribute update in o
+// receives its own error.
+func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result, bool, error) {
+	if c.negotiated.version >= sinceAttributes && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyAll(from, m.updates())
 		res := cib.Result{Version: operation.VersionOf(c.root)}
 		if m.Kind == kindAttr {
@@ -129,26 +130,26 @@ func (c *Core) once(from messaging.MemberID, m *message, o *op) (cib.Result, boo
 		return res, true, nil
 	}
 	key := m.key()
-	if key == "" || c.terms.version < sinceNumbers {
-		return c.carryOut(from, m)
+	if key == "" || c.negotiated.version < sinceRequestIDs {
+		return c.execute(from, m)
 	}
-	if a, again := c.done.byKey[key]; again {
+	if a, again := c.results.byKey[key]; again {
 		return a.Result, a.Light, a.error()
 	}
-	res, light, err := c.carryOut(from, m)
-	c.done.put(answer{Key: key, Result: res, Err: asError(err), Light: light})
-	return res, light, err
+	res, volatile, err := c.execute(from, m)
+	c.results.put(answer{Key: key, Result: res, Err: asError(err), Light: volatile})
+	return res, volatile, err
 }
 
-// carryOut reports beside the result whether the change is one of the status
-// section only, which is not kept on disk.
-func (c *Core) carryOut(from messaging.MemberID, m *message) (res cib.Result, light bool, err error) {
+// execute executes a message. volatile is true if the change affects only the status section, which is not
+// stored on disk.
+func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, volatile bool, err error) {
 	switch m.Kind {
 	case kindWrite:
-		m.Meta.KeepStatus, m.Meta.Decided = true, c.terms.version < sinceAccess
+		m.Meta.KeepStatus, m.Meta.Decided = true, c.negotiated.version < sinceAccess
 		return c.write(cib.Request(*m.Req), *m.Meta)
 	case kindAttr:
-		if c.terms.version >= sinceAccess {
+		if c.negotiated.version >= sinceAccess {
 			err = c.maySet(*m.Attr)
 		}
 		if err == nil {
@@ -162,9 +163,9 @@ func (c *Core) carryOut(from messaging.MemberID, m *message) (res cib.Result, li
 	return res, true, err
 }
 
-// flush writes the values that wait, of all attributes if the name is "".
+// flush writes the dampened values of an attribute, or of all attributes if name is "".
 func (c *Core) flush(name string) {
-	if c.terms.version < sinceAttributes {
+	if c.negotiated.version < sinceAttributes {
 		if err := c.requests(c.table.Flush(c.root, name), ""); err != nil {
 			c.notice(1, "attribute not written", "name", name, "err", err)
 		}
@@ -176,19 +177,20 @@ func (c *Core) flush(name string) {
 	}
 }
 
-func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, light bool, err error) {
+func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, volatile bool, err error) {
 	out, err := c.writes.Next(c.root, req, meta)
 	if err != nil {
 		return cib.Result{}, false, err
 	}
 	if !out.Changed || req.DryRun {
-		return out.Result, req.Section == "status", nil // else it rests on a change that may wait for the disk
+		// Even a no-op may depend on a configuration change that is not on disk yet.
+		return out.Result, req.Section == "status", nil
 	}
 	old := c.root
 	c.root = out.Root
 	c.act(&Publish{Old: old, New: c.root, Client: meta.Client, Op: req.Op})
 	revoked := c.trackTickets(old)
-	// The controllers' own changes give a document no rank: every DC makes them again.
+	// Writes by the controllers do not raise a document's rank, because every DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.record.count(c.group)
 		c.stampWrite()
@@ -199,7 +201,7 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, ligh
 	return out.Result, !out.Config, nil
 }
 
-// updateOld carries an update out as the first release does.
+// updateOld applies an attribute update as protocol versions before sinceAttributes do.
 func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
 	up.Old = true
 	eff, err := c.table.Apply(c.root, up)
@@ -214,11 +216,11 @@ func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
 	return c.requests(eff.Writes, up.User)
 }
 
-// requests carries out writes that attributes ask for.
+// requests applies the CIB writes that result from attribute updates, and returns the first error.
 func (c *Core) requests(reqs []cib.Request, user string) error {
 	var first error
 	for _, req := range reqs {
-		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.terms.version < sinceAccess}
+		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.negotiated.version < sinceAccess}
 		if _, _, err := c.write(req, meta); err != nil && first == nil {
 			first = err
 		}

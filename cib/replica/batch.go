@@ -14,28 +14,28 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Updates of attributes are many and small. While a message with some of them is on its
-// way, the next ones gather and go together, so that a message, a change of the document
-// and its publication cost the same for one and for hundreds.
+// Attribute updates are small and frequent, so they are batched. While one batch is in flight, new updates
+// accumulate for the next. A batch of hundreds of updates costs one message, one document change and one
+// notification.
 
-// sinceAttributes is the version that brought messages with many updates, and attributes
-// that have one nature on all nodes: see [attrs.Table.Take].
+// sinceAttributes is the protocol version that introduced batched updates, and attribute properties that
+// are shared by all nodes (see [attrs.Table.Take]).
 const sinceAttributes = 4
 
-// Bounds of one message with updates. What does not fit goes with the next.
+// Limits of one batch of updates. Updates that do not fit go into the next batch.
 const (
 	maxUpdates    = 512
 	maxUpdatesLen = 256 << 10
 )
 
-// ask is a client's update of an attribute.
+// ask is a client's pending attribute update.
 type ask struct {
 	id  uint64
 	up  attrs.Update
 	err error
 }
 
-// sentUpdate is an update on its way to the other replicas.
+// sentUpdate is the wire form of an attribute update.
 type sentUpdate struct {
 	Up     sentFields `codec:"u"`
 	NodeID string     `codec:"i"`
@@ -62,7 +62,7 @@ type sentFields struct {
 	ID          string        `codec:"k,omitempty"`
 }
 
-// updates returns the updates of a message.
+// updates returns the attribute updates in a message.
 func (m *message) updates() []attrs.Update {
 	if m.Kind == kindAttr {
 		return []attrs.Update{*m.Attr}
@@ -74,15 +74,15 @@ func (m *message) updates() []attrs.Update {
 	return list
 }
 
-// update takes an update of a client.
+// update accepts an attribute update from a client.
 func (c *Core) update(id uint64, up attrs.Update) {
 	switch {
 	case up.Flush:
 		c.submit(id, message{Kind: kindFlush, Name: up.Name})
-	case c.mode == ModeRefused || c.terms.version < sinceAttributes:
+	case c.mode == ModeRefused || c.negotiated.version < sinceAttributes:
 		c.updateAlone(id, up)
 	default:
-		if err := c.refuses(&message{Kind: kindAttr, Attr: &up}); err != nil {
+		if err := c.checkAccess(&message{Kind: kindAttr, Attr: &up}); err != nil {
 			c.act(&Answer{ID: id, Err: err})
 			return
 		}
@@ -91,12 +91,12 @@ func (c *Core) update(id uint64, up attrs.Update) {
 	}
 }
 
-// updateAlone sends an update as the first release understands it.
+// updateAlone sends one update in the unbatched form that older releases understand.
 func (c *Core) updateAlone(id uint64, up attrs.Update) {
 	if c.mode != ModeAlone && (up.Utilization || up.DampenOnly && up.Pattern) {
 		c.act(&Answer{ID: id, Err: &cib.Error{
 			Code: cib.CodeProtocol, Op: cib.OpModify, What: cib.OutcomeLater,
-			Msg: "Not all nodes run a release that knows this kind of update: upgrade the others first",
+			Msg: "Some nodes run a release that does not support this kind of update: upgrade them first",
 		}})
 		return
 	}
@@ -111,7 +111,7 @@ func (c *Core) updateAlone(id uint64, up attrs.Update) {
 	c.submit(id, message{Kind: kindAttr, Attr: &up, All: up.Everywhere})
 }
 
-// gather sends the updates that wait, when those before them have come.
+// gather sends the queued updates as a batch, unless the previous batch is still in flight.
 func (c *Core) gather() {
 	for c.gathered == 0 && len(c.asks) > 0 {
 		n, size := 0, 0
@@ -119,17 +119,17 @@ func (c *Core) gather() {
 			size += len(c.asks[n].up.Name) + len(c.asks[n].up.Value)
 			n++
 			if c.asks[n-1].up.Everywhere {
-				break // others need not wait for all nodes
+				break // end the batch, so that other updates need not wait for all nodes
 			}
 		}
 		list := c.asks[:n:n]
 		c.asks = c.asks[n:]
-		if c.mode == ModeRefused || c.terms.version < sinceAttributes {
-			c.apart(list, 0)
+		if c.mode == ModeRefused || c.negotiated.version < sinceAttributes {
+			c.resubmitSeparately(list, 0)
 			continue
 		}
 		c.seq++
-		m := message{Kind: kindAttrs, Proto: uint8(c.terms.version), Seq: c.seq, All: c.doubt || list[0].up.Everywhere}
+		m := message{Kind: kindAttrs, Proto: uint8(c.negotiated.version), Seq: c.seq, All: c.echoAll || list[0].up.Everywhere}
 		for _, a := range list {
 			m.Attrs = append(m.Attrs, sentUpdate{sentFields(a.up.AttrUpdate), a.up.NodeID})
 			c.byID[a.id] = c.seq
@@ -140,9 +140,9 @@ func (c *Core) gather() {
 	}
 }
 
-// apart submits the updates of a message again, each by itself: a node of an older
-// release takes part since.
-func (c *Core) apart(list []*ask, seq uint64) {
+// resubmitSeparately resubmits the updates of a batch one by one. It is used when a node with an older
+// release has joined since the batch was made.
+func (c *Core) resubmitSeparately(list []*ask, seq uint64) {
 	for _, a := range list {
 		if was, waits := c.byID[a.id]; waits && was == seq {
 			delete(c.byID, a.id)
@@ -151,15 +151,15 @@ func (c *Core) apart(list []*ask, seq uint64) {
 	}
 }
 
-// applyAll carries out the updates of a message, and returns what became of each.
+// applyAll applies a batch of updates and returns the error of each.
 func (c *Core) applyAll(from messaging.MemberID, list []attrs.Update) []error {
 	errs := make([]error, len(list))
-	first := map[string]int{} // of the numbered ones
+	first := map[string]int{} // index of the first update with each request key
 	again := make([]int, len(list))
 	for i, up := range list {
 		again[i] = i
 		if key := updateKey(&up); key != "" {
-			if a, known := c.done.byKey[key]; known {
+			if a, known := c.results.byKey[key]; known {
 				errs[i] = a.error()
 				continue
 			}
@@ -182,10 +182,10 @@ func (c *Core) applyAll(from messaging.MemberID, list []attrs.Update) []error {
 			errs[i] = failed.of(up)
 		}
 		key := updateKey(&up)
-		if _, known := c.done.byKey[key]; key == "" || known || cib.OutcomeOf(errs[i]) == cib.OutcomeLater {
-			continue // what may succeed later is tried then
+		if _, known := c.results.byKey[key]; key == "" || known || cib.OutcomeOf(errs[i]) == cib.OutcomeLater {
+			continue // a temporary failure is not remembered, so that a retry is executed
 		}
-		c.done.put(answer{Key: key, Result: cib.Result{Version: version}, Err: asError(errs[i]), Light: true})
+		c.results.put(answer{Key: key, Result: cib.Result{Version: version}, Err: asError(errs[i]), Light: true})
 	}
 	return errs
 }
@@ -203,7 +203,7 @@ func (c *Core) take(from messaging.MemberID, up attrs.Update) error {
 	return updateError(err)
 }
 
-// updateError says in the words of the CIB why an update is refused.
+// updateError converts an error from the attribute table to a [cib.Error].
 func updateError(err error) error {
 	switch {
 	case err == nil:
@@ -216,10 +216,10 @@ func updateError(err error) error {
 	return &cib.Error{Code: cib.CodeDataErr, Op: cib.OpModify, Msg: err.Error()}
 }
 
-// notWritten are the attributes that the document did not take.
+// notWritten holds the errors of attributes that could not be written to the document.
 type notWritten map[attrs.Key]error
 
-// of returns why an update did not come to the document.
+// of returns the error that kept an update out of the document, or nil.
 func (n notWritten) of(up attrs.Update) error {
 	if len(n) == 0 || !up.Pattern {
 		return n[attrs.Key{NodeID: up.NodeID, Name: up.Name}]
@@ -227,7 +227,7 @@ func (n notWritten) of(up attrs.Update) error {
 	return n.first(up.NodeID)
 }
 
-// first returns one of the reasons, the same on all replicas. A node of "" is any.
+// first returns one of a node's errors, chosen in the same way on all replicas. A node of "" matches all nodes.
 func (n notWritten) first(node string) error {
 	var first error
 	for key, err := range n {
@@ -238,7 +238,7 @@ func (n notWritten) first(node string) error {
 	return first
 }
 
-// writeDue brings what is due to the document, in as few changes as possible.
+// writeDue writes the attribute values that are due to the document, in as few changes as possible.
 func (c *Core) writeDue() notWritten {
 	due := c.table.Due()
 	err := c.requests(c.table.Writes(c.root, due), "")
@@ -250,7 +250,7 @@ func (c *Core) writeDue() notWritten {
 		failed[due[0].Key] = err
 		return failed
 	}
-	for _, e := range due { // one must not spoil it for the others
+	for _, e := range due { // write them one by one, so that one bad value does not block the others
 		if err := c.requests(c.table.Writes(c.root, []attrs.Entry{e}), ""); err != nil {
 			failed[e.Key] = err
 		}
@@ -258,7 +258,7 @@ func (c *Core) writeDue() notWritten {
 	return failed
 }
 
-// finishAll answers the updates that shared a message.
+// finishAll answers all updates of a batch.
 func (c *Core) finishAll(o *op) {
 	for _, a := range o.asks {
 		if was, waits := c.byID[a.id]; waits && was == o.seq {

@@ -23,7 +23,7 @@ func (r *rig) set(n messaging.NodeID, id uint64, up cib.AttrUpdate) {
 	r.step(n, &SetAttr{ID: id, Up: attrs.Update{NodeID: "1", AttrUpdate: up}})
 }
 
-// same checks that nodes have the same, and returns their attributes.
+// same checks that the nodes have identical state, and returns their attributes.
 func (r *rig) same(nodes ...messaging.NodeID) string {
 	r.t.Helper()
 	for _, n := range nodes {
@@ -34,7 +34,7 @@ func (r *rig) same(nodes ...messaging.NodeID) string {
 	return fmt.Sprint(r.cores[nodes[0]].Attrs("", ""))
 }
 
-func TestUpdatesGatherWhileOthersAreOnTheirWay(t *testing.T) {
+func TestUpdatesAreBatchedWhileABatchIsInFlight(t *testing.T) {
 	r := three(t)
 	before := operation.VersionOf(r.cores[1].Root())
 	for i := range uint64(100) {
@@ -62,15 +62,15 @@ func TestUpdatesGatherWhileOthersAreOnTheirWay(t *testing.T) {
 	}
 }
 
-// What is under way when a node of the first release joins counts once.
-func TestAnOlderReleaseJoinsWhileUpdatesAreUnderWay(t *testing.T) {
+// Updates that are in flight when a node with the first release joins are applied exactly once.
+func TestUpdatesInFlightApplyOnceWhenOlderReleaseJoins(t *testing.T) {
 	r := three(t)
 	for i := range uint64(10) {
 		r.set(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
 	}
 	r.set(1, 11, cib.AttrUpdate{Name: "cpu", Value: "4", Utilization: true})
 	r.add(4, document.Empty(""))
-	r.cores[4].speaks = protocol.Range{Oldest: 1, Newest: 1}
+	r.cores[4].supported = protocol.Range{Oldest: 1, Newest: 1}
 	all := []messaging.NodeID{1, 2, 3, 4}
 	r.group(all, all[3:], nil)
 	r.flow(all...)
@@ -90,11 +90,11 @@ func TestAnOlderReleaseJoinsWhileUpdatesAreUnderWay(t *testing.T) {
 	}
 }
 
-func TestAnUpdateForEveryNodeWaitsForAllOfThem(t *testing.T) {
+func TestEverywhereUpdateWaitsForAllNodes(t *testing.T) {
 	r := three(t)
 	r.set(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
 	r.set(1, 2, cib.AttrUpdate{Name: "b", Value: "1", Everywhere: true})
-	var behind []Deliver // of node 3, which hangs
+	var behind []Deliver // messages not yet delivered to node 3, which hangs
 	for len(r.sent) > 0 {
 		d := r.sent[0]
 		r.sent = r.sent[1:]
@@ -114,7 +114,7 @@ func TestAnUpdateForEveryNodeWaitsForAllOfThem(t *testing.T) {
 	}
 }
 
-func TestAFlushWritesWhatWaits(t *testing.T) {
+func TestFlushWritesDampenedValues(t *testing.T) {
 	r := three(t)
 	r.set(2, 1, cib.AttrUpdate{Name: "a", Value: "1", Dampen: 1e10})
 	r.flow(1, 2, 3)
@@ -128,8 +128,8 @@ func TestAFlushWritesWhatWaits(t *testing.T) {
 	}
 }
 
-// A refusal for want of room is not what a repetition gets when there is some.
-func TestARepetitionIsTriedAgainWhereTheFirstMaySucceedLater(t *testing.T) {
+// An update that was refused because the table was full succeeds on retry once there is room.
+func TestRetryIsExecutedAfterTemporaryFailure(t *testing.T) {
 	r := three(t)
 	var entries []attrs.Entry
 	for i := range attrs.MaxEntries {
@@ -154,13 +154,13 @@ func TestARepetitionIsTriedAgainWhereTheFirstMaySucceedLater(t *testing.T) {
 	}
 }
 
-// The first release writes the attribute and nothing else.
-func TestBesideTheFirstReleaseAnAttributeChangesNothingElse(t *testing.T) {
+// The first release writes only the attribute and does not add validate-with, so this release must do the same.
+func TestAttributeUpdateChangesNothingElseWithProtocolVersion1(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
 	r := newRig(t)
 	r.add(1, root)
-	r.cores[1].speaks = protocol.Range{Oldest: 1, Newest: 1}
+	r.cores[1].supported = protocol.Range{Oldest: 1, Newest: 1}
 	r.group([]messaging.NodeID{1}, []messaging.NodeID{1}, nil)
 	r.flow(1)
 	r.set(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})

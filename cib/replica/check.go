@@ -17,13 +17,13 @@ import (
 // Each echo carries a checksum of the outcomes so far, and the members compare digests of the whole
 // document when configuration writes pause, and every checkEvery writes.
 
-// Bounds of what is kept for comparison.
+// Limits on the history that is kept for comparisons.
 const (
 	maxChecks   = 8
 	maxOutcomes = 1024
 )
 
-// check is the digest at a position.
+// check is the digest of the replica's state at one position in the message order.
 type check struct {
 	n      uint64
 	digest string
@@ -31,7 +31,7 @@ type check struct {
 
 // outcomes holds running checksums over the error codes and versions that the latest writes produced.
 type outcomes struct {
-	sums [maxOutcomes]uint64 // by position
+	sums [maxOutcomes]uint64 // indexed by position
 	last uint64
 }
 
@@ -50,7 +50,7 @@ func (o *outcomes) add(pos uint64, root *etree.Element, err error) {
 	o.sums[pos%maxOutcomes], o.last = sum, pos
 }
 
-// contradict reports whether this replica had a different checksum at a position.
+// contradict reports whether this replica's checksum at position pos differs from sum.
 func (o *outcomes) contradict(pos, sum uint64) bool {
 	return pos <= o.last && o.last-pos < maxOutcomes && o.sums[pos%maxOutcomes] != sum
 }
@@ -65,7 +65,7 @@ func (c *Core) matches(m message) bool {
 	return !c.hasTerms() || !c.outcomes.contradict(m.Pos, m.Sum)
 }
 
-// diverged starts a meeting because a member has a different document.
+// diverged starts a synchronization because a member has a different document.
 func (c *Core) diverged(from messaging.MemberID, pos uint64) {
 	if !c.resyncing {
 		c.notice(2, "replicas differ", "node", from.Node, "position", pos, "version", operation.VersionOf(c.root).String())
@@ -73,7 +73,7 @@ func (c *Core) diverged(from messaging.MemberID, pos uint64) {
 	c.resync()
 }
 
-// resync asks for a meeting of the present group, in which the members compare their digests.
+// resync asks the current group to synchronize, which makes the members compare their digests.
 func (c *Core) resync() {
 	if !c.resyncing {
 		c.resyncing = true
@@ -81,7 +81,7 @@ func (c *Core) resync() {
 	}
 }
 
-// noteOutcome prepares the comparisons after a message has been applied.
+// noteOutcome updates the checksum and schedules digest comparisons after a message has been applied.
 func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	c.outcomes.add(c.applied, c.root, err)
 	if c.applied%checkEvery == 0 {
@@ -92,7 +92,7 @@ func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	}
 	switch {
 	case !c.hasTerms() && (err != nil || m.Req.XPath != ""):
-		// Older releases report no outcomes, and these are the writes that they may apply differently.
+		// Older releases send no checksums, and may apply failed writes and XPath writes differently.
 		c.resync()
 	case m.Req.Section != "status" && (from == c.self || !c.hasTerms()):
 		c.compareIn = compareAfter

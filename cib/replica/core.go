@@ -22,107 +22,108 @@ import (
 
 // A Core is one replica. It is not safe for concurrent use.
 type Core struct {
-	self   messaging.MemberID // zero while the replica is in no group
-	node   messaging.NodeID
-	root   *etree.Element
-	writes operation.Series // on root
-	table  attrs.Table
-	done   answers // of numbered requests
-	grants grants
-	record record
+	self    messaging.MemberID // zero while the replica is in no group
+	node    messaging.NodeID
+	root    *etree.Element
+	writes  operation.Series // applies writes to root
+	table   attrs.Table
+	results answers // results of recent requests that have an ID
+	grants  grants
+	record  record
 
-	speaks protocol.Range // what this replica speaks
-	terms  terms          // of the latest meeting
+	supported  protocol.Range // protocol versions that this replica supports
+	negotiated negotiated     // protocol version agreed at the latest synchronization
 
 	membership
 	ringState
 	position
 	storage
 
-	ops      map[uint64]*op    // own writes, by sequence number
-	waits    []*op             // those of them that are applied and not answered, by position
-	byID     map[uint64]uint64 // the sequence number by the caller's; 0: it waits in asks
-	asks     []*ask            // updates of attributes that are not sent yet
-	gathered uint64            // sequence number of the updates under way, 0 for none
+	ops      map[uint64]*op    // this replica's unanswered writes, by sequence number
+	waits    []*op             // unanswered writes that are already applied, in order
+	byID     map[uint64]uint64 // maps a caller's ID to a sequence number, or to 0 while it is in asks
+	asks     []*ask            // attribute updates that have not been sent yet
+	gathered uint64            // sequence number of the batch in flight, or 0
 	seq      uint64
-	stale    uint64 // the write that waited longest at the latest tick
+	stale    uint64 // sequence number of the oldest waiting write at the latest tick
 
-	meet meeting
+	sync syncState
 	out  []Action
 }
 
 // membership is what a replica knows about its group and the groups before it.
 type membership struct {
 	mode    Mode
-	members []messaging.MemberID // without those that were refused
-	tag     string               // names the group and meeting
+	members []messaging.MemberID // does not include excluded members
+	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
-	group   string               // a short name for lineage that no other group has
-	// along lists the members of that group that are still members.
-	along   []messaging.MemberID
-	metSize int             // number of members at the latest meeting
-	splitAt cib.Version     // the version at the latest meeting, or when members last left
-	had     map[string]bool // see [ownAttrs.Had]
-	// cut is set if this is the smaller part of a group that fell apart, until the next meeting.
-	cut bool
-	// witnesses are the members' nodes whose records say that they are voters.
+	group   string               // a short, unique name for the group that lineage identifies
+	// continuing lists the members of the lineage group that have not left since.
+	continuing []messaging.MemberID
+	syncedSize int             // number of members at the latest synchronization
+	splitAt    cib.Version     // version at the latest synchronization, or when members last left
+	had        map[string]bool // see [ownAttrs.Had]
+	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
+	// next synchronization.
+	minority bool
+	// witnesses are the nodes in the group whose stored records mark them as voters.
 	witnesses []messaging.NodeID
 	auth      authority
-	hadQuorum bool // the latest known standing was above standingNone
+	hadQuorum bool // the latest known standing was higher than standingNone
 }
 
 // ringState is what a replica knows about the ring.
 type ringState struct {
-	watchesRing bool // Quorum events are delivered
+	watchesRing bool // this replica receives Quorum events
 	seed        string
 	ringID      messaging.RingID // the latest ring that any event has named
 	ring        *ringReport      // the latest quorum view
-	reportSeq   uint64           // the sequence number of that view's ring
+	reportSeq   uint64           // sequence number of the ring in the latest quorum view
 }
 
-// position is the progress of the present group. It starts from zero in each group.
+// position tracks the progress of writes in the current group. It is reset for each new group.
 type position struct {
 	applied    uint64 // number of writes applied
 	acked      map[messaging.MemberID]echo
 	own        echoing
-	doubt      bool // a neighbor hangs or cannot store, so every member has to echo
+	echoAll    bool // a neighbor hangs or cannot store, so every member must echo
 	confirming bool // a confirmation from this member is in flight
 	checks     []check
 	outcomes   outcomes
 	compareIn  int  // ticks until digests are compared; 0 if no comparison is due
-	resyncing  bool // this member has asked for a meeting
+	resyncing  bool // this member has asked for a synchronization
 }
 
 // storage is what a replica knows about its disk and its snapshot.
 type storage struct {
 	persisted  uint64 // index of the latest Persist
-	mark       Mark   // of the latest Persist
+	mark       Mark   // mark of the latest Persist
 	stored     uint64 // index of the latest Persist that succeeded
 	unstored   []unstored
 	diskFailed bool   // the latest Stored reported an error
-	diskTicks  int    // ticks for which a Persist has waited since the latest Stored
-	overdue    uint64 // index of the latest Persist that was given up because the disk hangs
-	promiseAt  uint64 // index of the Persist with the proposed term; 0 once that is reported
+	diskTicks  int    // ticks spent waiting for the disk since the latest Stored
+	overdue    uint64 // index of the latest Persist that timed out
+	promiseAt  uint64 // index of the Persist with the proposed term; 0 once reported
 
-	resume        *savedStatus // left by the previous process; nil after the first meeting
+	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket
 }
 
-// op is an own write under way.
+// op is an unanswered write that originated at this replica.
 type op struct {
 	id      uint64
 	seq     uint64
 	body    []byte
 	sent    bool
 	applied bool
-	all     bool   // every member must have it
-	asks    []*ask // the updates of attributes that it carries
-	pos     uint64 // in the group, once applied
-	persist uint64 // index that must be stored
-	enough  bool   // enough members have it
-	durable bool   // it has to be on enough disks, not only in enough memories
-	// unconfirmed is set while the write lacks the stamp of the present group.
+	all     bool   // every member must confirm the write, not just a majority
+	asks    []*ask // the attribute updates in the message, if it is a batch
+	pos     uint64 // position in the group's message order, once applied
+	persist uint64 // index of the Persist that must succeed before the reply
+	enough  bool   // enough members have confirmed the write
+	durable bool   // enough members must store the write, not just apply it
+	// unconfirmed is set until the current group has stamped the write.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
@@ -135,17 +136,17 @@ func New(root *etree.Element) *Core {
 	return &Core{
 		root:       root,
 		grants:     grants{}.follow(root, ""),
-		speaks:     protocol.Range{Oldest: Oldest, Newest: Newest},
+		supported:  protocol.Range{Oldest: Oldest, Newest: Newest},
 		membership: membership{mode: ModeAlone, had: map[string]bool{}},
 		ops:        map[uint64]*op{},
 		byID:       map[uint64]uint64{},
 	}
 }
 
-// Root gives the document. It is not to be changed.
+// Root returns the document. The caller must not modify it.
 func (c *Core) Root() *etree.Element { return c.root }
 
-// Mode tells what the replica is at.
+// Mode returns the state of the replica.
 func (c *Core) Mode() Mode { return c.mode }
 
 // Waiting reports whether the core needs [Tick] events.
@@ -163,7 +164,7 @@ func (c *Core) AwaitsDisk() bool {
 func (c *Core) tick() {
 	c.watchDisk()
 	if c.mode == ModeMeeting {
-		c.hurry()
+		c.checkSyncProgress()
 	}
 	if c.mode != ModeReady {
 		return
@@ -177,13 +178,13 @@ func (c *Core) tick() {
 	}
 }
 
-// Members counts the members of the group.
+// Members returns the number of members in the group.
 func (c *Core) Members() int { return len(c.members) }
 
 // Attrs lists transient attributes.
 func (c *Core) Attrs(name, node string) []cib.Attr { return c.table.List(c.root, name, node) }
 
-// Table returns a copy of what is remembered of transient attributes.
+// Table returns a copy of the table of transient attributes.
 func (c *Core) Table() attrs.Table { return attrs.Load(c.table.Entries(), nil) }
 
 // Step handles one event. The actions are valid until the next Step.
@@ -234,16 +235,17 @@ func (c *Core) giveUp(id uint64) {
 	default:
 		c.act(&Answer{ID: id, Err: &cib.Error{
 			Code: cib.CodeTimeout, What: cib.OutcomeOpen,
-			Msg: "Timer expired: the change was not confirmed in time, whether it is in effect is not known",
+			Msg: "Timer expired: the change was not confirmed in time, and it is not known whether it took effect",
 		}})
 		return
 	}
 	c.act(&Answer{ID: id, Err: Unsent("", c.mode == ModeAlone)})
 }
 
-// Unsent says that the time of a write was over before it was sent.
+// Unsent returns the error for a write that timed out before it was sent. alone means that the replica is
+// not in a group.
 func Unsent(op cib.Op, alone bool) error {
-	msg := "Timer expired: others are before it, the change was not made"
+	msg := "Timer expired while earlier requests were being processed: the change was not made"
 	if alone {
 		msg = "Timer expired: this node is not connected to the cluster (is messagingd running?), the change was not made"
 	}
@@ -260,7 +262,7 @@ func (c *Core) send(m message) {
 	if c.self == (messaging.MemberID{}) {
 		return
 	}
-	m.Proto = uint8(c.terms.version)
+	m.Proto = uint8(c.negotiated.version)
 	c.act(&Multicast{Body: encode(&m)})
 }
 
@@ -269,13 +271,13 @@ func (c *Core) submit(id uint64, m message) {
 		c.act(&Answer{ID: id, Err: c.refused()})
 		return
 	}
-	if err := c.refuses(&m); err != nil {
+	if err := c.checkAccess(&m); err != nil {
 		c.act(&Answer{ID: id, Err: err})
 		return
 	}
 	c.seq++
 	all := m.All
-	m.Proto, m.Seq, m.All = uint8(c.terms.version), c.seq, all || c.doubt
+	m.Proto, m.Seq, m.All = uint8(c.negotiated.version), c.seq, all || c.echoAll
 	o := &op{id: id, seq: c.seq, body: encode(&m), all: all}
 	c.ops[c.seq] = o
 	c.byID[id] = c.seq
@@ -290,7 +292,7 @@ func (c *Core) sendOp(o *op) {
 	c.act(&Multicast{Body: o.body})
 }
 
-// ordered gives the own writes in the order of their making.
+// ordered returns this replica's unanswered writes in the order in which they were submitted.
 func (c *Core) ordered() []*op {
 	all := make([]*op, 0, len(c.ops))
 	for _, o := range c.ops {
@@ -324,55 +326,56 @@ func (c *Core) finish(o *op) {
 	c.act(&Answer{ID: o.id, Result: o.result, Err: o.err})
 }
 
-// lost forgets the group. What was sent may or may not happen elsewhere.
+// lost resets the group state. Writes that were already sent fail with an unknown outcome, because other
+// members may have applied them.
 func (c *Core) lost() {
 	for _, o := range c.ordered() {
 		if o.sent {
-			o.err = &cib.Error{Code: cib.CodeDisconnect, Msg: "Connection to the cluster was lost: whether the change is in effect is not known", What: cib.OutcomeOpen}
+			o.err = &cib.Error{Code: cib.CodeDisconnect, Msg: "Connection to the cluster was lost: it is not known whether the change took effect", What: cib.OutcomeOpen}
 			c.finish(o)
 		}
 	}
 	c.waits = nil
-	c.parted()
+	c.noteSeparation()
 	c.auth, c.promiseAt, c.position = authority{}, 0, position{}
 	c.ring, c.ringID = nil, messaging.RingID{}
 	c.self, c.members, c.mode = messaging.MemberID{}, nil, ModeAlone
-	c.lineage, c.tag, c.along = "", "", nil
-	c.meet, c.terms = meeting{}, terms{}
+	c.lineage, c.tag, c.continuing = "", "", nil
+	c.sync, c.negotiated = syncState{}, negotiated{}
 }
 
-// view handles a change of the group.
+// view handles a membership change.
 func (c *Core) view(ch *messaging.ConfigChange) {
 	before := c.members
 	if ch.Ring.Seq >= c.ringID.Seq {
 		c.ringID = ch.Ring
 	}
 	if c.resume != nil && c.resume.Ring != ch.Ring {
-		c.resume = nil // nodes have come or gone since, or this one's stack was restarted
+		c.resume = nil // the ring has changed since the snapshot, or this node's stack was restarted
 	}
 	if len(ch.Joined) > 0 || len(c.without(ch.Members)) == 0 {
-		c.terms.refused = nil // somebody may have been upgraded, or only they are left
+		c.negotiated.refused = nil // an excluded member may have been upgraded, or only excluded members remain
 	}
 	c.members = c.without(ch.Members)
 	if c.mode == ModeReady {
-		c.along = before
+		c.continuing = before
 		c.shrunk(before)
 	}
-	wereAlong := len(c.along)
-	c.along = slices.DeleteFunc(slices.Clone(c.along), func(m messaging.MemberID) bool {
+	wereContinuing := len(c.continuing)
+	c.continuing = slices.DeleteFunc(slices.Clone(c.continuing), func(m messaging.MemberID) bool {
 		is := func(ch messaging.MemberChange) bool { return ch.Member == m }
 		return slices.ContainsFunc(ch.Joined, is) || slices.ContainsFunc(ch.Left, is)
 	})
-	if len(c.along) < wereAlong {
-		c.auth = authority{} // those who left may have continued without this member
+	if len(c.continuing) < wereContinuing {
+		c.auth = authority{} // the members that left may have continued without this one
 	}
 	c.forgetDeparted(ch.Left)
-	if c.mode == ModeRefused && c.terms.refused != nil {
+	if c.mode == ModeRefused && c.negotiated.refused != nil {
 		return
 	}
 	if c.mode == ModeReady && len(ch.Joined) == 0 {
 		c.notice(0, "member left", "members", len(c.members))
-		// The same members may have been a group before: the tag tells the two apart.
+		// The same members may have formed a group before, so derive a new tag from the current one.
 		c.newGroup(chain(c.tag, ch))
 		c.settle()
 		if c.table.Pending() && c.members[0] == c.self {
@@ -380,7 +383,7 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 		}
 		return
 	}
-	c.beginMeeting(tagOf(ch), false)
+	c.beginSync(tagOf(ch), false)
 	c.settle()
 }
 
@@ -395,15 +398,15 @@ func (c *Core) newGroup(tag string) {
 		c.unstored[i].pos = 0
 	}
 	for _, o := range c.waits {
-		o.pos = 0 // all members have applied it
+		o.pos = 0 // all remaining members have applied the write
 	}
 	c.unconfirm()
 	c.resetAuthority()
 	c.checkpoint()
 }
 
-// tagOf names a group by its ring and members. A meeting has a member or a ring
-// that was in no group before.
+// tagOf names a group by its ring and members. The name is new at each synchronization, because either the
+// ring or one of the members is new.
 func tagOf(ch *messaging.ConfigChange) string {
 	return fmt.Sprintf("%s %v", ch.Ring, ch.Members)
 }
@@ -413,11 +416,11 @@ func chain(before string, ch *messaging.ConfigChange) string {
 	return tagOf(ch) + " " + hex.EncodeToString(sum[:8])
 }
 
-// digest is that of document and table.
+// digest returns a digest of the replicated state: the document, the attribute table and the remembered results.
 func (c *Core) digest() string {
 	h := sha256.New()
 	h.Write(document.Compact(c.root))
 	h.Write(encode(c.table.Entries()))
-	h.Write(c.done.sum)
+	h.Write(c.results.sum)
 	return hex.EncodeToString(h.Sum(nil))
 }

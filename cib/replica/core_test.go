@@ -19,12 +19,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// rig is a group under the control of a test: nothing is delivered or stored
-// but by its word.
+// rig is a group of replicas in which the test controls the delivery of every message.
 type rig struct {
 	t       *testing.T
 	cores   map[messaging.NodeID]*Core
-	sent    []Deliver // in the order of sending
+	sent    []Deliver // undelivered messages, in the order sent
 	answers map[uint64]error
 	saves   []*Persist
 	notices []string
@@ -59,7 +58,7 @@ func (r *rig) add(n messaging.NodeID, root *etree.Element) {
 	r.step(n, &Joined{Self: member(n)})
 }
 
-// group gives nodes a new configuration; joined are new among them.
+// group announces a new membership to nodes. joined and left are the changes from the previous one.
 func (r *rig) group(nodes, joined, left []messaging.NodeID) {
 	r.ring++
 	ch := &messaging.ConfigChange{Ring: messaging.RingID{Rep: nodes[0], Seq: r.ring}}
@@ -77,11 +76,11 @@ func (r *rig) group(nodes, joined, left []messaging.NodeID) {
 	}
 }
 
-// flow delivers all that is sent to all nodes, until nothing is sent.
+// flow delivers messages among the given nodes until none are left.
 func (r *rig) flow(nodes ...messaging.NodeID) {
 	for i := 0; len(r.sent) > 0; i++ {
 		if i > 10_000 {
-			r.t.Fatal("the group does not come to rest")
+			r.t.Fatal("the group never stops sending messages")
 		}
 		d := r.sent[0]
 		r.sent = r.sent[1:]
@@ -106,7 +105,7 @@ func (r *rig) answered(id uint64) bool {
 	return ok
 }
 
-// three makes a group of three that agrees.
+// three returns a synchronized group of three replicas.
 func three(t *testing.T) *rig {
 	r := newRig(t)
 	all := []messaging.NodeID{1, 2, 3}
@@ -125,7 +124,7 @@ func three(t *testing.T) *rig {
 
 func has(root *etree.Element, id string) bool { return document.ByID(root, "", id) != nil }
 
-func TestAWriteIsAnsweredOnlyWhenAMajorityHoldsIt(t *testing.T) {
+func TestWriteIsAcknowledgedOnlyAfterMajorityEchoes(t *testing.T) {
 	r := three(t)
 	r.write(1, 7, "a")
 	d := r.sent[0]
@@ -150,13 +149,13 @@ func TestAWriteIsAnsweredOnlyWhenAMajorityHoldsIt(t *testing.T) {
 	}
 }
 
-func TestAWriteIsAnsweredOnlyWhenItIsStored(t *testing.T) {
+func TestWriteIsAcknowledgedOnlyAfterItIsStored(t *testing.T) {
 	c := New(document.Empty(""))
 	c.Step(&Joined{Self: member(1)})
 	c.Step(&View{Change: &messaging.ConfigChange{
 		Members: []messaging.MemberID{member(1)}, Joined: []messaging.MemberChange{{Member: member(1), Reason: messaging.ReasonJoin}},
 	}})
-	// deliver hands the core its own messages until there are none.
+	// deliver feeds the core's messages back to it until there are none left.
 	var last []Action
 	deliver := func(actions []Action) {
 		for len(actions) > 0 {
@@ -201,7 +200,7 @@ func TestAWriteIsAnsweredOnlyWhenItIsStored(t *testing.T) {
 	}
 }
 
-func TestWhenTheGroupShrinksWritesAreAnsweredByTheMajorityOnly(t *testing.T) {
+func TestOnlyMajorityAcknowledgesWritesAfterGroupShrinks(t *testing.T) {
 	for _, tc := range []struct {
 		nodes, left []messaging.NodeID
 		acked       bool
@@ -216,7 +215,7 @@ func TestWhenTheGroupShrinksWritesAreAnsweredByTheMajorityOnly(t *testing.T) {
 		for _, n := range tc.nodes {
 			r.step(n, &d)
 		}
-		r.sent = nil // the echo is lost with the group
+		r.sent = nil // the echo is lost in the membership change
 		r.group(tc.nodes, nil, tc.left)
 		r.flow(tc.nodes...)
 		if !r.answered(7) || (r.answers[7] == nil) != tc.acked {
@@ -225,7 +224,7 @@ func TestWhenTheGroupShrinksWritesAreAnsweredByTheMajorityOnly(t *testing.T) {
 	}
 }
 
-func TestANodeWithANewerDiskGivesTheConfigurationAndTakesTheStatus(t *testing.T) {
+func TestJoiningNodeSuppliesNewerConfigurationButNotStatus(t *testing.T) {
 	r := newRig(t)
 	r.add(1, document.Empty(""))
 	r.add(2, document.Empty(""))
@@ -256,13 +255,13 @@ func TestANodeWithANewerDiskGivesTheConfigurationAndTakesTheStatus(t *testing.T)
 		return strings.HasPrefix(s, "1: 1 running configuration replaced by the newer one of a node that just started")
 	})
 	if !told {
-		t.Errorf("not told: %v", r.notices)
+		t.Errorf("the replacement was not logged: %v", r.notices)
 	}
 }
 
-func TestReplicasThatDifferMeetAnew(t *testing.T) {
+func TestDivergedReplicasResynchronize(t *testing.T) {
 	r := three(t)
-	document.Set(r.cores[3].root, "no-quorum-panic", "1") // a fault of memory
+	document.Set(r.cores[3].root, "no-quorum-panic", "1") // simulate memory corruption
 	for i := range 2 * checkEvery {
 		r.write(1, uint64(100+i), fmt.Sprint("p", i))
 		r.flow(1, 2, 3)
@@ -273,16 +272,16 @@ func TestReplicasThatDifferMeetAnew(t *testing.T) {
 		}
 	}
 	if !slices.ContainsFunc(r.notices, func(s string) bool { return strings.Contains(s, "2 replicas differ") }) {
-		t.Error("not told")
+		t.Error("the divergence was not logged")
 	}
 }
 
-func TestWritesOfAMeetingAreHeldAndKept(t *testing.T) {
+func TestWritesDuringSyncAreHeldAndApplied(t *testing.T) {
 	r := three(t)
 	r.add(4, document.Empty(""))
 	all := []messaging.NodeID{1, 2, 3, 4}
 	r.group(all, all[3:], nil)
-	r.write(2, 1, "a") // ordered behind the statements, before the document
+	r.write(2, 1, "a") // ordered after the statements but before the document
 	r.write(4, 2, "b")
 	r.flow(all...)
 	for n, c := range r.cores {
@@ -297,10 +296,10 @@ func TestWritesOfAMeetingAreHeldAndKept(t *testing.T) {
 	}
 }
 
-func TestWhatAMeetingHoldsIsBoundedInBytes(t *testing.T) {
+func TestHeldWritesAreLimitedInSize(t *testing.T) {
 	r := three(t)
 	r.group([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{3}, nil)
-	r.sent = nil // nobody states anything: the meeting lasts
+	r.sent = nil // drop the statements, so that the synchronization never ends
 	write := func(id uint64) {
 		r.step(1, &Write{ID: id, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte("<x/>")}})
 		sent := r.sent[0]
@@ -308,19 +307,19 @@ func TestWhatAMeetingHoldsIsBoundedInBytes(t *testing.T) {
 		r.step(1, &sent)
 	}
 	write(1)
-	if m := r.cores[1].meet; len(m.held) != 1 || m.length < len("<x/>") {
+	if m := r.cores[1].sync; len(m.held) != 1 || m.length < len("<x/>") {
 		t.Fatalf("%d writes of %d bytes are held", len(m.held), m.length)
 	}
-	r.cores[1].meet.length = maxHeldLen - 4 // as if the others had been large
+	r.cores[1].sync.length = maxHeldLen - 4 // pretend that the earlier writes were large
 	write(2)
 	if r.answered(1) || !r.answered(2) || cib.OutcomeOf(r.answers[2]) != cib.OutcomeLater {
 		t.Errorf("answers: %v", r.answers)
 	}
 }
 
-func TestAMemberThatHangsDoesNotHoldUpTheOthers(t *testing.T) {
+func TestHungMemberDoesNotBlockWrites(t *testing.T) {
 	r := three(t)
-	// Node 2, which would echo for node 1, hangs; node 3 echoes when it is asked.
+	// Node 2 would normally echo for node 1, but it hangs. Node 3 echoes once it is asked.
 	r.write(1, 7, "a")
 	var behind []Deliver
 	deliver := func() {
@@ -348,7 +347,7 @@ func TestAMemberThatHangsDoesNotHoldUpTheOthers(t *testing.T) {
 	if !r.answered(8) {
 		t.Error("the next write waits for the member that hangs, too")
 	}
-	// When node 2 goes on it comes to the same.
+	// When node 2 resumes, it reaches the same state.
 	for _, d := range behind {
 		r.step(2, &d)
 	}
@@ -358,11 +357,11 @@ func TestAMemberThatHangsDoesNotHoldUpTheOthers(t *testing.T) {
 	}
 }
 
-func TestAMeetingGoesOnWithoutAMemberThatHangs(t *testing.T) {
+func TestSyncContinuesWithoutHungMember(t *testing.T) {
 	r := three(t)
 	newer := document.Empty("")
 	document.SetVersions(newer, 0, 9, 0)
-	r.cores[2].root = newer // what hangs has another document, by a fault
+	r.cores[2].root = newer // the hung member also has a different document
 	all := []messaging.NodeID{1, 2, 3}
 	r.ring++
 	ch := &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: r.ring}}
@@ -385,7 +384,7 @@ func TestAMeetingGoesOnWithoutAMemberThatHangs(t *testing.T) {
 	}
 	give(&View{Change: ch})
 	r.write(1, 7, "held")
-	for range goOnAfter + 1 {
+	for range skipAfter + 1 {
 		deliver()
 		r.step(1, &Tick{})
 		r.step(3, &Tick{})
@@ -407,7 +406,7 @@ func TestAMeetingGoesOnWithoutAMemberThatHangs(t *testing.T) {
 	}
 }
 
-func TestALargeDocumentGoesInPieces(t *testing.T) {
+func TestLargeDocumentIsSentInChunks(t *testing.T) {
 	r := newRig(t)
 	big := document.Empty("")
 	document.SetVersions(big, 0, 5, 0)

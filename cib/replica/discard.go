@@ -23,7 +23,7 @@ func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
 	case c.digest() == chosen.Digest || !configured(c.root):
 		return false
 	case chosen.Running && chosen.Lineage == c.lineage:
-		return notBehind // the two applied the same writes differently
+		return notBehind // the two replicas applied the same writes with different results
 	case own.ID != "" && own.ID == chosen.Record.ID:
 		return !chosen.Record.contains(own.Last)
 	case strings.HasPrefix(chosen.Record.ID, createdPrefix) || !configured(root):
@@ -42,7 +42,7 @@ func compareEpochs(a, b cib.Version) int {
 	return a.Compare(b)
 }
 
-// report logs what becomes of this replica's document, and has it saved if changes are lost.
+// report logs that this replica's document is being replaced, and saves the document if it loses changes.
 func (c *Core) report(root *etree.Element, ch choice, lost bool) {
 	own, chosen := document.Child(c.root, "configuration"), document.Child(root, "configuration")
 	fields := []any{
@@ -59,7 +59,7 @@ func (c *Core) report(root *etree.Element, ch choice, lost bool) {
 	case lost:
 		level, name = 1, "configuration changes of this partition are lost"
 		c.act(&Discard{Root: c.root})
-	case c.lineage != "" && !c.meet.states[ch.config].Running:
+	case c.lineage != "" && !c.sync.states[ch.config].Running:
 		level, name = 1, "running configuration replaced by the newer one of a node that just started"
 	}
 	text := ""
@@ -72,16 +72,16 @@ func (c *Core) report(root *etree.Element, ch choice, lost bool) {
 	c.notice(level, name, append(fields, "lost", text)...)
 }
 
-// failWaiting answers the writes that wait for their acknowledgement when their configuration is
-// replaced. The records cannot prove that the new one has them: just before a group splits, each side
-// may apply different writes at the same position.
+// failWaiting fails the unacknowledged configuration writes when the configuration is replaced. The records
+// cannot prove that the new configuration contains those writes: just before a group splits, each side may
+// apply different writes at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable && o.err == nil {
 			o.err = &cib.Error{
 				Code: cib.CodeTimeout,
 				What: cib.OutcomeOpen,
-				Msg:  "The configuration was replaced by that of another node: whether the change is in effect is not known",
+				Msg:  "The configuration was replaced by that of another node: it is not known whether the change took effect",
 			}
 		}
 	}

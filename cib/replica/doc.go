@@ -1,54 +1,52 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package replica is the replication of the CIB, as a pure core: events in,
-// actions out.
+// Package replica implements CIB replication as a pure core: it takes events and returns actions.
 //
-// The replicas are the members of one process group. Each write is one message
-// of the group; all members deliver the same messages in the same order and
-// apply them, so that they have the same document without further agreement.
+// The replicas are the members of one process group. Each write is one message to the group. All members
+// receive and apply the same messages in the same order, so they have the same document without any further
+// agreement. The member that sends a write is called its origin.
 //
 // # Acknowledgement
 //
-// A member delivers its own message possibly before any other member has it.
-// So the origin answers its client only when (1) it has applied the write, (2)
-// a majority of the group has echoed it, and (3) if it changes the configuration,
-// it is on the origin's disk and on a majority of disks. The members next to the
-// origin echo, with one small cumulative message at a time. When the group shrinks,
-// the survivors have the same messages (virtual synchrony). If half or more of the
-// group remain, they stamp and store the waiting writes again; otherwise these
-// are answered as uncertain.
+// A member may receive its own message before any other member has it. The origin therefore replies to its
+// client only when (1) it has applied the write, (2) a majority of the group has confirmed the write with
+// an echo, and (3) if the write changes the configuration, it is on the origin's disk and on a majority of
+// disks. An echo is a small cumulative acknowledgement. Normally only the members that follow the origin in
+// the member list send one.
 //
-// # Meeting
+// When the group shrinks, the remaining members have received the same messages (virtual synchrony). If at
+// least half of the group remains, they stamp and store the unacknowledged writes again. Otherwise those
+// writes fail with an error that says they may be lost.
 //
-// When members join, each member states version and digest of its document and
-// in which earlier group it stood. When all have stated, each computes the
-// same choice, by admin_epoch, identity, term and version (docs/design/cib.md).
-// The status section comes from a running group, because a daemon that just
-// started knows nothing of the present.
-// The two chosen members send their parts; meanwhile writes are held back,
-// and applied when all have the document. If the group changes before, all
-// begin anew, and each origin sends its held writes again.
+// # Synchronization
 //
-// A member that hangs does not hold up the others: after a time those that
-// stood in a group with it say that the meeting goes on without it, and the origin of
-// a write that waits asks all members instead of its neighbours what they have.
+// When members join, the group synchronizes ([ModeMeeting]). Each member sends a statement with the
+// version, digest and record of its document, and the name of its previous group. From these statements
+// every member computes the same choice, by admin_epoch, identity, term and version (see
+// docs/design/cib.md). The status section comes from a running group, because a daemon that has just
+// started knows nothing about the current state of the cluster.
 //
-// What a replaced document had and the new one has not is reported as a
-// patchset, with a warning where it was written in a partition.
+// The members chosen for the configuration and for the status then send those parts. Writes are held until
+// the transfer is complete. If the group changes before then, the synchronization restarts and each origin
+// resends its held writes. If a replaced configuration has content that the new one lacks, the difference
+// is logged, and a configuration that loses changes is saved.
 //
-// # Versions
+// An unresponsive member does not block the others. After a timeout, members that were in a group with it
+// tell the group to synchronize without it. Likewise, the origin of a stalled write asks all members for an
+// echo instead of only its neighbors.
 //
-// Replicas of different releases form one group. Each states the range of protocol
-// versions that it speaks, and the highest that all speak is in use until the next
-// meeting. Messages only gain fields, which an older release skips; what a version
-// adds to the meaning of a message takes effect at the same place in the order on
-// all replicas. A replica that does not speak the version that the running cluster
-// uses is left out: it answers reads, refuses writes, and says which node to
-// upgrade.
+// # Protocol versions
 //
-// # Checks
+// Replicas of different releases can form one group. Each states the range of protocol versions that it
+// supports, and the group uses the highest common version until the next synchronization. New versions only
+// add fields to messages, and older releases skip unknown fields. A new behavior takes effect at the same
+// position in the message order on all replicas. A replica that does not support the version of the running
+// cluster is excluded: it serves reads, and refuses writes with an error that names the node to upgrade.
 //
-// Every checkEvery writes the members compare digests; if they differ, they
-// meet anew.
+// # Consistency checks
+//
+// Each echo carries a checksum of the results of the writes so far. The members also compare digests of the
+// whole document when writes pause and every checkEvery writes. If they differ, the group synchronizes
+// again.
 package replica

@@ -12,24 +12,24 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// echo is how far a member has come in the writes of the group.
+// echo is a member's acknowledgement of the group's writes up to a position.
 type echo struct {
-	applied uint64 // position of the last write that it applied
-	durable uint64 // position up to which it has stored the writes
-	failed  bool   // its disk failed at a later position
+	applied uint64 // position of the last write that the member applied
+	durable uint64 // position up to which the member has stored the writes
+	failed  bool   // the member's disk failed at a position after durable
 }
 
-// echoing is the state of this member's own echoes.
+// echoing tracks the echoes that this member sends.
 type echoing struct {
 	sent     echo
-	wanted   echo // what other members wait for
+	wanted   echo // the positions that other members are waiting for
 	inFlight bool
 }
 
 // unstored is a Persist that has not been answered yet.
 type unstored struct {
 	index uint64
-	pos   uint64 // of the write that caused it
+	pos   uint64 // position of the write that caused the Persist
 }
 
 // maxUnstored bounds the list of unanswered Persist actions while the disk fails or hangs.
@@ -91,8 +91,8 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// echoes reports whether this member has to echo the writes of an origin. The members that follow
-// the origin in the member list do, as many as the origin needs.
+// echoes reports whether this member must echo the writes of origin. The echoes come from the members that
+// follow origin in the member list, as many as are needed for a majority.
 func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {
 	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
 	if at < 0 || own < 0 {
@@ -139,7 +139,7 @@ func (c *Core) sendEcho() {
 	c.send(m)
 }
 
-// echoed handles an echo.
+// echoed handles an echo from a member.
 func (c *Core) echoed(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.own.inFlight = false
@@ -151,7 +151,7 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 		return // the sender does not hold the same writes, so its echo is ignored
 	}
 	c.acked[from] = echo{applied: m.Pos, durable: m.Durable, failed: m.Failed}
-	if m.Failed && !c.doubt && len(c.waits) > 0 {
+	if m.Failed && !c.echoAll && len(c.waits) > 0 {
 		c.askAll()
 	}
 	c.settle()
@@ -159,11 +159,11 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 
 // askAll asks every member for its echo, because a neighbor hangs or cannot store.
 func (c *Core) askAll() {
-	c.doubt = true
+	c.echoAll = true
 	c.send(message{Kind: kindAsk, Tag: c.tag})
 }
 
-// settle answers the writes that can be answered.
+// settle answers the waiting writes that have failed or have been confirmed by enough members.
 func (c *Core) settle() {
 	left := c.waits[:0]
 	for _, o := range c.waits {
@@ -172,7 +172,7 @@ func (c *Core) settle() {
 		case o.durable && c.hasTerms():
 			o.enough, o.err = c.onEnoughDisks(o)
 		default:
-			o.enough = c.inEnoughMemories(o)
+			o.enough = c.appliedByEnough(o)
 		}
 		if o.err != nil || (o.enough && o.persist <= c.stored) {
 			c.finish(o)
@@ -185,8 +185,8 @@ func (c *Core) settle() {
 	c.requestConfirmation()
 }
 
-// inEnoughMemories reports whether a majority of the group has applied a write.
-func (c *Core) inEnoughMemories(o *op) bool {
+// appliedByEnough reports whether a majority of the group has applied a write, or all members if o.all is set.
+func (c *Core) appliedByEnough(o *op) bool {
 	needed := len(c.members) / 2
 	if o.all {
 		needed = len(c.members) - 1
@@ -199,15 +199,16 @@ func (c *Core) inEnoughMemories(o *op) bool {
 	return needed <= 0
 }
 
-// onEnoughDisks reports whether a write, with its stamp, is on enough disks besides the origin's.
-// It returns an error if the write cannot be acknowledged.
+// onEnoughDisks reports whether enough members have stored a write with its stamp. It assumes that the
+// origin stores the write, which settle checks separately. It returns an error if the write can never be
+// acknowledged.
 func (c *Core) onEnoughDisks(o *op) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
 	switch {
 	case c.mode != ModeReady:
 		return false, nil
 	case o.quorate && c.auth.standing == standingNone:
-		return false, madeButUnsafe(cib.CodeTimeout, "but this part of the cluster lost quorum and may have to give way")
+		return false, madeButUnsafe(cib.CodeTimeout, "but this partition has lost quorum, so the change may be lost when the cluster merges")
 	case !c.auth.established && len(c.auth.promises) == len(c.members):
 		return false, madeButUnsafe(cib.CodeError, tooFewDisks)
 	case o.unconfirmed:
@@ -237,7 +238,8 @@ func madeButUnsafe(code cib.Code, why string) error {
 	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
 }
 
-// unconfirm notes that the waiting configuration writes were applied under an authority that has ended.
+// unconfirm marks the waiting configuration writes as needing a new stamp, because the group or its
+// standing has changed since they were applied.
 func (c *Core) unconfirm() {
 	for _, o := range c.waits {
 		o.unconfirmed = o.durable && c.hasTerms()
@@ -262,13 +264,13 @@ func (c *Core) requestConfirmation() {
 	}
 }
 
-// confirm applies a confirmation, which takes a position like a write. All members echo it.
+// confirm applies a kindConfirm message, which occupies a position like a write. All members echo it.
 func (c *Core) confirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
 	}
 	if !c.auth.decided() {
-		return // the origin asks again when it is
+		return // the origin asks again once the standing is decided
 	}
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
@@ -292,26 +294,26 @@ func (c *Core) confirm(from messaging.MemberID, m message) {
 // shrunk handles the waiting writes when members have left. The members that remain have applied
 // the same writes (virtual synchrony), but may not have stored them yet.
 func (c *Core) shrunk(before []messaging.MemberID) {
-	along := 0
+	continuing := 0
 	for _, m := range before {
 		if slices.Contains(c.members, m) {
-			along++
+			continuing++
 		}
 	}
-	if along < len(before) {
-		c.parted()
+	if continuing < len(before) {
+		c.noteSeparation()
 	}
-	c.cut = c.cut || 2*along < len(before)
+	c.minority = c.minority || 2*continuing < len(before)
 	c.unconfirm()
 	for _, o := range c.waits {
 		switch {
 		case o.enough:
-		case 2*along >= len(before):
+		case 2*continuing >= len(before):
 			o.enough = !o.unconfirmed
 		default:
 			o.err = &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeMade, Msg: fmt.Sprintf(
-				"Change is in effect on a part of the cluster (%d of %d nodes) that may have to give way to the other",
-				along, len(before))}
+				"Change is in effect on a part of the cluster (%d of %d nodes) only, and may be lost when the cluster merges",
+				continuing, len(before))}
 		}
 	}
 }

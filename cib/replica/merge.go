@@ -17,15 +17,15 @@ import (
 
 // install replaces this replica's state with the parts that the chosen members sent.
 func (c *Core) install(ch choice) {
-	root, status, err := assemble(c.meet.config.data.Bytes(), c.meet.status.data.Bytes())
+	root, status, err := assemble(c.sync.config.data.Bytes(), c.sync.status.data.Bytes())
 	if err != nil {
-		// All members have the same pieces and come to the same end: each stays with
-		// its own document, and the next check or meeting will tell.
+		// All members received the same chunks, so all of them fail here. Each keeps its own document until
+		// the next digest comparison or synchronization finds the difference.
 		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
 		c.ready()
 		return
 	}
-	lost := c.losesChanges(c.meet.states[ch.config], root)
+	lost := c.losesChanges(c.sync.states[ch.config], root)
 	sameConfig := document.Equal(document.Child(c.root, "configuration"), document.Child(root, "configuration"))
 	if lost || !sameConfig {
 		c.failWaiting()
@@ -34,7 +34,7 @@ func (c *Core) install(ch choice) {
 	if c.hasTerms() && status.Config != configDigest(root) {
 		status.Done.dropConfigWrites()
 	}
-	c.table, c.done = attrs.Load(status.Entries, status.Dampen), status.Done.load()
+	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	c.grants = status.Grants.follow(root, "")
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
 
@@ -63,7 +63,7 @@ func configDigest(root *etree.Element) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// adoptRecord takes over the record of the chosen document.
+// adoptRecord adopts the record of the chosen document.
 func (c *Core) adoptRecord(ch choice) {
 	c.witnesses = nil
 	if !c.hasTerms() {
@@ -71,9 +71,9 @@ func (c *Core) adoptRecord(ch choice) {
 		c.record = record{Revoked: c.record.Revoked}
 		return
 	}
-	merged := c.meet.states.mergedRecord(c.meet.voters, ch)
-	for _, m := range c.meet.voters {
-		if rec := c.meet.states[m].Record; rec.Voter && rec.ID == merged.ID {
+	merged := c.sync.states.mergedRecord(c.sync.voters, ch)
+	for _, m := range c.sync.voters {
+		if rec := c.sync.states[m].Record; rec.Voter && rec.ID == merged.ID {
 			c.witnesses = append(c.witnesses, m.Node)
 		}
 	}
@@ -81,30 +81,31 @@ func (c *Core) adoptRecord(ch choice) {
 	c.record = merged
 }
 
-// reconcileStatus corrects the chosen status section with what the other members know better.
-// It reports whether root differs from the document that the source of the configuration stated.
+// reconcileStatus applies the ticket revocations and node attributes that other members reported to the
+// chosen status section. It reports whether root differs from the document of the member that supplied the
+// configuration.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged
 	}
-	source := c.meet.states[ch.status]
+	source := c.sync.states[ch.status]
 	// Members that had quorum after the source lost it may have revoked tickets and then lost power.
 	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
 		source.Record.Term.Major < c.record.Term.Major
 	revoked := c.revokeEnded(root, outdated)
 	restored := c.restoreAttrs(root, source)
-	return revoked || restored || source.Resumed || source.Digest != c.meet.states[ch.config].Digest
+	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
-// setMergedVersion makes sure that a version never stands for two documents. If a higher version is
-// given up, the merged document gets one above it.
+// setMergedVersion sets the version of a merged document so that no version number is used for two
+// documents. If a discarded document had a higher version, the merged document gets a version above that.
 func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	version := operation.VersionOf(root)
 	if changed {
 		version.NumUpdates++
 	}
 	highest := version
-	for _, st := range c.meet.states {
+	for _, st := range c.sync.states {
 		if st.Version.Compare(highest) > 0 {
 			highest = st.Version
 		}

@@ -18,60 +18,60 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// kind tells what a message is for.
+// kind is the type of a message.
 type kind uint8
 
 const (
 	kindWrite   kind = 1  // one write request
 	kindAttr    kind = 2  // one attribute update
-	kindFlush   kind = 3  // the dampening of attributes is over
-	kindAck     kind = 4  // the sender delivered up to Position
-	kindState   kind = 5  // what the sender has, at a meeting
-	kindPart    kind = 6  // a piece of the chosen document
-	kindResync  kind = 7  // digests differ, or a meeting is stuck: meet again
-	kindAsk     kind = 8  // every member is to tell what it delivered
-	kindGoOn    kind = 9  // the meeting goes on without the members in Out
-	kindAttrs   kind = 10 // attribute updates
+	kindFlush   kind = 3  // write the dampened attribute values
+	kindAck     kind = 4  // echo: the sender has applied the writes up to Pos
+	kindState   kind = 5  // the sender's statement in a synchronization
+	kindPart    kind = 6  // a chunk of the chosen document
+	kindResync  kind = 7  // synchronize again, because digests differ or a transfer has stalled
+	kindAsk     kind = 8  // every member must send an echo
+	kindSkip    kind = 9  // continue the synchronization without the members in Out
+	kindAttrs   kind = 10 // a batch of attribute updates
 	kindRing    kind = 11 // the sender's view of the ring
 	kindPromise kind = 12 // the sender has stored the proposed term, or failed to
 	kindConfirm kind = 13 // stamp and store the writes that were applied before the term began
-	kindCompare kind = 14 // every member is to echo its digest
+	kindCompare kind = 14 // every member must echo its digest
 )
 
-// message is what the replicas send each other. Fields may be added; numbers
-// are for ever.
+// message is the wire format between replicas. Fields may be added, but kind numbers and field keys must
+// never change.
 type message struct {
-	Proto uint8 `codec:"p"` // the version in use where it was sent
+	Proto uint8 `codec:"p"` // the protocol version that the sender was using
 	Kind  kind  `codec:"k"`
-	// Seq is the origin's number of its write or update.
+	// Seq is the sequence number that the origin gave to the write or update.
 	Seq   uint64          `codec:"s,omitempty"`
 	Req   *sentRequest    `codec:"r,omitempty"`
 	Meta  *operation.Meta `codec:"m,omitempty"`
 	Attr  *attrs.Update   `codec:"a,omitempty"`
 	Attrs []sentUpdate    `codec:"as,omitempty"`
-	Name  string          `codec:"n,omitempty"` // flush: attribute
-	Tag   string          `codec:"t,omitempty"` // the group that the message is about
-	Pos   uint64          `codec:"o,omitempty"` // ack: delivered up to here
-	Chk   string          `codec:"c,omitempty"` // digest at the latest check, or of a part
+	Name  string          `codec:"n,omitempty"` // kindFlush: the attribute name
+	Tag   string          `codec:"t,omitempty"` // the group in which the message is valid
+	Pos   uint64          `codec:"o,omitempty"` // kindAck: position of the last applied write
+	Chk   string          `codec:"c,omitempty"` // kindAck: the digest at position ChkN
 	ChkN  uint64          `codec:"cn,omitempty"`
 	St    *state          `codec:"st,omitempty"`
 	Part  *part           `codec:"pt,omitempty"`
-	// All asks every member for an echo of a write, because a neighbour hangs.
+	// All asks every member to echo this write, for example because a neighbor hangs.
 	All bool `codec:"l,omitempty"`
-	// Out are members that did not state what they have.
+	// Out lists the members that have not sent a statement.
 	Out []messaging.MemberID `codec:"x,omitempty"`
-	// Speak is what those in Out speak.
+	// Speak lists the protocol versions of the members in Out.
 	Speak []protocol.Range `codec:"xs,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
-	Term    *term       `codec:"tm,omitempty"` // promise
-	Durable uint64      `codec:"du,omitempty"` // ack: stored up to here
-	Failed  bool        `codec:"f,omitempty"`  // ack, promise: the sender's disk fails
-	Sum     uint64      `codec:"u,omitempty"`  // ack: checksum of the outcomes up to Pos
-	Stamp   bool        `codec:"sp,omitempty"` // confirm: one of the writes changed the configuration
+	Term    *term       `codec:"tm,omitempty"` // kindPromise: the proposed term
+	Durable uint64      `codec:"du,omitempty"` // kindAck: position of the last stored write
+	Failed  bool        `codec:"f,omitempty"`  // kindAck, kindPromise: the sender's disk has failed
+	Sum     uint64      `codec:"u,omitempty"`  // kindAck: checksum of the outcomes up to Pos
+	Stamp   bool        `codec:"sp,omitempty"` // kindConfirm: one of the writes changed the configuration
 }
 
-// sentRequest is a [cib.Request] without the fields that are not set, which are most.
+// sentRequest is the wire form of a [cib.Request]. It omits empty fields to keep messages small.
 type sentRequest struct {
 	Op                              cib.Op   `codec:",omitempty"`
 	Section, XPath                  string   `codec:",omitempty"`
@@ -84,24 +84,23 @@ type sentRequest struct {
 	HeldOnly                        bool     `codec:",omitempty"`
 }
 
-// state is what a member has.
+// state is a member's statement: the description of its document that it sends in a synchronization.
 type state struct {
 	Version cib.Version `codec:"v"`
-	Digest  string      `codec:"d"` // of document and table
+	Digest  string      `codec:"d"` // see [Core.digest]
 	Lineage string      `codec:"l,omitempty"`
-	// Running: the member stood in the group Lineage, and its status is of the
-	// present.
+	// Running is set if the member comes from the group Lineage, so its status section is current.
 	Running bool `codec:"r,omitempty"`
 	// Quorate ranks documents that have no terms; see [Core.claimsQuorum].
 	Quorate bool `codec:"q,omitempty"`
-	Min     int  `codec:"i"` // protocols that the member speaks
+	Min     int  `codec:"i"` // range of protocol versions that the member supports
 	Max     int  `codec:"a"`
 
 	// Releases without terms neither send nor read the fields below.
 
 	Record     record `codec:"rc"`
 	Configured bool   `codec:"cf,omitempty"`
-	// InTerm is set if the member comes straight from an established term.
+	// InTerm is set if the member's group had an established term until this synchronization.
 	InTerm bool `codec:"it,omitempty"`
 	// Survivor is set if the member's group made the latest write in a minor term and still has quorum.
 	// Both sides of a split two-node cluster number their terms alike, and the side that was not fenced has to win.
@@ -112,7 +111,7 @@ type state struct {
 	Own       *ownAttrs   `codec:"ow,omitempty"`
 }
 
-// part is one piece of one of the two parts of a document.
+// part is one chunk of the configuration or the status that is sent in a synchronization.
 type part struct {
 	Status bool   `codec:"s,omitempty"`
 	Index  int    `codec:"i"`
@@ -120,21 +119,21 @@ type part struct {
 	Data   []byte `codec:"d"`
 }
 
-// statusPart is the content of the status part.
+// statusPart is the status section and the other volatile state that is sent in a synchronization.
 type statusPart struct {
 	XML     []byte                   `codec:"x"`
 	Entries []attrs.Entry            `codec:"e,omitempty"`
 	Dampen  map[string]time.Duration `codec:"d,omitempty"`
 	Done    *answersPart             `codec:"a,omitempty"`
 	Grants  grants                   `codec:"g,omitempty"`
-	// Config is the digest of the configuration to which the answers in Done refer.
+	// Config is the digest of the configuration to which the results in Done refer.
 	Config string `codec:"c,omitempty"`
 }
 
-// errMessage: a body is no message.
+// errMessage is returned for a message that cannot be decoded.
 var errMessage = errors.New("replica: malformed message")
 
-// handle is shared, because it learns how each type is encoded.
+// handle is shared because it caches how each type is encoded.
 var handle = &codec.MsgpackHandle{WriteExt: true}
 
 func encode(v any) []byte {
@@ -165,7 +164,7 @@ func decodeMessage(body []byte) (message, error) {
 		ok = m.Attr != nil
 	case kindAttrs:
 		ok = len(m.Attrs) > 0
-	case kindFlush, kindAck, kindResync, kindAsk, kindGoOn, kindConfirm, kindCompare:
+	case kindFlush, kindAck, kindResync, kindAsk, kindSkip, kindConfirm, kindCompare:
 		ok = true
 	case kindRing:
 		ok = m.Ring != nil

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// All members decode a write at the same time: one that takes long stops the CIB of
-// the whole cluster.
-func TestTheLargestWriteIsDecodedInOnePass(t *testing.T) {
+// All members decode a write at the same time, so slow decoding would stall the CIB on every node.
+func TestLargestWriteIsDecodedWithoutExtraCopies(t *testing.T) {
 	body := encode(&message{Kind: kindWrite, Req: &sentRequest{Op: cib.OpModify, Data: make([]byte, cib.MaxRequest)}, Meta: &operation.Meta{}})
 	if n := testkit.Allocated(func() {
 		if m, err := decodeMessage(body); err != nil || len(m.Req.Data) != cib.MaxRequest {

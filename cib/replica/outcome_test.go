@@ -10,18 +10,18 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Every end of a write that is no result says whether the change is in effect.
-func TestEachEndSaysWhatBecameOfTheWrite(t *testing.T) {
+// Every error from a write must say whether the change took effect.
+func TestFailedWritesReportTheirOutcome(t *testing.T) {
 	for name, tc := range map[string]struct {
 		end     func(r *rig)
 		want    cib.Outcome
-		applied bool // the origin has carried it out
+		applied bool // the origin has applied the write before the failure
 	}{
-		"the group is lost":             {func(r *rig) { r.step(1, &Lost{}) }, cib.OutcomeOpen, false},
-		"the group is lost after it":    {func(r *rig) { r.step(1, &Lost{}) }, cib.OutcomeOpen, true},
-		"a smaller part is left":        {func(r *rig) { r.group([]messaging.NodeID{1}, nil, []messaging.NodeID{2, 3}) }, cib.OutcomeMade, true},
-		"nobody waits, it is under way": {func(r *rig) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, false},
-		"nobody waits, one node has it": {func(r *rig) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, true},
+		"the group is lost":                            {func(r *rig) { r.step(1, &Lost{}) }, cib.OutcomeOpen, false},
+		"the group is lost after the write is applied": {func(r *rig) { r.step(1, &Lost{}) }, cib.OutcomeOpen, true},
+		"only a minority remains":                      {func(r *rig) { r.group([]messaging.NodeID{1}, nil, []messaging.NodeID{2, 3}) }, cib.OutcomeMade, true},
+		"timeout while in flight":                      {func(r *rig) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, false},
+		"timeout after only the origin applied it":     {func(r *rig) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, true},
 	} {
 		r := three(t)
 		r.write(1, 1, "a")
@@ -42,16 +42,16 @@ func TestEachEndSaysWhatBecameOfTheWrite(t *testing.T) {
 	}
 }
 
-func TestWhatWasNotSentIsNotMade(t *testing.T) {
+func TestUnsentWriteIsNotApplied(t *testing.T) {
 	r := newRig(t)
-	r.cores[1] = New(three(t).cores[1].Root()) // in no group
+	r.cores[1] = New(three(t).cores[1].Root()) // a replica that has not joined a group
 	r.write(1, 1, "a")
 	r.set(1, 2, cib.AttrUpdate{Name: "x", Value: "1"})
 	r.step(1, &GiveUp{ID: 1})
 	r.step(1, &GiveUp{ID: 2})
 	busy := three(t)
 	busy.set(1, 3, cib.AttrUpdate{Name: "x", Value: "1"})
-	busy.set(1, 4, cib.AttrUpdate{Name: "y", Value: "1"}) // waits for the other
+	busy.set(1, 4, cib.AttrUpdate{Name: "y", Value: "1"}) // queued behind the previous update
 	busy.step(1, &GiveUp{ID: 4})
 	busy.flow(1, 2, 3)
 	for id, err := range map[uint64]error{1: r.answers[1], 2: r.answers[2], 4: busy.answers[4]} {

@@ -17,24 +17,24 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of what a member states about its own node.
+// Limits on the attributes that a member reports for its own node.
 const (
 	maxOwnBytes = 4 << 20
 	maxOwnNames = 10_000
 )
 
-// ownAttrs are the transient attributes of a member's own node, on which the member is the authority.
+// ownAttrs holds the transient attributes of a member's own node. The member's values take precedence in a merge.
 type ownAttrs struct {
-	// State is the node's node_state with nothing but its transient attributes.
+	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// Had names the attributes that the node had when it was separated from other members.
-	// Those that State lacks were deleted since.
+	// Had lists the attributes that the node had when it was separated from other members. An attribute
+	// that is in Had but not in State has been deleted since.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 }
 
-// aboutNode reports whether an attribute is a statement of the cluster about a node, such as when
-// it was unfenced. A node must not bring those back after the cluster has erased them.
+// aboutNode reports whether an attribute is set by the cluster rather than by the node, such as the time of
+// unfencing. A node must not restore such an attribute after the cluster has erased it.
 func aboutNode(name string) bool {
 	return name == "terminate" || strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
 }
@@ -43,8 +43,9 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 	return document.ChildWith(document.Child(root, "status"), "node_state", "id", fmt.Sprint(node))
 }
 
-// parted notes what this replica has when it is separated from other members.
-func (c *Core) parted() {
+// noteSeparation records the version and this node's attribute names when the replica is separated from
+// other members.
+func (c *Core) noteSeparation() {
 	c.splitAt = operation.VersionOf(c.root)
 	for nv := range document.All(document.Child(nodeState(c.root, c.node), "transient_attributes"), "nvpair") {
 		if len(c.had) < maxOwnNames {
@@ -53,7 +54,7 @@ func (c *Core) parted() {
 	}
 }
 
-// ownAttrs returns what this member states about its own node, or nil.
+// ownAttrs returns this node's attributes for a statement, or nil if they are too large.
 func (c *Core) ownAttrs() *ownAttrs {
 	own := &ownAttrs{Had: slices.Sorted(maps.Keys(c.had))}
 	entries := c.table.Entries()
@@ -85,7 +86,7 @@ func (c *Core) ownAttrs() *ownAttrs {
 func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 	changed := false
 	for _, m := range c.members {
-		st := c.meet.states[m]
+		st := c.sync.states[m]
 		if st.Own == nil || st.Running && st.Lineage == source.Lineage {
 			continue
 		}
@@ -104,8 +105,8 @@ func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 	return changed
 }
 
-// overlay puts a node's own attributes into its node_state, and removes those that the node has
-// deleted. Attributes that others added meanwhile stay. It reports whether it changed state.
+// overlay copies a node's own attributes into its node_state and removes those that the node has deleted.
+// It keeps attributes that other nodes added in the meantime. It reports whether it changed state.
 func overlay(state, own *etree.Element, had []string) bool {
 	values := map[string]string{}
 	for nv := range document.All(own, "nvpair") {
@@ -148,8 +149,8 @@ func childLike(parent, model *etree.Element) *etree.Element {
 	return document.Add(parent, model.Tag, "id", document.ID(model))
 }
 
-// forgetDeparted drops the values in the table that belong to members that left. A member that is
-// still alive, or is restarted alone, brings its own values back.
+// forgetDeparted removes the attribute table entries of members that have left. A member that is still
+// alive, or whose daemon is merely restarted, restores its own values when it rejoins.
 func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 	for _, l := range left {
 		switch {

@@ -18,13 +18,13 @@ import (
 // controllerClient is the client name under which the controllers write.
 const controllerClient = "crmd"
 
-// choice is what all members compute from the same statements.
+// choice names the members that supply the configuration and the status. All members compute the same choice.
 type choice struct {
 	config, status messaging.MemberID
 	merged         bool // configuration and status come from different documents
 }
 
-// statements are what the members of a meeting have stated.
+// statements holds the statement of each member in a synchronization.
 type statements map[messaging.MemberID]state
 
 // rank decides whose configuration and whose status the group continues with.
@@ -54,9 +54,10 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// succeedsOlderRelease reports whether a member's document was taken over from an older release, has
-// been written with quorum since, and is still that of the cluster: its group has quorum, or a majority
-// of its voters are here. A node that missed the upgrade must not replace it, whatever its version.
+// succeedsOlderRelease reports whether a member's document was inherited from an older release, has been
+// written with quorum since, and is still the cluster's current document. It is current if its group has
+// quorum or a majority of its voters are present. A node that missed the upgrade must not replace such a
+// document, even with a higher version.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -96,8 +97,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority()
 	})
-	// Two voters both have every acknowledged write of their term. A higher index then stands for
-	// writes that were still in flight, which must not outrank later ones that were acknowledged.
+	// With two voters, both have every acknowledged write of their term. A higher index can then only come
+	// from writes that were still in flight, which must not outrank later writes that were acknowledged.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -113,7 +114,7 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// bestStatus chooses the member that knows most about the present.
+// bestStatus chooses the member whose status section is the most current.
 func (s statements) bestStatus(members []messaging.MemberID, config messaging.MemberID) messaging.MemberID {
 	termOf := func(st state) term {
 		if st.Record.ID != s[config].Record.ID {
@@ -245,8 +246,8 @@ func compareBool(a, b bool) int {
 // automaticProperties are the cluster properties that the DC writes into every document.
 var automaticProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name"}
 
-// configured reports whether anyone but the controllers has contributed to a document. It judges by
-// the content, so that it also works for documents that other releases stored.
+// configured reports whether anyone other than the controllers has written to a document. It looks only at
+// the content, so it also works for documents that other releases stored.
 func configured(root *etree.Element) bool {
 	if client := document.Get(root, "update-client"); client != "" && client != controllerClient {
 		return true

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Bounds of a record.
+// Limits on the lists in a record.
 const (
 	maxSegments = 64
 	maxRevoked  = 128
@@ -48,7 +48,8 @@ type stamp struct {
 	Weak uint64 `codec:"w,omitempty"`
 }
 
-// withoutMajority reports whether the write may have been acknowledged although no later majority knows it.
+// withoutMajority reports whether the write may have been acknowledged without a majority, in which case
+// later majorities may lack it.
 func (s stamp) withoutMajority() bool { return s.Term.Minor > 0 || s.Weak > 0 }
 
 // A segment counts the configuration changes that one group made to the document.
@@ -131,7 +132,7 @@ func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// count notes one configuration change of a group.
+// count records one configuration change made by a group.
 func (r *record) count(group string) {
 	if r.Last.Group != group {
 		if r.Last.Count > 0 {
@@ -155,12 +156,12 @@ func (r *record) revoke(grant string) {
 	}
 }
 
-// appendBounded returns a new slice with the last items of list and item, at most limit in all.
+// appendBounded appends item to a copy of list, dropping the oldest items to stay within limit.
 func appendBounded[T any](list []T, item T, limit int) []T {
 	return append(slices.Clone(list[max(0, len(list)+1-limit):]), item)
 }
 
-// shortHash returns a short name that stands for its arguments.
+// shortHash returns a short hash of its arguments.
 func shortHash(parts ...any) string {
 	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
 	return hex.EncodeToString(sum[:8])

@@ -27,7 +27,7 @@ func running(t *testing.T, nodes int, releases []protocol.Range) *world {
 	return w
 }
 
-// drain runs the nodes until nothing moves. The disks of the given nodes hang.
+// drain runs the nodes until they are idle. The disks of the given nodes hang.
 func (w *world) drain(hanging ...*node) {
 	for moved := true; moved; {
 		moved = false
@@ -101,7 +101,7 @@ func TestWriteConfirmedAfterASplitIsSavedWhenItLoses(t *testing.T) {
 	}
 }
 
-func TestRepeatedWriteIsCarriedOutAgainAfterAMergeDroppedIt(t *testing.T) {
+func TestRetriedWriteIsAppliedAgainAfterAMergeDroppedIt(t *testing.T) {
 	w := running(t, 3, nil)
 	alone := w.nodes[2]
 	send := func() {
@@ -191,7 +191,7 @@ func TestConfigurationThatLosesToAnOlderReleaseIsSaved(t *testing.T) {
 	}
 }
 
-func TestHangingDiskDoesNotBlockWritesForEver(t *testing.T) {
+func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprint("during a proposal ", restart), func(t *testing.T) {
 			w := running(t, 2, nil)
@@ -223,7 +223,7 @@ func TestHangingDiskDoesNotBlockWritesForEver(t *testing.T) {
 	}
 }
 
-func TestSurvivorOfTwoNodesWinsThoughTheRingFormsFirst(t *testing.T) {
+func TestSurvivorOfTwoNodesWinsEvenIfRingFormsBeforeReplicaJoins(t *testing.T) {
 	w := running(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	survivor, fenced := w.nodes[0], w.nodes[1]
@@ -241,7 +241,7 @@ func TestSurvivorOfTwoNodesWinsThoughTheRingFormsFirst(t *testing.T) {
 	}
 }
 
-func TestFirstWriteOfATermInFlightDoesNotOutrankALaterAcknowledgedOne(t *testing.T) {
+func TestUnacknowledgedWriteDoesNotOutrankLaterAcknowledgedWrite(t *testing.T) {
 	w := running(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.powerOff()

@@ -12,25 +12,25 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 )
 
-// Bounds of what is remembered of numbered requests.
+// Limits on the remembered results of requests that have an ID.
 const (
 	maxAnswers     = 4096
 	maxAnswerBytes = 1 << 20
-	maxOutput      = 16 << 10 // a longer output is left out
+	maxOutput      = 16 << 10 // a longer output is not remembered
 )
 
-// sinceNumbers is the version that brought numbered requests.
-const sinceNumbers = 2
+// sinceRequestIDs is the protocol version that introduced the deduplication of requests by ID.
+const sinceRequestIDs = 2
 
-// An answer is the first result of a numbered request.
+// An answer is the remembered result of a request that has an ID.
 type answer struct {
-	Key    string     `codec:"k"` // user and number
+	Key    string     `codec:"k"` // user name and request ID
 	Result cib.Result `codec:"r"`
 	Err    *cib.Error `codec:"e,omitempty"`
-	Light  bool       `codec:"l,omitempty"` // it waited for no disk
+	Light  bool       `codec:"l,omitempty"` // the request did not need to be stored on disk
 }
 
-// error returns the error of the first result, for whoever asks again to fill in.
+// error returns a copy of the remembered error, which the caller may modify.
 func (a *answer) error() error {
 	if a.Err == nil {
 		return nil
@@ -46,22 +46,22 @@ func (a *answer) size() int {
 	return n
 }
 
-// answers are the latest of them. They are a part of the replicated state: all
-// replicas have the same, by the same rules. The zero value has none.
+// answers holds the results of the most recent requests. It is part of the replicated state, so all
+// replicas must update it identically. The zero value is empty.
 type answers struct {
 	byKey map[string]answer
-	order []string // of the keys, the oldest first
+	order []string // keys, oldest first
 	bytes int
-	sum   []byte // stands for all that was ever put in
+	sum   []byte // running hash of every answer that was added, including its error text
 }
 
-// answersPart is how answers go to another replica.
+// answersPart is the wire form of answers.
 type answersPart struct {
 	List []answer `codec:"l"`
 	Sum  []byte   `codec:"s"`
 }
 
-// key names a request; "" is one without a number.
+// key returns the deduplication key of a request, or "" if the request has no ID.
 func (m *message) key() string {
 	switch {
 	case m.Kind == kindWrite && m.Req.ID != "":
@@ -116,8 +116,8 @@ func (as *answers) part() *answersPart {
 	return p
 }
 
-// dropConfigWrites forgets the configuration writes that succeeded, so that a repetition is carried
-// out again. A merge may take the configuration from a member that does not have them.
+// dropConfigWrites forgets the successful configuration writes, so that a retry is executed again. This is
+// needed when a merge takes the configuration from a member that may not have those writes.
 func (p *answersPart) dropConfigWrites() {
 	if p != nil {
 		p.List = slices.DeleteFunc(p.List, func(a answer) bool { return a.Err == nil && !a.Light })
@@ -138,13 +138,13 @@ func (p *answersPart) load() answers {
 	return as
 }
 
-// asError makes an error one that can be remembered.
+// asError converts err to a *cib.Error that can be remembered.
 func asError(err error) *cib.Error {
 	if err == nil {
 		return nil
 	}
 	if e, ok := errors.AsType[*cib.Error](err); ok {
-		return new(*e) // the engine fills its copy in
+		return new(*e) // copy it, because the engine modifies the error that it returns
 	}
 	return &cib.Error{Code: cib.CodeSoftware, Msg: err.Error()}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// failure counts a failure of a resource of node1.
+// failure increments a fail count on node1, using number as the request ID.
 func (r *rig) failure(by messaging.NodeID, id uint64, number string) {
 	r.step(by, &SetAttr{ID: id, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{
 		Node: "node1", Name: "fail-count", Value: "value++", ID: number,
@@ -29,14 +29,14 @@ func (r *rig) count(n messaging.NodeID) string {
 	return list[0].Value
 }
 
-func TestARepetitionCountsOnceOnWhicheverNode(t *testing.T) {
+func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 	r := three(t)
 	r.failure(1, 1, "a")
-	r.failure(1, 2, "a") // before the first is even ordered
+	r.failure(1, 2, "a") // retried before the first attempt is delivered
 	r.flow(1, 2, 3)
 	r.failure(2, 3, "a")
 	r.flow(1, 2, 3)
-	// A daemon that starts learns of it, although it has the same document.
+	// A new member receives the remembered results even though its document is already identical.
 	r.add(4, document.Clone(r.cores[1].Root()))
 	all := []messaging.NodeID{1, 2, 3, 4}
 	r.group(all, all[3:], nil)
@@ -58,27 +58,27 @@ func TestARepetitionCountsOnceOnWhicheverNode(t *testing.T) {
 	}
 }
 
-// A replica of the first release remembers nothing, so nobody does.
-func TestBesideTheFirstReleaseNumbersHaveNoEffect(t *testing.T) {
+// The first release does not remember request IDs, so no member of its group does.
+func TestRequestIDsAreIgnoredWithProtocolVersion1(t *testing.T) {
 	this := protocol.Range{Oldest: Oldest, Newest: Newest}
 	r, all := speaking(t, this, this)
 	r.failure(1, 1, "a")
 	r.flow(all...)
 	r.add(3, document.Empty(""))
-	r.cores[3].speaks = protocol.Range{Oldest: 1, Newest: 1}
+	r.cores[3].supported = protocol.Range{Oldest: 1, Newest: 1}
 	all = append(all, 3)
 	r.group(all, all[2:], nil)
 	r.flow(all...)
 	r.failure(1, 2, "a")
 	r.flow(all...)
 	for _, n := range all {
-		if got := r.count(n); got != "2" || len(r.cores[n].done.order) != 0 {
-			t.Errorf("node %d counts %s and remembers %v", n, got, r.cores[n].done.order)
+		if got := r.count(n); got != "2" || len(r.cores[n].results.order) != 0 {
+			t.Errorf("node %d counts %s and remembers %v", n, got, r.cores[n].results.order)
 		}
 	}
 }
 
-func TestTheMemoryOfRequestsIsBounded(t *testing.T) {
+func TestRememberedResultsAreBounded(t *testing.T) {
 	var as answers
 	for i := range 3 * maxAnswers {
 		as.put(answer{Key: fmt.Sprint(i), Result: cib.Result{Output: make([]byte, i%2*2*maxOutput)}})
@@ -98,9 +98,8 @@ func TestTheMemoryOfRequestsIsBounded(t *testing.T) {
 	}
 }
 
-// Recovery waits for no disk: neither status nor what the controllers write of the
-// configuration.
-func TestWhatIsHeldByTheOthersNeedNotBeStored(t *testing.T) {
+// Recovery must not wait for a disk, so neither status writes nor the controllers' configuration writes do.
+func TestStatusAndHeldOnlyWritesDoNotWaitForDisk(t *testing.T) {
 	c := New(document.Empty(""))
 	c.Step(&Joined{Self: member(1)})
 	pending := c.Step(&View{Change: &messaging.ConfigChange{
@@ -128,11 +127,11 @@ func TestWhatIsHeldByTheOthersNeedNotBeStored(t *testing.T) {
 	resource := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="a" class="lsb" type="x"/>`)}
 	status := cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(`<node_state id="1"/>`)}
 	node := cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: []byte(`<node id="1" uname="node1"/>`), HeldOnly: true}
-	write(1, resource) // its disk is slow
+	write(1, resource) // the disk never completes this write
 	write(2, status)
 	write(3, status) // changes nothing
 	write(4, node)
-	write(5, resource) // rests on the first
+	write(5, resource) // changes nothing, but depends on write 1
 	for id, want := range map[uint64]bool{1: false, 2: true, 3: true, 4: true, 5: false} {
 		if answered[id] != want {
 			t.Errorf("request %d answered: %t", id, answered[id])

@@ -14,7 +14,7 @@ import (
 
 // The simulations in this file have no limit on how many nodes fail, and start nodes in any order.
 
-// A scenario says which faults a world has besides partitions, crashes and power failures.
+// A scenario selects the faults to inject in addition to partitions, crashes and power failures.
 type scenario struct {
 	nodes int
 	// replace empties the disks of all nodes but one, once.
@@ -40,7 +40,7 @@ func (w *world) create(n *node) {
 	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data}})
 }
 
-// work lets the nodes handle events, messages and disks for a while, each at its own pace.
+// work runs random steps, so that each node handles its events, messages and disk writes at its own pace.
 func (w *world) work(steps int, mayWrite func(*node) bool) {
 	for range steps {
 		n := w.nodes[w.rng.IntN(len(w.nodes))]
@@ -86,7 +86,8 @@ func (w *world) fault(s scenario) {
 	}
 }
 
-// deliverAfterGap delivers what a node has sent in its old group to those members only that stay with it.
+// deliverAfterGap delivers the messages that a node sent in its old group, but only to the members that
+// stay in its partition.
 func (w *world) deliverAfterGap(n *node, group []messaging.MemberID) {
 	for _, body := range w.sent[n.id] {
 		for _, p := range w.peers(w.part[n.id]) {

@@ -30,42 +30,41 @@ type node struct {
 	id     messaging.NodeID
 	core   *Core // nil while down
 	member messaging.MemberID
-	disk   *etree.Element // nil if it is empty
+	disk   *etree.Element // the stored document, or nil
 	mark   Mark
 	// inRing is set while the node's messaging daemon runs, which it may do without the replica.
 	inRing bool
 	// absent is set for a node that is not in the node list yet.
 	absent    bool
-	quorate   bool // in the latest quorum view that the replica has handled
+	quorate   bool // according to the latest quorum view that the replica has handled
 	discarded []*etree.Element
-	inbox     []Event // ordered by the group
+	inbox     []Event // events not handled yet, in delivery order
 	saves     []*Persist
 	timers    []string
 	next      uint64
-	asked     map[uint64]string // own writes: what they create
+	asked     map[uint64]string // the ID of the resource that each of this node's writes creates
 	paused    bool
 	diskFails bool
 	log       []string
 }
 
-// world is a group with partitions. Messages are ordered per partition at
-// the time when they are sent; each node handles its inbox at its own pace.
-// When the group changes, members that stay together first get what any of
-// them has been given (virtual synchrony).
+// world is a simulated group that can be partitioned. Messages are ordered within each partition, and each
+// node handles its inbox at its own pace. When the membership changes, members that stay together first
+// receive every message that any of them has received (virtual synchrony).
 type world struct {
 	t     testing.TB
 	rng   *rand.Rand
 	nodes []*node
-	part  map[messaging.NodeID]int // node → partition
+	part  map[messaging.NodeID]int // the partition of each node
 	ring  uint64
 	conns uint64
-	acked map[string]bool // ids whose creation was acknowledged
-	safe  map[string]bool // those of them that were requested and acknowledged with quorum
+	acked map[string]bool // IDs of resources whose creation was acknowledged
+	safe  map[string]bool // the subset of acked that was requested and acknowledged with quorum
 	quiet bool
-	sent  map[messaging.NodeID][][]byte // multicast, not yet ordered
-	// counted are the numbers of requests that count by one; whether one was answered.
+	sent  map[messaging.NodeID][][]byte // messages that were sent but not yet ordered
+	// counted maps the request ID of each increment to whether it was acknowledged.
 	counted map[string]bool
-	// releases, if any, are what a node that starts may speak.
+	// releases, if set, lists the protocol ranges from which a starting node picks one at random.
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
 	tieBreaker func(part int) bool
@@ -105,7 +104,7 @@ func (w *world) members(part int) []messaging.MemberID {
 	return ms
 }
 
-// change gives every member of a partition its new configuration.
+// change delivers the new membership to every member of a partition.
 func (w *world) change(part int, before map[messaging.NodeID][]messaging.MemberID) {
 	now := w.members(part)
 	for _, n := range w.peers(part) {
@@ -158,7 +157,7 @@ func (w *world) boot(n *node) {
 	w.change(w.part[n.id], before)
 }
 
-// snapshot notes who was with whom.
+// snapshot returns the current group membership as each node sees it.
 func (w *world) snapshot() map[messaging.NodeID][]messaging.MemberID {
 	before := map[messaging.NodeID][]messaging.MemberID{}
 	for _, n := range w.nodes {
@@ -179,7 +178,7 @@ func (w *world) start(n *node) {
 	}
 	n.core, n.quorate = Start(cfg), false
 	if w.releases != nil {
-		n.core.speaks = w.releases[w.rng.IntN(len(w.releases))]
+		n.core.supported = w.releases[w.rng.IntN(len(w.releases))]
 	}
 	n.member = messaging.MemberID{Node: n.id, Client: w.conns}
 	n.inbox, n.saves, n.timers = nil, nil, nil
@@ -189,28 +188,28 @@ func (w *world) start(n *node) {
 	w.change(w.part[n.id], before)
 }
 
-// mayCrash keeps crashes to a minority at a time. A node that came back and has
-// not met the others yet counts as down: it holds nothing for them.
+// mayCrash reports whether n can crash while a majority stays up. A node that has restarted but not
+// synchronized yet counts as down, because it has none of the recent writes.
 func (w *world) mayCrash(n *node) bool {
 	down := 1
 	for _, o := range w.nodes {
-		if o != n && (o.core == nil || o.core.Mode() != ModeReady || len(o.core.members) == 1 || o.fresh()) {
+		if o != n && (o.core == nil || o.core.Mode() != ModeReady || len(o.core.members) == 1 || o.joinPending()) {
 			down++
 		}
 	}
 	return n.core != nil && 2*down < len(w.nodes)
 }
 
-// fresh tells whether a meeting is ahead of the node.
-func (n *node) fresh() bool {
+// joinPending reports whether the node has yet to handle a view in which members join.
+func (n *node) joinPending() bool {
 	return slices.ContainsFunc(n.inbox, func(ev Event) bool {
 		v, ok := ev.(*View)
 		return ok && len(v.Change.Joined) > 0
 	})
 }
 
-// crash powers a node off. What it multicast and nobody has may be lost, even
-// what it delivered to itself.
+// crash powers a node off. Messages that no other node has received are lost, even if the node delivered
+// them to itself.
 func (w *world) crash(n *node) {
 	before := w.snapshot()
 	n.core, n.inRing = nil, false
@@ -219,7 +218,7 @@ func (w *world) crash(n *node) {
 	w.change(w.part[n.id], before)
 }
 
-// split puts nodes into partitions at random, or all into one.
+// split assigns the nodes to partitions at random. split(1) heals all partitions.
 func (w *world) split(parts int) {
 	before := w.snapshot()
 	w.ring++
@@ -248,8 +247,8 @@ func (w *world) mutated(body []byte) []byte {
 	return encode(&m)
 }
 
-// order takes one message of a random sender and gives it its place. The
-// sender gets it at once; that others do is certain only while it lives.
+// order takes the next message that n has sent and delivers it to n's partition. Occasionally n crashes
+// after delivering the message only to itself.
 func (w *world) order(n *node) {
 	if len(w.sent[n.id]) == 0 || n.core == nil {
 		return
@@ -257,7 +256,7 @@ func (w *world) order(n *node) {
 	body := w.mutated(w.sent[n.id][0])
 	w.sent[n.id] = w.sent[n.id][1:]
 	if w.rng.IntN(200) == 0 && !w.quiet && w.mayCrash(n) {
-		// The sender delivers to itself and dies before anybody else has it.
+		// The sender receives its own message and crashes before any other member does.
 		n.paused = false
 		w.run(n, -1)
 		w.handle(n, &Deliver{From: n.member, Body: body})
@@ -328,7 +327,7 @@ func (w *world) hasQuorum(n *node) bool {
 	return replicas && !behind && n.quorate
 }
 
-// save finishes the writes to disk that are under way.
+// save completes a node's pending disk writes.
 func (w *world) save(n *node) {
 	if n.core == nil || len(n.saves) == 0 {
 		return
@@ -356,12 +355,12 @@ func (w *world) ask(n *node) {
 	id := fmt.Sprintf("r%d-%d-%d", n.id, n.next, w.conns)
 	meta := operation.Meta{Node: fmt.Sprint("node", n.id), Client: "test", Written: "now"}
 	switch w.rng.IntN(7) {
-	case 6: // somebody whose rights change
+	case 6: // change the permissions of user u
 		w.handle(n, &Write{ID: n.next, Meta: meta, Req: aclsOn([]string{"read", "write"}[w.rng.IntN(2)])})
 	case 5:
 		req := cib.Request{Op: cib.OpCreate, Section: "resources", Data: fmt.Appendf(nil, `<primitive id="u%s" class="lsb" type="x"/>`, id), User: "u"}
 		w.handle(n, &Write{ID: n.next, Req: req, Meta: meta})
-	case 4: // a new failure, or one that is told again, by whichever node
+	case 4: // send a new increment, or retry one that any node sent earlier
 		if w.rng.IntN(3) > 0 && len(w.counted) > 0 {
 			id = slices.Sorted(maps.Keys(w.counted))[w.rng.IntN(len(w.counted))]
 		}
@@ -388,7 +387,7 @@ func (w *world) ask(n *node) {
 	}
 }
 
-// attribute is an update of any kind.
+// attribute returns a random attribute update.
 func (w *world) attribute(node string) cib.AttrUpdate {
 	up := cib.AttrUpdate{Node: node, Name: fmt.Sprint("a", w.rng.IntN(5)), Value: []string{"value++", "x", "y"}[w.rng.IntN(3)]}
 	switch w.rng.IntN(10) {
@@ -416,7 +415,7 @@ func (w *world) attribute(node string) cib.AttrUpdate {
 	return up
 }
 
-// step does one random thing.
+// step performs one random action.
 func (w *world) step(partitions bool) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
 	switch r := w.rng.IntN(1000); {
@@ -454,7 +453,7 @@ func (w *world) step(partitions bool) {
 	}
 }
 
-// settle heals everything and runs until nothing moves.
+// settle repairs all faults and runs the nodes until they are idle.
 func (w *world) settle() {
 	w.quiet = true
 	w.split(1)
@@ -476,7 +475,7 @@ func (w *world) settle() {
 			return
 		}
 		if round > 100_000 {
-			w.t.Fatal("the group does not come to rest")
+			w.t.Fatal("the group never becomes idle")
 		}
 	}
 }
@@ -519,10 +518,10 @@ func (w *world) lost() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
 }
 
-// checkCount finds requests that counted twice, or were answered and did not.
+// checkCount verifies that no increment was applied twice and that every acknowledged one was applied.
 func (w *world) checkCount(seed uint64) {
 	if w.releases != nil {
-		return // the first release counts repetitions
+		return // the first release does not deduplicate retries
 	}
 	sure := 0
 	for _, answered := range w.counted {
@@ -535,11 +534,11 @@ func (w *world) checkCount(seed uint64) {
 		got, _ = strconv.Atoi(document.Get(nv, "value"))
 	}
 	if got < sure || got > len(w.counted) {
-		w.t.Fatalf("seed %d: %d failures were told, %d answered, and %d count", seed, len(w.counted), sure, got)
+		w.t.Fatalf("seed %d: %d increments were sent and %d acknowledged, but the counter is %d", seed, len(w.counted), sure, got)
 	}
 }
 
-// worlds is how many seeds are run.
+// worlds returns the number of seeds to run.
 func worlds() uint64 {
 	if testing.Short() {
 		return 5
@@ -561,7 +560,7 @@ func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...pro
 	return w
 }
 
-var seeds = flag.Int("seeds", 30, "worlds to simulate")
+var seeds = flag.Int("seeds", 30, "number of seeds to simulate")
 
 func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
 	acked := 0

@@ -25,7 +25,7 @@ type Config struct {
 	Root *etree.Element
 	// Mark was stored with Root.
 	Mark Mark
-	// Seed is a text that no other start of any replica uses. Document identities are made from it.
+	// Seed must be unique to this start of this replica. Document identities are derived from it.
 	Seed string
 	// Now is the wall-clock time, for the date of a new document.
 	Now time.Time
@@ -44,7 +44,7 @@ func Start(cfg Config) *Core {
 		document.SetVersions(root, 0, 0, 0)
 		document.Set(root, "cib-last-written", cfg.Now.Format(operation.WrittenLayout))
 	}
-	// What was true when the document was written is not known to be true now.
+	// The stored status, DC and quorum may be outdated, so clear them.
 	statusOf(root).Child = nil
 	document.Unset(root, "dc-uuid")
 	document.Set(root, "have-quorum", "0")
@@ -69,7 +69,7 @@ type Snapshot struct {
 // savedStatus is the encoded form of a snapshot. Fields may be added.
 type savedStatus struct {
 	Ring    messaging.RingID   `codec:"r"`
-	Nodes   []messaging.NodeID `codec:"n"` // of the group
+	Nodes   []messaging.NodeID `codec:"n"` // the nodes in the group
 	Version cib.Version        `codec:"v"`
 	Status  statusPart         `codec:"s"`
 }
@@ -120,8 +120,8 @@ func (c *Core) checkpoint() {
 	}
 }
 
-// mayResume reports whether the snapshot can stand for the status section. All replicas of its
-// group must be present, because one that outlived this replica may have changed the status.
+// mayResume reports whether the snapshot may be used as the status section. All replicas of its group must
+// be present, because one that outlived this replica may have changed the status.
 func (c *Core) mayResume() bool {
 	present := nodesOf(c.members)
 	return c.resume != nil && !slices.ContainsFunc(c.resume.Nodes, func(n messaging.NodeID) bool {

@@ -9,16 +9,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// sinceTerms is the protocol version that brought identities, terms and durable echoes.
+// sinceTerms is the protocol version that introduced identities, terms and durable echoes.
 const sinceTerms = 5
 
-// A standing says how much authority a group has.
+// A standing describes what kind of quorum a group has.
 type standing uint8
 
 const (
 	standingUnknown  standing = iota // no member has reported the ring yet
 	standingNone                     // the ring has no quorum
-	standingWeak                     // the ring has quorum, but it rests on nodes whose replicas are absent
+	standingWeak                     // the ring has quorum, but some of its nodes have no replica in the group
 	standingQuorum                   // the ring has quorum and all its nodes are in the group: a minor term
 	standingMajority                 // the ring has quorum and the group is a majority of the voters: a major term
 )
@@ -27,8 +27,8 @@ const (
 type ringReport struct {
 	Quorate bool               `codec:"q,omitempty"`
 	Nodes   []messaging.NodeID `codec:"n"` // all configured nodes
-	Members []messaging.NodeID `codec:"m"` // those in the ring
-	Seed    string             `codec:"s"` // makes an identity for a document that has none
+	Members []messaging.NodeID `codec:"m"` // the nodes that are in the ring
+	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
 }
 
 // authority is the standing of the present group. It is computed from ordered messages only, so it
@@ -51,9 +51,9 @@ func (a *authority) decided() bool {
 }
 
 // hasTerms reports whether the group uses terms.
-func (c *Core) hasTerms() bool { return c.terms.version >= sinceTerms }
+func (c *Core) hasTerms() bool { return c.negotiated.version >= sinceTerms }
 
-// resetAuthority begins a group. Its standing is unknown until a member reports the ring.
+// resetAuthority clears the standing for a new group. The standing is unknown until a member reports the ring.
 func (c *Core) resetAuthority() {
 	c.auth, c.promiseAt = authority{}, 0
 	if !c.watchesRing {
@@ -80,8 +80,9 @@ func (c *Core) ringChanged(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends the view of the ring to the group, unless the quorum view is older than the group.
-// A view that is newer than the group does no harm: the report then arrives with an outdated tag.
+// reportRing sends this member's view of the ring to the group, unless the view is older than the group. A
+// view that is newer than the group is harmless, because the report then arrives with an outdated tag and
+// is ignored.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.reportSeq >= c.ringID.Seq {
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
@@ -123,9 +124,10 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// isMajority reports whether the present nodes are certain to know every write that a majority has
-// acknowledged. They must be a majority of the configured nodes, and those of them that have kept
-// their disks must be a majority of the previous voters. If all nodes are present, there is nobody left to ask.
+// isMajority reports whether the present nodes are certain to have every write that a majority has
+// acknowledged. They must be a majority of the configured nodes, and those that have kept their disks must
+// be a majority of the previous voters. The second condition is waived if all nodes are present, because no
+// absent node can then have a write.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {
@@ -150,8 +152,8 @@ func (c *Core) propose(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// answerProposal reports whether the proposed term is on this disk. After a failure, the
-// member answers again when the disk has recovered.
+// answerProposal tells the group whether this member has stored the proposed term. After a failure, the
+// member answers again when its disk has recovered.
 func (c *Core) answerProposal(ev *Stored) {
 	if c.promiseAt == 0 || ev.Index < c.promiseAt || c.mode != ModeReady {
 		return
@@ -196,8 +198,9 @@ func (c *Core) establish() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns on how many disks a write or a term should be, and how many suffice if the
-// disks of all other members have failed. In a majority term, both overlap every later majority.
+// disksNeeded returns the number of disks that should store a write or a term, and the smaller number that
+// suffices if the disks of all other members have failed. In a major term, either number of disks overlaps
+// every later majority.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -215,8 +218,9 @@ func (c *Core) stampWrite() {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
-		// Of two nodes, each stores every acknowledged write of a major term. If this one has none of
-		// the promised term, those that the other has stored must not outrank this write.
+		// In a two-node cluster, both nodes store every acknowledged write of a major term. If this node
+		// has no write of the promised term, any that the other node has were never acknowledged and must
+		// not outrank this write.
 		promised := term{Major: c.record.Promised.Major}
 		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 			*written = stamp{Term: promised}
@@ -225,17 +229,18 @@ func (c *Core) stampWrite() {
 	}
 }
 
-// claimsQuorum returns the statement by which releases without terms prefer this document to a
-// higher version. They take have-quorum for it, which says nothing about the replicas.
+// claimsQuorum returns the Quorate field of this member's statement. Releases without terms prefer a
+// document with this flag to one with a higher version. They derive the flag from have-quorum alone, which
+// says nothing about the replicas, so this function is stricter.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
-	if c.lineage == "" || c.cut || c.root.SelectAttrValue("have-quorum", "0") != "1" {
+	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false
 	}
 	if sameGroup {
-		return true // the older members claim it, and the version has to decide
+		return true // older members claim quorum too, so the version must decide
 	}
-	// A group that is left of a majority has that majority's writes, as the survivor of two nodes does.
-	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.metSize > len(c.ring.Nodes))
+	// The remainder of a majority, such as the survivor of two nodes, has all writes of that majority.
+	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }
 
 func nodesOf(members []messaging.MemberID) []messaging.NodeID {

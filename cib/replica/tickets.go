@@ -13,16 +13,16 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// grants names the present grant of each granted ticket. Every grant has a name of its own, so a
-// merge can tell a grant that one side has revoked from a later grant of the same ticket.
-// A map is never modified once it is in use.
+// grants maps each granted ticket to the name of its current grant. Every grant has a unique name, so a
+// merge can distinguish a grant that one side has revoked from a later grant of the same ticket. A map is
+// never modified once it is in use.
 type grants map[string]string
 
 func ticketsOf(root *etree.Element) *etree.Element {
 	return document.Child(document.Child(root, "status"), "tickets")
 }
 
-// follow returns the grants of a document. A ticket that was not granted before gets a name made from origin.
+// follow returns the grants in a document. A newly granted ticket gets a grant name derived from origin.
 func (g grants) follow(root *etree.Element, origin string) grants {
 	next := grants{}
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
@@ -39,7 +39,7 @@ func (g grants) follow(root *etree.Element, origin string) grants {
 	return next
 }
 
-// trackTickets notes the grants that a write began or ended. It reports whether one ended.
+// trackTickets records the grants that a write created or revoked. It reports whether any was revoked.
 func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
 	if ticketsOf(old) == ticketsOf(c.root) {
 		return false

@@ -13,36 +13,36 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The versions of the messages that this release speaks. What each one brought:
+// The range of protocol versions that this release supports. The versions introduced:
 //
-//  1. all there is, but
-//  2. numbered requests: a repetition is answered with the first result,
-//  3. access control lists: each replica holds writes to them,
-//  4. messages with many updates of attributes, whose nature is the same on all nodes,
+//  1. the basic protocol;
+//  2. request IDs, so that a retry gets the first result;
+//  3. ACL checks on every replica;
+//  4. batched attribute updates, and attribute properties that are shared by all nodes;
 //  5. document identities, terms, and echoes that report what is on disk.
 const (
 	Oldest protocol.Version = 1
 	Newest protocol.Version = 5
 )
 
-// speaks returns what a member speaks by its own word.
-func (s *state) speaks() protocol.Range {
-	version := func(n int) protocol.Version { return protocol.Version(min(max(n, 1), 255)) } //nolint:gosec // it fits
+// supported returns the protocol versions that a member claims to support.
+func (s *state) supported() protocol.Range {
+	version := func(n int) protocol.Version { return protocol.Version(min(max(n, 1), 255)) } //nolint:gosec // the value is clamped to the range of the type
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// terms are what the members of a meeting have in common.
-type terms struct {
+// negotiated is the result of the protocol version negotiation in a synchronization.
+type negotiated struct {
 	version protocol.Version
-	// speak is what each member speaks.
-	speak map[messaging.MemberID]protocol.Range
-	// refused do not speak the version; the others go on without them.
+	// supportedBy holds the versions that each member supports.
+	supportedBy map[messaging.MemberID]protocol.Range
+	// refused lists the members that do not support version. The group continues without them.
 	refused []messaging.MemberID
 }
 
-// agree finds the highest version that all members speak. Where there is none,
-// the running members with quorum count most, then those that run, then all.
-func agree(members []messaging.MemberID, speak map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) terms {
+// agree finds the highest protocol version that all members support. If there is none, it picks the version
+// that suits the most running members with quorum, then the most running members, then the most members.
+func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) negotiated {
 	type option struct {
 		version             protocol.Version
 		quorate, running, n int
@@ -50,16 +50,16 @@ func agree(members []messaging.MemberID, speak map[messaging.MemberID]protocol.R
 	best := option{}
 	for _, m := range members {
 		if _, stated := states[m]; !stated {
-			continue // somebody who does not hang must speak it
+			continue // the version must be supported by a responsive member
 		}
-		o := option{version: speak[m].Newest}
+		o := option{version: supportedBy[m].Newest}
 		for _, other := range members {
-			if !includes(speak[other], o.version) {
+			if !includes(supportedBy[other], o.version) {
 				continue
 			}
 			o.n++
 			st, stated := states[other]
-			if st.Running || !stated { // who hangs stood in a group with one that goes on
+			if st.Running || !stated { // an unresponsive member was in a group with a running one
 				o.running++
 			}
 			if st.Running && st.Quorate {
@@ -71,9 +71,9 @@ func agree(members []messaging.MemberID, speak map[messaging.MemberID]protocol.R
 			best = o
 		}
 	}
-	t := terms{version: best.version, speak: speak}
+	t := negotiated{version: best.version, supportedBy: supportedBy}
 	for _, m := range members {
-		if !includes(speak[m], t.version) {
+		if !includes(supportedBy[m], t.version) {
 			t.refused = append(t.refused, m)
 		}
 	}
@@ -82,27 +82,26 @@ func agree(members []messaging.MemberID, speak map[messaging.MemberID]protocol.R
 
 func includes(r protocol.Range, v protocol.Version) bool { return r.Oldest <= v && v <= r.Newest }
 
-// accept takes over what the members agreed on. It reports whether this replica
-// is one that the others go on with.
-func (c *Core) accept(t terms) bool {
+// accept adopts the result of the version negotiation. It reports whether this replica remains in the group.
+func (c *Core) accept(t negotiated) bool {
 	for _, m := range t.refused {
 		if m != c.self {
 			c.notice(1, "node left out of the replication", "node", m.Node, "why", t.refusal(m))
 		}
 	}
-	t.refused = append(t.refused, c.terms.refused...) // by earlier meetings of the same group
-	c.terms = t
+	t.refused = append(t.refused, c.negotiated.refused...) // keep those excluded by earlier synchronizations
+	c.negotiated = t
 	c.members = c.without(c.members)
 	if !slices.Contains(t.refused, c.self) {
 		return true
 	}
-	c.mode, c.meet = ModeRefused, meeting{}
-	c.lineage, c.along = "", nil // what it knows of the present grows old
+	c.mode, c.sync = ModeRefused, syncState{}
+	c.lineage, c.continuing = "", nil // its status section will become outdated
 	c.notice(2, "this node is left out of the replication", "why", t.refusal(c.self))
 	for _, o := range c.ordered() {
 		o.err = c.refused()
 		if o.applied {
-			o.err = &cib.Error{Code: cib.CodeTimeout, Msg: "Whether the change is in effect is not known: " + t.refusal(c.self), What: cib.OutcomeOpen}
+			o.err = &cib.Error{Code: cib.CodeTimeout, Msg: "It is not known whether the change took effect: " + t.refusal(c.self), What: cib.OutcomeOpen}
 		}
 		c.finish(o)
 	}
@@ -110,21 +109,21 @@ func (c *Core) accept(t terms) bool {
 	return false
 }
 
-// refusal returns why a member is refused, and what to do.
-func (t *terms) refusal(m messaging.MemberID) string {
+// refusal explains why a member is excluded and which nodes to upgrade.
+func (t *negotiated) refusal(m messaging.MemberID) string {
 	who := fmt.Sprintf("node %d", m.Node)
 	old := who
-	if t.speak[m].Oldest > t.version {
+	if t.supportedBy[m].Oldest > t.version {
 		old = "the other nodes"
 	}
-	return fmt.Sprintf("%s speaks CIB protocol %v, the cluster uses %d: upgrade %s", who, t.speak[m], t.version, old)
+	return fmt.Sprintf("%s speaks CIB protocol %v, the cluster uses %d: upgrade %s", who, t.supportedBy[m], t.version, old)
 }
 
 func (c *Core) refused() error {
-	return &cib.Error{Code: cib.CodeProtocol, Msg: "Change is refused: " + c.terms.refusal(c.self), What: cib.OutcomeLater}
+	return &cib.Error{Code: cib.CodeProtocol, Msg: "Change is refused: " + c.negotiated.refusal(c.self), What: cib.OutcomeLater}
 }
 
-// without leaves out the refused members.
+// without returns members minus the excluded ones.
 func (c *Core) without(members []messaging.MemberID) []messaging.MemberID {
-	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return slices.Contains(c.terms.refused, m) })
+	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return slices.Contains(c.negotiated.refused, m) })
 }

@@ -15,18 +15,18 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// Nodes are upgraded and downgraded at each of their starts.
-func TestReplicasOfDifferentReleasesAgreeOnTheHighestVersionOfAll(t *testing.T) {
+// Each time a node starts, it runs a randomly chosen release.
+func TestMixedReleasesUseHighestCommonVersion(t *testing.T) {
 	releases := []protocol.Range{{Oldest: 1, Newest: 1}, {Oldest: 1, Newest: 2}, {Oldest: 1, Newest: 3}, {Oldest: 1, Newest: 4}, {Oldest: 1, Newest: 5}}
 	used := map[protocol.Version]int{}
 	for seed := range worlds() {
 		w := simulate(t, 1000+seed, 2+int(seed%4), seed%2 == 0, releases...)
-		want := w.nodes[0].core.speaks.Newest
+		want := w.nodes[0].core.supported.Newest
 		for _, n := range w.nodes {
-			want = min(want, n.core.speaks.Newest)
+			want = min(want, n.core.supported.Newest)
 		}
 		for _, n := range w.nodes {
-			if got := n.core.terms.version; got != want {
+			if got := n.core.negotiated.version; got != want {
 				t.Fatalf("seed %d: node %d uses %d, all speak %d", seed, n.id, got, want)
 			}
 		}
@@ -37,14 +37,14 @@ func TestReplicasOfDifferentReleasesAgreeOnTheHighestVersionOfAll(t *testing.T) 
 	}
 }
 
-// speaking makes a group whose members speak what is given.
+// speaking returns a group whose members support the given protocol versions.
 func speaking(t *testing.T, ranges ...protocol.Range) (*rig, []messaging.NodeID) {
 	r := newRig(t)
 	var all []messaging.NodeID
-	for i, speaks := range ranges {
+	for i, supported := range ranges {
 		n := messaging.NodeID(i + 1)
 		r.add(n, document.Empty(""))
-		r.cores[n].speaks = speaks
+		r.cores[n].supported = supported
 		all = append(all, n)
 	}
 	r.group(all, all, nil)
@@ -52,7 +52,7 @@ func speaking(t *testing.T, ranges ...protocol.Range) (*rig, []messaging.NodeID)
 	return r, all
 }
 
-func TestWhoSpeaksNoCommonVersionIsRefusedInWords(t *testing.T) {
+func TestMemberWithoutCommonVersionIsExcludedWithAnExplanation(t *testing.T) {
 	r, all := speaking(t, protocol.Range{Oldest: 2, Newest: 3}, protocol.Range{Oldest: 2, Newest: 2}, protocol.Range{Oldest: 1, Newest: 1})
 	for n, want := range map[messaging.NodeID]Mode{1: ModeReady, 2: ModeReady, 3: ModeRefused} {
 		if got := r.cores[n].Mode(); got != want {
@@ -72,11 +72,10 @@ func TestWhoSpeaksNoCommonVersionIsRefusedInWords(t *testing.T) {
 	}
 	for _, by := range []string{"1: 1", "2: 1", "3: 2"} {
 		if !slices.ContainsFunc(r.notices, func(s string) bool { return strings.HasPrefix(s, by) && strings.Contains(s, why) }) {
-			t.Errorf("not told by node %s: %v", by, r.notices)
+			t.Errorf("not logged by node %s: %v", by, r.notices)
 		}
 	}
-	// The survivors know the version when one of them leaves, and the refused node
-	// goes on alone when it is the last.
+	// The excluded node stays excluded when another member leaves, and accepts writes once it is alone.
 	r.group([]messaging.NodeID{2, 3}, nil, []messaging.NodeID{1})
 	r.flow(2, 3)
 	r.write(2, 9, "c")
@@ -93,13 +92,13 @@ func TestWhoSpeaksNoCommonVersionIsRefusedInWords(t *testing.T) {
 	}
 }
 
-// Who runs the cluster is not thrown out by newcomers, however many.
-func TestNewcomersDoNotRefuseTheRunningCluster(t *testing.T) {
+// Joining nodes never exclude the running members, even if they outnumber them.
+func TestJoiningNodesCannotExcludeRunningCluster(t *testing.T) {
 	old, later := protocol.Range{Oldest: 1, Newest: 1}, protocol.Range{Oldest: 2, Newest: 2}
 	r, _ := speaking(t, old)
 	for _, n := range []messaging.NodeID{2, 3} {
 		r.add(n, document.Empty(""))
-		r.cores[n].speaks = later
+		r.cores[n].supported = later
 	}
 	r.group([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{2, 3}, nil)
 	r.flow(1, 2, 3)

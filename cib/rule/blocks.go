@@ -12,15 +12,14 @@ import (
 	"github.com/beevik/etree"
 )
 
-// Values are names and values in no particular order.
+// Values maps names to values.
 type Values = map[string]string
 
-// Blocks reads the blocks of pairs (instance_attributes, meta_attributes,
-// cluster_property_set, utilization: the tag) below an element into values.
-// Blocks go by falling score, of equal ones the later in the document first (as
-// Pacemaker does, whose manual says the opposite), the one whose id is first
-// before all; one whose rule does not hold is passed over. The first value
-// of a name stays.
+// Blocks reads the name-value pairs of parent's sets with the given tag (instance_attributes,
+// meta_attributes, cluster_property_set or utilization) into values. The set with the ID first comes first,
+// and the others follow by descending score. Of sets with equal scores, the later one in the document comes
+// first, which is what Pacemaker does although its manual says the opposite. A set whose rule is false is
+// skipped. The first value found for each name wins.
 func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) {
 	if parent == nil {
 		return
@@ -78,7 +77,7 @@ func block(b *etree.Element, in *Input, values Values) {
 	}
 }
 
-// blockScore orders blocks; INFINITY is larger than any number allowed.
+// blockScore returns the score of a set, clamped to the range from -INFINITY to INFINITY.
 func blockScore(e *etree.Element) int64 {
 	s := e.SelectAttrValue("score", "0")
 	switch s {

@@ -14,19 +14,19 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A Phase tells where a time lies to what a date expression describes.
+// A Phase describes where a time lies relative to a date expression.
 type Phase int
 
-// The phases.
+// The possible results of [Date].
 const (
-	Unclear  Phase = iota // the expression cannot be understood
-	Early                 // it has not yet begun
-	InEffect              // it holds
-	Over                  // it has ended
+	Unclear  Phase = iota // the expression is invalid
+	Early                 // the period has not begun yet
+	InEffect              // the expression is true
+	Over                  // the period has ended
 )
 
-// Date evaluates a date_expression. Of a date_spec the first field that does not
-// contain the time's decides whether that is early or late.
+// Date evaluates a date_expression. For a date_spec, the first field that does not match decides whether
+// the result is Early or Over.
 func Date(e *etree.Element, in *Input) Phase {
 	start, hasStart, ok1 := when(e, "start", in.Now)
 	end, hasEnd, ok2 := when(e, "end", in.Now)
@@ -69,7 +69,7 @@ func Date(e *etree.Element, in *Input) Phase {
 	return Unclear
 }
 
-// inRange has both ends inclusive, to the second.
+// inRange evaluates a range whose start and end are both inclusive, with a resolution of one second.
 func inRange(in *Input, start time.Time, hasStart bool, end time.Time, hasEnd bool) Phase {
 	if hasStart && in.Now.Before(start) {
 		in.changes(start)
@@ -90,7 +90,7 @@ func (in *Input) changes(t time.Time) {
 	}
 }
 
-// when reads a date attribute. ok is false where it is there and malformed.
+// when parses a date attribute. ok is false if the attribute is present but malformed.
 func when(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bool) {
 	a := e.SelectAttr(name)
 	if a == nil {
@@ -100,7 +100,7 @@ func when(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bo
 	return t, err == nil, err == nil
 }
 
-// duration reads a duration element.
+// duration parses a duration element.
 func duration(e *etree.Element) (d iso8601.Duration, ok bool) {
 	if e.SelectAttrValue("id", "") == "" {
 		return d, false
@@ -130,7 +130,7 @@ func duration(e *etree.Element) (d iso8601.Duration, ok bool) {
 	return d, true
 }
 
-// fits holds each field of a date_spec against the time's.
+// fits compares a time with each field of a date_spec.
 func fits(spec *etree.Element, t time.Time) Phase {
 	weekYear, week := t.ISOWeek()
 	weekday := (int(t.Weekday())+6)%7 + 1
@@ -158,7 +158,7 @@ func fits(spec *etree.Element, t time.Time) Phase {
 	return InEffect
 }
 
-// within holds a value against a range (n, a-b, a-, -b).
+// within compares a value with a range of the form "n", "a-b", "a-" or "-b".
 func within(s string, v int) Phase {
 	low, high, isRange := strings.Cut(s, "-")
 	if !isRange {

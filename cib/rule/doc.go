@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package rule evaluates the rules of the CIB (node attributes, dates,
-// resources, operations) and reads the blocks of name and value pairs that may
-// carry them. It is pure: the time is part of the [Input]. A rule that cannot be
-// understood does not hold.
+// Package rule evaluates the CIB's rules, which test node attributes, dates, resources and operations. It
+// also reads the sets of name-value pairs that such rules can guard. An invalid rule evaluates to false.
+// The package is pure: the current time is part of the [Input].
 package rule

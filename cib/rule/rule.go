@@ -12,28 +12,27 @@ import (
 	"github.com/beevik/etree"
 )
 
-// maxDepth bounds how deep rules may nest.
+// maxDepth is the maximum nesting depth of rules.
 const maxDepth = 64
 
 // An Input is what rules are evaluated against.
 type Input struct {
 	Now  time.Time
-	Node map[string]string // attributes of the node, nil where no node matters
-	// Class, Provider and Type are the agent's, for rsc_expression.
+	Node map[string]string // the node's attributes, or nil if no node applies
+	// Class, Provider and Type identify the resource agent, for rsc_expression.
 	Class, Provider, Type string
-	// Op and IntervalMS are the operation's, for op_expression.
+	// Op and IntervalMS identify the operation, for op_expression.
 	Op         string
 	IntervalMS uint
-	// Params and Meta are what value-source param and meta look up.
+	// Params and Meta provide the values for value-source="param" and value-source="meta".
 	Params, Meta map[string]string
-	// Submatches replace %0 to %9 in the names of attributes.
+	// Submatches replace %0 to %9 in attribute names.
 	Submatches []string
-	// Change, where set, is called with each time at which a result will change
-	// by itself.
+	// Change, if set, is called with each future time at which the result of a date expression changes.
 	Change func(time.Time)
 }
 
-// Holds tells whether a rule element is satisfied.
+// Holds reports whether a rule element is satisfied.
 func Holds(rule *etree.Element, in *Input) bool { return holds(rule, in, 0) }
 
 func holds(rule *etree.Element, in *Input, depth int) bool {
@@ -77,7 +76,7 @@ func condition(c *etree.Element, in *Input, depth int) bool {
 	return false
 }
 
-// same tells whether an attribute is absent or has the value.
+// same reports whether an attribute is absent or has the given value.
 func same(e *etree.Element, name, value string) bool {
 	a := e.SelectAttr(name)
 	return a == nil || a.Value == value
@@ -142,7 +141,7 @@ func lookup(source, value string, in *Input) (ref string, known, ok bool) {
 	return ref, known, true
 }
 
-// expand replaces %0 to %9.
+// expand replaces %0 to %9 in s with the corresponding submatches.
 func expand(s string, sub []string) string {
 	if len(sub) == 0 || !strings.Contains(s, "%") {
 		return s
@@ -161,8 +160,8 @@ func expand(s string, sub []string) string {
 	return b.String()
 }
 
-// compare orders two values that may be absent by the type given, or by the one
-// that the operation implies.
+// compare compares two values, either of which may be absent. It uses the given type, or the one that the
+// operation implies if typ is "".
 func compare(typ, op, a string, hasA bool, b string, hasB bool) (int, bool) {
 	switch typ = strings.ToLower(typ); typ {
 	case "":
@@ -209,7 +208,7 @@ func impliedType(op, a, b string) string {
 	return "string"
 }
 
-// integer reads the number at the start of a text, as strtoll does.
+// integer parses the integer at the start of s, like C's strtoll.
 func integer(s string) (int64, bool) {
 	s = strings.TrimSpace(s)
 	end := 0
@@ -220,12 +219,11 @@ func integer(s string) (int64, bool) {
 	return n, err == nil
 }
 
-// leastNormal is the least positive number of full precision; what is nearer to
-// zero, without being zero, does not count as a number.
+// leastNormal is the smallest positive normalized float64. A nonzero value that underflows it is not
+// treated as a number.
 const leastNormal = 0x1p-1022
 
-// number reads the number at the start of a text, as strtod does; what follows
-// does not count.
+// number parses the number at the start of s and ignores the rest, like C's strtod.
 func number(s string) (float64, bool) {
 	s = strings.TrimLeft(s, " \t\n\v\f\r")
 	digits := strings.TrimLeft(s, "+-")
@@ -235,7 +233,7 @@ func number(s string) (float64, bool) {
 	sign := s[:len(s)-len(digits)]
 	lower := strings.ToLower(digits)
 	if strings.HasPrefix(lower, "nan") {
-		return math.NaN(), true // which is neither less nor more than anything
+		return math.NaN(), true // NaN compares as neither less nor greater than any number
 	}
 	if strings.HasPrefix(lower, "inf") {
 		return math.Inf(1 - 2*strings.Count(sign, "-")), true
@@ -248,7 +246,7 @@ func number(s string) (float64, bool) {
 	return f, true
 }
 
-// decimal is the decimal number at the start of a text.
+// decimal returns the prefix of s that is a decimal number.
 func decimal(s string) string {
 	skip := func(at int) int {
 		for at < len(s) && s[at] >= '0' && s[at] <= '9' {
@@ -282,9 +280,8 @@ func order[T int64 | float64](a, b T) int {
 	return 0
 }
 
-// CompareVersions orders two version texts number by number. Numbers that only
-// one has count as 0 in the other, and so does all that is no version, such as a
-// sign.
+// CompareVersions compares two version strings component by component. Missing components count as 0, and
+// so does any text that is not a version, such as a negative number.
 func CompareVersions(a, b string) int {
 	x, y := versionNumbers(a), versionNumbers(b)
 	for i := range max(len(x), len(y)) {
@@ -302,7 +299,7 @@ func CompareVersions(a, b string) int {
 	return 0
 }
 
-// versionNumbers reads the numbers with dots between them at the start of a text.
+// versionNumbers parses the dot-separated numbers at the start of s.
 func versionNumbers(s string) []int64 {
 	var out []int64
 	for s = strings.TrimLeft(s, " \t\n\v\f\r"); ; s = s[1:] {
@@ -313,7 +310,7 @@ func versionNumbers(s string) []int64 {
 		if end == 0 {
 			return out
 		}
-		n, _ := strconv.ParseInt(s[:end], 10, 64) // the largest where it is too large
+		n, _ := strconv.ParseInt(s[:end], 10, 64) // saturates on overflow
 		out = append(out, n)
 		if s = s[end:]; s == "" || s[0] != '.' {
 			return out

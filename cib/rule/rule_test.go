@@ -20,23 +20,27 @@ func TestConditions(t *testing.T) {
 		Meta: map[string]string{"where": "a"}, Params: map[string]string{"port": "10"}, Submatches: []string{"xn", "n"},
 	}
 	for body, want := range map[string]bool{
-		`<expression id="e" attribute="#uname" operation="eq" value="node1"/>`:                                                                                true,
-		`<expression id="e" attribute="#uname" operation="ne" value="node1"/>`:                                                                                false,
-		`<expression id="e" attribute="gone" operation="defined"/>`:                                                                                           false,
-		`<expression id="e" attribute="gone" operation="not_defined"/>`:                                                                                       true,
-		`<expression id="e" attribute="n" operation="gt" value="9" type="integer"/>`:                                                                          true,
-		`<expression id="e" attribute="n" operation="gt" value="9" type="string"/>`:                                                                           false,
-		`<expression id="e" attribute="v" operation="gt" value="1.9" type="version"/>`:                                                                        true,
-		`<expression id="e" attribute="site" operation="eq" value="where" value-source="meta"/>`:                                                              true,
-		`<expression id="e" attribute="n" operation="eq" value="port" value-source="param" type="number"/>`:                                                   true,
-		`<expression id="e" attribute="n" operation="eq" value=" 1e1x" type="number"/>`:                                                                       true, // what follows a number does not count
-		`<expression id="e" attribute="n" operation="lt" value="INFINITY" type="number"/>`:                                                                    true,
-		`<expression id="e" attribute="n" operation="gt" value="-inf" type="number"/>`:                                                                        true,
-		`<expression id="e" attribute="n" operation="eq" value="NaN" type="number"/>`:                                                                         true,
-		`<expression id="e" attribute="n" operation="lt" value="--1" type="number"/>`:                                                                         false, // compared as texts
-		`<expression id="e" attribute="n" operation="gt" value="-1.5e-2e" type="number"/>`:                                                                    true,
-		`<expression id="e" attribute="n" operation="gt" value="09e999" type="number"/>`:                                                                      true, // no number is so large
-		`<expression id="e" attribute="n" operation="lt" value="1e-999" type="number"/>`:                                                                      true, // nor so small
+		`<expression id="e" attribute="#uname" operation="eq" value="node1"/>`:                              true,
+		`<expression id="e" attribute="#uname" operation="ne" value="node1"/>`:                              false,
+		`<expression id="e" attribute="gone" operation="defined"/>`:                                         false,
+		`<expression id="e" attribute="gone" operation="not_defined"/>`:                                     true,
+		`<expression id="e" attribute="n" operation="gt" value="9" type="integer"/>`:                        true,
+		`<expression id="e" attribute="n" operation="gt" value="9" type="string"/>`:                         false,
+		`<expression id="e" attribute="v" operation="gt" value="1.9" type="version"/>`:                      true,
+		`<expression id="e" attribute="site" operation="eq" value="where" value-source="meta"/>`:            true,
+		`<expression id="e" attribute="n" operation="eq" value="port" value-source="param" type="number"/>`: true,
+		// Text after a number is ignored.
+		`<expression id="e" attribute="n" operation="eq" value=" 1e1x" type="number"/>`:    true,
+		`<expression id="e" attribute="n" operation="lt" value="INFINITY" type="number"/>`: true,
+		`<expression id="e" attribute="n" operation="gt" value="-inf" type="number"/>`:     true,
+		`<expression id="e" attribute="n" operation="eq" value="NaN" type="number"/>`:      true,
+		// Compared as strings.
+		`<expression id="e" attribute="n" operation="lt" value="--1" type="number"/>`:      false,
+		`<expression id="e" attribute="n" operation="gt" value="-1.5e-2e" type="number"/>`: true,
+		// Overflows, so compared as strings.
+		`<expression id="e" attribute="n" operation="gt" value="09e999" type="number"/>`: true,
+		// Underflows, so compared as strings.
+		`<expression id="e" attribute="n" operation="lt" value="1e-999" type="number"/>`:                                                                      true,
 		`<expression id="e" attribute="%1" operation="eq" value="10"/>`:                                                                                       true,
 		`<expression attribute="n" operation="eq" value="10"/>`:                                                                                               false, // no id
 		`<rsc_expression id="e" class="ocf" type="Dummy"/>`:                                                                                                   true,
@@ -62,17 +66,17 @@ func TestConditions(t *testing.T) {
 	}
 }
 
-func TestChangesAreTold(t *testing.T) {
+func TestChangeCallbackReportsNextResultChange(t *testing.T) {
 	root, err := document.Parse([]byte(`<rule id="r"><date_expression id="e" operation="gt" start="2026-07-02"/></rule>`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var at time.Time
 	if rule.Holds(root, &rule.Input{Now: noon, Change: func(when time.Time) { at = when }}) {
-		t.Error("the future has begun")
+		t.Error("the rule is true before its start date")
 	}
 	if at.Before(noon) || at.Sub(time.Date(2026, 7, 2, 0, 0, 0, 0, time.UTC)).Abs() > time.Second {
-		t.Errorf("the change is told for %v", at)
+		t.Errorf("the change is reported for %v", at)
 	}
 }
 
@@ -103,7 +107,7 @@ func TestCompareVersions(t *testing.T) {
 	}
 }
 
-func TestPhasesOfDates(t *testing.T) {
+func TestDatePhases(t *testing.T) {
 	for _, c := range []struct {
 		attrs, body string
 		want        rule.Phase

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Advise gives what is allowed but surely not meant: constraints, tickets, tags
-// and templates that name something which the configuration has not. Lines may
-// be nil.
+// Advise reports references that the schema allows but that are surely mistakes: constraints, tags and
+// primitives that name a resource or template that does not exist. lines may be nil.
 func Advise(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines}
 	known := map[string]bool{}
@@ -51,8 +50,7 @@ func (v *validator) dangling(e *etree.Element, known map[string]bool) {
 	}
 }
 
-// members checks that tags name something, and that references (id-ref) name
-// something of their own kind.
+// members checks that the members of tags exist, and that each id-ref refers to an element with the same tag.
 func (v *validator) members(root *etree.Element) {
 	config := document.Child(root, "configuration")
 	kinds := map[string]string{}
@@ -65,7 +63,7 @@ func (v *validator) members(root *etree.Element) {
 		ref, ok := document.Lookup(e, "id-ref")
 		switch kind := kinds[ref]; {
 		case e.Tag == "obj_ref" && kinds[document.ID(e)] == "":
-			v.fault(e, fmt.Sprintf("id=%q: there is nothing of that id", document.ID(e)))
+			v.fault(e, fmt.Sprintf("id=%q: no element has this id", document.ID(e)))
 		case ok && kind != "" && kind != e.Tag:
 			v.fault(e, fmt.Sprintf("id-ref %s refers to a %s", ref, kind))
 		}

@@ -1,23 +1,21 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package schema checks a CIB against Pacemaker's schemas, pacemaker-1.0 to
-// 4.0, and brings older CIBs up to newer ones.
+// Package schema validates a CIB against Pacemaker's schemas, pacemaker-1.0 to 4.0, and upgrades older CIBs
+// to newer schemas.
 //
-// One vocabulary is a table of elements with their attributes and children, each
-// with the versions that have it; what a table cannot say is in code beside it.
-// [Validate] checks by the version that the CIB names: the nesting, attributes
-// that must or may not be there, the form of values (scores, booleans, roles and
-// other enumerations, ids), that ids are unique, and that references refer to
-// something. The status section is not checked: it is the cluster's own.
+// All schemas are described by one table, the vocabulary, which lists each element's attributes and
+// children with the versions that allow them. Rules that do not fit the table are in special.go. [Validate]
+// uses the schema that the CIB names. It checks nesting, required and forbidden attributes, the syntax of
+// values (scores, booleans, enumerations and IDs), that IDs are unique, and that references resolve. It
+// does not check the status section, which the cluster maintains.
 //
-// [Upgrade] goes from schema to schema. Most versions only add to the one before;
-// three steps (from 1.3, 2.10 and 3.10) change what a later series no longer has,
-// each in files of its own. A step is taken only where the CIB is not valid
-// without it, so that a CIB that uses nothing old keeps its form.
+// [Upgrade] moves a CIB through the schemas in order. Most versions only add to their predecessor. Three
+// transformations (from 1.3, 2.10 and 3.10) replace constructs that the next major version dropped. A
+// transformation runs only if the CIB needs it, so a CIB that uses nothing obsolete stays as it is.
 //
-// What a schema cannot say but a user will want to know is in [Advise].
+// [Advise] reports dangling references that the schemas allow.
 //
-// The package is pure. Its tests compare it with the classic schemas and the
-// classic tool, where environment variables name them.
+// The package is pure. Its tests compare it with Pacemaker's schemas and tools if environment variables
+// give their locations.
 package schema

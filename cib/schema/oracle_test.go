@@ -18,15 +18,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Where the classic schemas are (a folder with pacemaker-X.Y.rng) and more
-// CIBs to try them on; corpusXML lies beside the module, if at all.
+// The environment variables name the directory of Pacemaker's schemas (pacemaker-X.Y.rng) and a directory
+// of additional CIBs. corpusXML is an optional corpus outside the module.
 const (
 	schemasVariable = "QUORATE_REAL_SCHEMAS"
 	casesVariable   = "QUORATE_SCHEMA_CASES"
 	corpusXML       = "../../../shared/conformance/scheduler/xml"
 )
 
-// inputs are the CIBs that there are, by file.
+// inputs returns all available test CIBs, keyed by file name.
 func inputs(t *testing.T) map[string]*etree.Element {
 	t.Helper()
 	files, _ := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
@@ -51,19 +51,19 @@ func inputs(t *testing.T) map[string]*etree.Element {
 	return out
 }
 
-// TestTheVocabularyAcceptsWhatTheClassicSchemasAccept tries each schema on
-// CIBs and on CIBs that were changed at random.
-func TestTheVocabularyAcceptsWhatTheClassicSchemasAccept(t *testing.T) {
+// This test compares the result of validation with xmllint for each schema, on real CIBs and on random
+// mutations of them.
+func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 	dir := os.Getenv(schemasVariable)
 	if dir == "" {
-		t.Skipf("%s names no folder of schemas to compare with", schemasVariable)
+		t.Skipf("%s is not set to a directory of Pacemaker's schemas", schemasVariable)
 	}
 	if _, err := exec.LookPath("xmllint"); err != nil {
 		t.Fatal("the comparison was asked for and xmllint is missing: install libxml2-utils")
 	}
 	all := inputs(t)
 	if len(all) == 0 {
-		t.Skip("no CIBs beside the module")
+		t.Skip("no test CIBs are available")
 	}
 	rnd := rand.New(rand.NewPCG(3, 10)) //nolint:gosec // a test
 	tmp := t.TempDir()
@@ -100,22 +100,22 @@ func TestTheVocabularyAcceptsWhatTheClassicSchemasAccept(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d judgements compared, %d differ", compared, differ)
+	t.Logf("%d verdicts compared, %d differ", compared, differ)
 }
 
-// rounds is how many changed forms of each CIB are tried.
+// rounds is the number of mutated variants of each CIB.
 const rounds = 2
 
-// A judgement is what the classic schema says.
-type judgement struct {
+// A verdict is xmllint's result for one document.
+type verdict struct {
 	valid bool
 	why   string
 }
 
-// lint asks xmllint about all documents.
-func lint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]judgement {
+// lint validates all documents with xmllint.
+func lint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]verdict {
 	t.Helper()
-	out := map[string]judgement{}
+	out := map[string]verdict{}
 	args := []string{"--noout", "--relaxng", rng}
 	for path := range docs {
 		args = append(args, path)
@@ -125,9 +125,9 @@ func lint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]j
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		if path, ok := strings.CutSuffix(line, " validates"); ok {
-			out[path] = judgement{valid: true}
+			out[path] = verdict{valid: true}
 		} else if path, ok := strings.CutSuffix(line, " fails to validate"); ok {
-			out[path] = judgement{why: why[path]}
+			out[path] = verdict{why: why[path]}
 		} else if i := strings.Index(line, ".xml:"); i > 0 {
 			if path := line[:i+4]; why[path] == "" {
 				why[path] = line[i+4:]
@@ -140,7 +140,7 @@ func lint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]j
 	return out
 }
 
-// mutate changes one thing in the configuration.
+// mutate makes one random change to the configuration.
 func mutate(root *etree.Element, rnd *rand.Rand) {
 	var list []*etree.Element
 	for e := range document.All(document.Child(root, "configuration"), "") {
@@ -157,25 +157,25 @@ func mutate(root *etree.Element, rnd *rand.Rand) {
 	slices.Sort(tags)
 	def := elements()[e.Tag]
 	switch rnd.IntN(6) {
-	case 0: // lose an attribute
+	case 0: // remove an attribute
 		if len(e.Attr) > 0 {
 			i := rnd.IntN(len(e.Attr))
 			e.Attr = slices.Delete(e.Attr, i, i+1)
 		}
-	case 1: // get one that may be allowed
+	case 1: // add an attribute from the vocabulary
 		if len(def.order) > 0 {
 			name := def.order[rnd.IntN(len(def.order))]
 			document.Set(e, name, someValue(def.attrs[name].kind, rnd))
 		}
-	case 2: // get a child that may be allowed
-		if len(def.kidList) > 0 {
-			e.AddChild(build(def.kidList[rnd.IntN(len(def.kidList))], rnd, 0))
+	case 2: // add a child from the vocabulary
+		if len(def.childNames) > 0 {
+			e.AddChild(build(def.childNames[rnd.IntN(len(def.childNames))], rnd, 0))
 		}
-	case 3: // be lost
+	case 3: // remove the element
 		if e.Parent() != nil {
 			e.Parent().RemoveChild(e)
 		}
-	case 4: // be doubled, with other ids
+	case 4: // duplicate the element with new IDs
 		if e.Parent() != nil {
 			c := document.Clone(e)
 			for k := range document.All(&etree.Element{Tag: "x", Child: []etree.Token{c}}, "") {
@@ -185,7 +185,7 @@ func mutate(root *etree.Element, rnd *rand.Rand) {
 			}
 			e.Parent().AddChild(c)
 		}
-	case 5: // have another value
+	case 5: // change an attribute value
 		if len(e.Attr) > 0 {
 			a := &e.Attr[rnd.IntN(len(e.Attr))]
 			a.Value = someValue(def.attrs[a.Key].kind, rnd)
@@ -201,7 +201,7 @@ func someValue(kind string, rnd *rand.Rand) string {
 	return values[rnd.IntN(len(values))]
 }
 
-// build makes an element that has most of what it needs.
+// build returns a random element that is likely, but not certain, to be valid.
 func build(tag string, rnd *rand.Rand, depth int) *etree.Element {
 	e := etree.NewElement(tag)
 	def := elements()[tag]
@@ -215,9 +215,9 @@ func build(tag string, rnd *rand.Rand, depth int) *etree.Element {
 			document.Set(e, name, someValue(a.kind, rnd))
 		}
 	}
-	for _, kid := range def.kidList {
-		if depth < 3 && (def.kids[kid].need == '+' || def.kids[kid].need == '!' || rnd.IntN(3) == 0) {
-			e.AddChild(build(kid, rnd, depth+1))
+	for _, child := range def.childNames {
+		if depth < 3 && (def.children[child].need == '+' || def.children[child].need == '!' || rnd.IntN(3) == 0) {
+			e.AddChild(build(child, rnd, depth+1))
 		}
 	}
 	return e

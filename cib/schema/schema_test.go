@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestFaults shows what is wrong with a CIB of which only the configuration is
-// given (validate), or all of it (validate whole), and what Advise says.
+// TestFaults prints the result of Validate or Advise for each test case. The input is the content of the
+// configuration section, or a whole CIB with the argument "whole".
 func TestFaults(t *testing.T) {
 	datadriven.RunTest(t, "testdata/faults", func(t *testing.T, d *datadriven.TestData) string {
 		text := d.Input
@@ -40,7 +40,7 @@ func TestFaults(t *testing.T) {
 	})
 }
 
-func TestAnEmptyDocumentIsValid(t *testing.T) {
+func TestEmptyDocumentIsValid(t *testing.T) {
 	if faults := Validate(document.Empty(""), nil); len(faults) != 0 {
 		t.Error(faults)
 	}
@@ -48,9 +48,9 @@ func TestAnEmptyDocumentIsValid(t *testing.T) {
 
 func TestEveryChildInTheVocabularyIsDefined(t *testing.T) {
 	for name, e := range elements() {
-		for _, kid := range e.kidList {
-			if _, ok := elements()[kid]; !ok && kid != "status" {
-				t.Errorf("%s has the undefined child %s", name, kid)
+		for _, child := range e.childNames {
+			if _, ok := elements()[child]; !ok && child != "status" {
+				t.Errorf("%s has the undefined child %s", name, child)
 			}
 		}
 		for _, a := range e.attrs {

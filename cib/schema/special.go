@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// special checks what the table cannot say.
+// special checks the rules that the vocabulary cannot express.
 func (v *validator) special(e *etree.Element, counts map[string]int) {
 	if has(e, "id-ref") && e.Tag != "operations" {
-		v.alone(e)
+		v.checkReference(e)
 		return
 	}
 	switch e.Tag {
@@ -77,19 +77,19 @@ func (v *validator) need(e *etree.Element, list ...string) {
 	}
 }
 
-// with checks that an attribute stands together with another one.
+// with checks that the attribute name appears only together with the attribute other.
 func (v *validator) with(e *etree.Element, name, other string) {
 	if has(e, name) && !has(e, other) {
 		v.fault(e, "attribute "+name+" needs "+other)
 	}
 }
 
-// alone checks that a reference has nothing of its own.
-func (v *validator) alone(e *etree.Element) {
+// checkReference checks that an element with an id-ref has no other attributes and no children.
+func (v *validator) checkReference(e *etree.Element) {
 	for i := range e.Attr {
 		name := e.Attr[i].FullKey()
 		if name == "id-ref" || name == "id" || name == "name" && e.Tag == "nvpair" && v.v < v40 {
-			continue // id and id-ref together are told of already
+			continue // having both id and id-ref is reported elsewhere
 		}
 		v.fault(e, "a reference (id-ref) has no attribute "+name)
 	}
@@ -98,7 +98,7 @@ func (v *validator) alone(e *etree.Element) {
 	}
 }
 
-// agent checks how a resource names its agent.
+// agent checks the class, provider and type of a resource.
 func (v *validator) agent(e *etree.Element) {
 	class, classed := document.Lookup(e, "class")
 	if !classed {
@@ -135,7 +135,7 @@ func (v *validator) rule(e *etree.Element, counts map[string]int) {
 	}
 }
 
-// dateExpression checks what each kind of expression has.
+// dateExpression checks that a date expression has the attributes and children that its operation needs.
 func (v *validator) dateExpression(e *etree.Element, counts map[string]int) {
 	start, end, duration, spec := has(e, "start"), has(e, "end"), counts["duration"] > 0, counts["date_spec"] > 0
 	op := document.Get(e, "operation")
@@ -153,15 +153,15 @@ func (v *validator) dateExpression(e *etree.Element, counts map[string]int) {
 	case "date_spec":
 		good = spec && !start && !end && !duration
 	default:
-		return // told already
+		return // an invalid operation is reported elsewhere
 	}
 	if !good {
 		v.fault(e, "has not what the operation "+op+" needs")
 	}
 }
 
-// constraint checks that the resources of a constraint are given in one of the
-// two ways, and what else depends on that.
+// constraint checks that a constraint names its resources either in attributes or in resource sets, and
+// that its other attributes suit that form.
 func (v *validator) constraint(e *etree.Element, counts map[string]int) {
 	var need, may []string
 	switch e.Tag {
@@ -210,7 +210,7 @@ func (v *validator) location(e *etree.Element, counts map[string]int) {
 	}
 }
 
-// inOrder tells whether the children of the names come in their order.
+// inOrder reports whether the children with the given tags appear in the given order.
 func inOrder(e *etree.Element, order ...string) bool {
 	last := 0
 	for _, k := range e.ChildElements() {
@@ -226,16 +226,16 @@ func inOrder(e *etree.Element, order ...string) bool {
 	return true
 }
 
-// A ban is a name that an nvpair may not have in a place.
+// A ban lists the names that an nvpair may not have in certain sets.
 type ban struct {
 	in    span
-	where string // the set's parents, separated by |
+	where string // tags of the set's parent, separated by '|'
 	set   string
 	names string
 }
 
-// Names that upgrades do away with: a later schema forbids them, so that nobody
-// believes in them.
+// bans lists the names that upgrades remove. Later schemas forbid them, so that nobody expects them to have
+// an effect.
 var bans = []ban{
 	{span{v30, v310}, "crm_config", "cluster_property_set", `cluster_recheck_interval dc_deadtime default-action-timeout
 		default_action_timeout default-migration-threshold default_migration_threshold default-resource-failure-stickiness
@@ -257,7 +257,7 @@ var bans = []ban{
 // oldStacks are values of cluster-infrastructure that no longer exist.
 var oldStacks = []string{"heartbeat", "openais", "classic openais", "classic openais (with plugin)", "cman"}
 
-// banned checks an nvpair against the names that are gone.
+// banned checks that an nvpair does not use an obsolete name or value.
 func (v *validator) banned(e *etree.Element) {
 	if len(v.above) < 2 {
 		return

@@ -15,42 +15,41 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// suiteVariable names the folder of the classic suite of upgrades (cts/schemas of
-// Pacemaker's source), with what its style sheets make of each file.
+// suiteVariable names the directory of Pacemaker's upgrade tests (cts/schemas in its source), which has the
+// expected output for each file.
 const suiteVariable = "QUORATE_SCHEMA_SUITE"
 
-// TestStepsAreThoseOfTheClassicSuite takes the step on each file of the suite, as its
-// runner does, whether the file needs it or not.
-func TestStepsAreThoseOfTheClassicSuite(t *testing.T) {
+// Like Pacemaker's test runner, this test runs the transformation on every file, whether or not the file needs it.
+func TestUpgradeStepsMatchPacemakerSuite(t *testing.T) {
 	dir := os.Getenv(suiteVariable)
 	if dir == "" {
-		t.Skipf("%s names no folder of upgrades to compare with", suiteVariable)
+		t.Skipf("%s is not set to the directory of Pacemaker's upgrade tests", suiteVariable)
 	}
 	for _, s := range []struct {
-		folder, last string
-		run          func(*etree.Element, func(string)) error
-		to           version
+		directory, last string
+		run             func(*etree.Element, func(string)) error
+		to              version
 	}{
 		{"test-2", "2", upgrade210, v30},
 		{"test-3", "99", upgrade310, v40},
 	} {
-		files, _ := filepath.Glob(filepath.Join(dir, s.folder, "xml", "*.xml"))
+		files, _ := filepath.Glob(filepath.Join(dir, s.directory, "xml", "*.xml"))
 		if len(files) == 0 {
-			t.Errorf("%s has no files", filepath.Join(dir, s.folder))
+			t.Errorf("%s has no files", filepath.Join(dir, s.directory))
 		}
 		for _, f := range files {
 			name := strings.TrimSuffix(filepath.Base(f), ".xml")
-			t.Run(s.folder+"/"+name, func(t *testing.T) {
+			t.Run(s.directory+"/"+name, func(t *testing.T) {
 				got, notes := parseFile(t, f), []string{}
 				if err := s.run(got, func(n string) { notes = append(notes, n) }); err != nil {
 					t.Fatal(err)
 				}
 				document.Set(got, "validate-with", names[s.to])
-				want := parseFile(t, filepath.Join(dir, s.folder, "ref", name+".ref-"+s.last))
+				want := parseFile(t, filepath.Join(dir, s.directory, "ref", name+".ref-"+s.last))
 				if d := cmp.Diff(bare(want), bare(got)); d != "" {
 					t.Errorf("-classic +ours\n%s", d)
 				}
-				if d := cmp.Diff(told(t, filepath.Join(dir, s.folder, "ref.err", name+".ref.err-*")), notes); d != "" {
+				if d := cmp.Diff(messagesIn(t, filepath.Join(dir, s.directory, "ref.err", name+".ref.err-*")), notes); d != "" {
 					t.Logf("what is told: -classic +ours\n%s", d)
 				}
 			})
@@ -71,7 +70,7 @@ func parseFile(t *testing.T, path string) *etree.Element {
 	return root
 }
 
-// bare is the text of a document without comments.
+// bare formats a document without its comments.
 func bare(root *etree.Element) string {
 	root = document.Clone(root)
 	each(root, func(e *etree.Element) {
@@ -86,8 +85,8 @@ func bare(root *etree.Element) string {
 	return string(document.Format(root))
 }
 
-// told lists the lines that the style sheets wrote.
-func told(t *testing.T, pattern string) []string {
+// messagesIn returns the messages that Pacemaker's style sheets printed, from the files that match pattern.
+func messagesIn(t *testing.T, pattern string) []string {
 	t.Helper()
 	files, _ := filepath.Glob(pattern)
 	all := []string{}

@@ -13,35 +13,31 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// ErrUnknownSchema is the answer to a CIB that names an unknown schema.
+// ErrUnknownSchema means that a CIB names an unknown schema.
 var ErrUnknownSchema = errors.New("schema: the configuration names no known schema")
 
-// ErrNotUpgradable is the answer to a CIB that no schema allows or that cannot
-// be brought to the one that is wanted.
+// ErrNotUpgradable means that a CIB is invalid in every schema or cannot be upgraded to the requested one.
 var ErrNotUpgradable = errors.New("schema: the configuration cannot be upgraded")
 
-// An Upgraded is a CIB that was brought to a newer schema.
+// An Upgraded is the result of [Upgrade].
 type Upgraded struct {
-	CIB *etree.Element // a changed copy, or the original where nothing had to be changed
-	// From and To are the names of the schemas; they are equal where nothing was
-	// done.
+	CIB *etree.Element // an upgraded copy, or the original if no change was needed
+	// From and To are the names of the old and new schemas. They are equal if nothing was done.
 	From, To string
-	// Notes say what was lost or may need a look, beginning with WARNING: or
-	// INFO:.
+	// Notes describe what was dropped or should be reviewed. Each begins with "WARNING:" or "INFO:".
 	Notes []string
-	// Faults are what was found wrong, where the upgrade failed, and Stuck is the
-	// newest schema that the CIB came to nevertheless, "" for none.
+	// If the upgrade failed, Faults holds the validation errors and Stuck is the newest schema that the CIB
+	// reached, or "" if there is none.
 	Faults []Fault
 	Stuck  string
 }
 
-// A step leads from the last schema of one series to the first one of the
-// next; what newer schemas merely add needs no step.
+// A step transforms a CIB from the last schema of one major version to the first schema of the next.
+// Schemas that only add features need no step.
 type step struct {
 	from version
 	run  func(root *etree.Element, note func(string)) error
-	// loses, where set, reports whether the CIB has something that the next series allows
-	// but no longer heeds.
+	// loses, if set, reports whether the CIB has a setting that the next major version accepts but ignores.
 	loses func(root *etree.Element) bool
 }
 
@@ -51,16 +47,15 @@ var steps = []step{
 	{v310, upgrade310, nil},
 }
 
-// needed reports whether a CIB cannot go on without the step.
+// needed reports whether a CIB needs the step in order to reach the next schema.
 func (s *step) needed(root *etree.Element) bool {
 	return !valid(root, s.from+1) || s.loses != nil && s.loses(root)
 }
 
-// Upgrade brings a CIB to the newest schema up to the named one: schema by
-// schema, with the changes that a step demands only where the CIB is not valid
-// without, or would lose what it says. The argument is not changed. A CIB of the named
-// schema or a newer one, or of none, is given back as it is; one that does not name its
-// schema is of that which [Of] returns.
+// Upgrade upgrades a CIB to the schema to, one version at a time. It runs a transformation only if the CIB
+// would otherwise be invalid or change its meaning. It does not modify root. A CIB that already has that
+// schema or a newer one, or has validate-with="none", is returned unchanged. A CIB without validate-with is
+// assumed to have the schema that [Of] returns.
 func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	with := Of(root)
 	if !has(root, "validate-with") {
@@ -78,7 +73,7 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	if at >= last {
 		return u, nil
 	}
-	best, err := u.climb(at, last)
+	best, err := u.upgradeSteps(at, last)
 	switch {
 	case best < 0:
 		u.Faults = faultsBy(root, at, 0)
@@ -97,9 +92,8 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	return u, nil
 }
 
-// Current returns a CIB as today's programs read it: one of the series before 3, or of a
-// schema that is no longer known, is brought to the newest, if it can be. Newer ones are
-// given back themselves.
+// Current returns a CIB in the form that current programs expect. It upgrades a CIB whose schema is older
+// than 3.0 or unknown to the newest schema, if possible. Otherwise it returns root itself.
 func Current(root *etree.Element) *etree.Element {
 	old := root
 	if !Known(Of(root)) {
@@ -116,11 +110,10 @@ func Current(root *etree.Element) *etree.Element {
 	return up.CIB
 }
 
-// climb goes through the schemas. It gives the newest one that the CIB came to,
-// -1 for none.
-func (u *Upgraded) climb(at, last version) (best version, err error) {
+// upgradeSteps upgrades the CIB one schema at a time. It returns the newest schema reached, or -1 if there is none.
+func (u *Upgraded) upgradeSteps(at, last version) (best version, err error) {
 	if at >= v30 && valid(u.CIB, last) {
-		return last, nil // within the series 3 schemas only get wider
+		return last, nil // each 3.x schema accepts everything that the earlier ones do
 	}
 	best = -1
 	for v := at; v <= last; v++ {

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// acls13 brings access control lists from schema 1.3 to 2.0: permissions have
-// one element with a kind, and users get theirs through roles.
+// acls13 upgrades ACLs from schema 1.3 to 2.0, in which a permission is an acl_permission element with a
+// kind, and users get permissions only through roles.
 func acls13(root *etree.Element, note func(string)) error {
 	document.Set(root, "validate-with", names[v20])
 	each(root, func(e *etree.Element) {
@@ -46,7 +46,7 @@ func acls13(root *etree.Element, note func(string)) error {
 	return nil
 }
 
-// permission makes a permission of the old element.
+// permission converts an old read, write or deny element to an acl_permission.
 func permission(e *etree.Element, note func(string)) {
 	old := document.Clone(e)
 	kind := e.Tag
@@ -58,16 +58,16 @@ func permission(e *etree.Element, note func(string)) {
 	case has(old, "ref"):
 		document.Set(e, "reference", document.Get(old, "ref"))
 		if limited {
-			note("INFO: ACL permission " + document.ID(old) + ": a permission for one element (ref) cannot be limited to an attribute: it holds for all of it")
+			note("INFO: ACL permission " + document.ID(old) + ": a permission with ref cannot be limited to an attribute, so it now applies to the whole element")
 		}
 	case has(old, "tag"):
 		document.Set(e, "object-type", document.Get(old, "tag"))
 		if limited {
-			note("INFO: ACL permission " + document.ID(old) + ": it is now limited to the attribute of elements of the tag")
+			note("INFO: ACL permission " + document.ID(old) + ": it now applies only to elements with this tag that have the attribute")
 			document.Set(e, "attribute", attribute)
 		}
 	case limited:
-		note("INFO: ACL permission " + document.ID(old) + ": its attribute is now a part of the xpath")
+		note("INFO: ACL permission " + document.ID(old) + ": its attribute is now part of the xpath")
 		document.Set(e, "xpath", document.Get(old, "xpath")+"[@"+attribute+"]")
 	default:
 		document.Set(e, "xpath", document.Get(old, "xpath"))

@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A renaming is what becomes of a setting.
+// A renaming describes how an obsolete setting is upgraded.
 type renaming struct {
 	old  string
-	name string // "" drops it
-	// only limits it to these values, separated by |; rows without come last.
+	name string // the new name; "" drops the setting
+	// only restricts the renaming to these values, separated by '|'. Entries without it must come last.
 	only string
-	// prefix limits it to values that begin so, without a comma, and is cut off.
+	// prefix restricts the renaming to values that have this prefix and no comma. The prefix is removed.
 	prefix string
-	value  string // the new value, "" keeps the old one
-	where  string // the section that it moves to
-	why    string // for a note
+	value  string // the new value; "" keeps the old one
+	where  string // the section that the setting moves to
+	why    string // the explanation in the upgrade note
 }
 
 // properties210 are the cluster properties that schema 3.0 no longer has.
@@ -68,7 +68,7 @@ const (
 	useBundles   = "i.e. resource at hand disabled; isolation wrappers obsoleted with bundle resources"
 )
 
-// params210 and meta210 are those of resources.
+// params210 and meta210 are the resource parameters and meta-attributes that schema 3.0 no longer has.
 var (
 	params210 = []renaming{
 		{old: "pcmk_arg_map", name: "pcmk_host_argument", prefix: "port:"},
@@ -92,8 +92,8 @@ var (
 	}
 )
 
-// loses210 reports whether a resource has a meta-attribute that schema 3.0 allows and
-// nothing reads any more, though it said when the resource has to move.
+// loses210 reports whether a resource has an obsolete meta-attribute that the upgrade must translate.
+// Schema 3.0 accepts some of these but ignores them, although they determined when the resource moves.
 func loses210(root *etree.Element) bool {
 	for e := range document.All(document.Section(root, "resources"), "meta_attributes") {
 		for p := range document.Children(e, "nvpair") {
@@ -120,16 +120,16 @@ func find(table []renaming, p *etree.Element) *renaming {
 	return nil
 }
 
-// prefix210 begins the ids of what the upgrade to 3.0 adds.
+// prefix210 is the ID prefix of the elements that the upgrade to 3.0 adds.
 const prefix210 = "_2TO3_"
 
-// An upgrader210 brings a CIB from schema 2.10 to 3.0.
+// An upgrader210 upgrades a CIB from schema 2.10 to 3.0.
 type upgrader210 struct {
 	root *etree.Element
 	note func(string)
 }
 
-// upgrade210 changes what schema 3.0 no longer has.
+// upgrade210 replaces the constructs that schema 3.0 no longer has.
 func upgrade210(root *etree.Element, note func(string)) error {
 	u := &upgrader210{root, note}
 	if err := u.enter(); err != nil {
@@ -174,14 +174,14 @@ func upgrade210(root *etree.Element, note func(string)) error {
 	return nil
 }
 
-// dropEmpty drops a set of which nothing is left.
+// dropEmpty removes a set that has no nvpairs left.
 func dropEmpty(set *etree.Element) {
 	if document.Child(set, "nvpair") == nil {
 		drop(set)
 	}
 }
 
-// apply renames and drops settings of a set.
+// apply renames and drops the settings in a set according to table.
 func (u *upgrader210) apply(set *etree.Element, table []renaming) {
 	for _, p := range set.ChildElements() {
 		if p.Tag != "nvpair" {
@@ -191,7 +191,7 @@ func (u *upgrader210) apply(set *etree.Element, table []renaming) {
 		if r == nil {
 			continue
 		}
-		u.tell(set, p, r)
+		u.noteRenaming(set, p, r)
 		if r.name == "" || r.where != "" {
 			drop(p)
 			continue
@@ -200,8 +200,8 @@ func (u *upgrader210) apply(set *etree.Element, table []renaming) {
 	}
 }
 
-// tell notes what cannot be kept as it is.
-func (u *upgrader210) tell(set, p *etree.Element, r *renaming) {
+// noteRenaming adds an upgrade note for a setting that is dropped or changes its meaning.
+func (u *upgrader210) noteRenaming(set, p *etree.Element, r *renaming) {
 	if r.why == "" {
 		return
 	}
@@ -212,7 +212,7 @@ func (u *upgrader210) tell(set, p *etree.Element, r *renaming) {
 	u.note(fmt.Sprintf("%s: %s %s: %s: %s", kind, set.Tag, document.ID(p), what, r.why))
 }
 
-// change gives a setting its new name and value.
+// change applies a renaming to an nvpair.
 func change(p *etree.Element, r *renaming) {
 	document.Set(p, "name", r.name)
 	switch {
@@ -223,7 +223,7 @@ func change(p *etree.Element, r *renaming) {
 	}
 }
 
-// onlyOnce keeps one of several settings that got the same name.
+// onlyOnce removes the duplicate target-role=Stopped settings that renaming can produce.
 func onlyOnce(set *etree.Element) {
 	seen := false
 	for _, p := range set.ChildElements() {
@@ -237,8 +237,7 @@ func onlyOnce(set *etree.Element) {
 	}
 }
 
-// properties renames and drops cluster properties, or moves them to where they
-// are configured now.
+// properties renames or drops obsolete cluster properties, or moves them to the defaults sections.
 func (u *upgrader210) properties() {
 	config := document.Child(u.root, "configuration")
 	moved := map[string][]*etree.Element{}
@@ -269,8 +268,8 @@ func (u *upgrader210) properties() {
 	}
 }
 
-// addMissing adds settings to the first set without a rule, but those that any
-// such set has.
+// addMissing adds settings to the first set that has no rule. It skips settings that any set without a rule
+// already has.
 func addMissing(defaults *etree.Element, list []*etree.Element) {
 	var first *etree.Element
 	has := map[string]bool{}
@@ -292,7 +291,7 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 	}
 }
 
-// Prefixes of the ids of copies that stand for references.
+// ID prefixes of the copies that temporarily replace references.
 const (
 	copyPrefix = "_cibtr-2_"
 	partPrefix = "__cibtr-2_"
@@ -300,7 +299,7 @@ const (
 
 var foldTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes"}
 
-// enter puts a copy in the place of each reference to a set.
+// enter replaces each reference to a set with a copy of that set.
 func (u *upgrader210) enter() error {
 	sets := map[string][]*etree.Element{}
 	var refs []*etree.Element
@@ -334,8 +333,7 @@ func (u *upgrader210) enter() error {
 	return nil
 }
 
-// leave puts references again in the place of copies that are still the same as
-// their original.
+// leave turns each copy that still equals its original back into a reference.
 func (u *upgrader210) leave() {
 	sets := map[string]*etree.Element{}
 	var copies []*etree.Element

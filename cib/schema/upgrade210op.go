@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// opMeta are options of an operation that may not be its parameters.
+// opMeta lists the operation options that may no longer be given as instance attributes.
 var opMeta = []string{"interval-origin", "start-delay", "enabled", "on-fail", "record-pending", "role", "timeout"}
 
 const requires = "requires"
 
-// operations moves what operations require to the resource, and their options
-// out of their parameters.
+// operations moves the "requires" setting from a resource's operations to the resource, and moves operation
+// options from instance attributes to meta-attributes.
 func (u *upgrader210) operations(rsc *etree.Element) {
 	var ops []*etree.Element
 	for list := range document.Children(rsc, "operations") {
@@ -53,14 +53,13 @@ func (u *upgrader210) operations(rsc *etree.Element) {
 	}
 }
 
-// starts tells whether the requirement of an operation counts.
+// starts reports whether op is a start or promote operation. "requires" has no effect on the others.
 func starts(op *etree.Element) bool {
 	name := document.Get(op, "name")
 	return name == "start" || name == "promote"
 }
 
-// ownMeta are the names of a resource's own meta-attributes that hold without a
-// rule.
+// ownMeta returns the names of a resource's meta-attributes that are in sets without a rule.
 func ownMeta(rsc *etree.Element) map[string]bool {
 	out := map[string]bool{}
 	for set := range document.Children(rsc, "meta_attributes") {
@@ -73,10 +72,9 @@ func ownMeta(rsc *etree.Element) map[string]bool {
 	return out
 }
 
-// requirements makes meta-attributes of the resource of what its operations
-// require: the last one as an attribute, else the last set of an operation's
-// meta-attributes, else of its parameters. What the resource has itself counts
-// more.
+// requirements converts the "requires" settings of a resource's operations into meta-attribute sets for the
+// resource. In order of precedence, it uses the last such XML attribute, the operations' meta-attributes,
+// and their instance attributes. It returns nil if the resource has its own setting (has is true).
 func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.Element {
 	if has {
 		return nil
@@ -104,7 +102,7 @@ func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.E
 		later := len(out) > 0
 		for _, set := range slices.Backward(sets) {
 			if later {
-				continue // one that holds always comes after it
+				continue // a set without a rule already overrides this one
 			}
 			later = document.Child(set, "rule") == nil
 			c := document.Clone(set)
@@ -121,8 +119,8 @@ func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.E
 	return out
 }
 
-// options moves an operation's options from its parameters to its
-// meta-attributes, but those that the resource has itself.
+// options moves an operation's options from its instance attributes to its meta-attributes. It drops those
+// that the resource itself sets.
 func (u *upgrader210) options(op *etree.Element, taken map[string]bool) {
 	var plain []*etree.Element
 	var ruled []*etree.Element
@@ -173,7 +171,7 @@ func (u *upgrader210) options(op *etree.Element, taken map[string]bool) {
 	}
 }
 
-// plainMeta gives the operation's first meta-attributes without a rule.
+// plainMeta returns the operation's first meta_attributes set without a rule, creating one if necessary.
 func plainMeta(op *etree.Element) *etree.Element {
 	for set := range document.Children(op, "meta_attributes") {
 		if document.Child(set, "rule") == nil {

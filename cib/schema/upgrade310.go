@@ -14,22 +14,21 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// made begins the ids of what the upgrade from 3.10 adds.
-const made = "pcmk__3_10_upgrade-"
+// prefix310 is the ID prefix of the elements that the upgrade from 3.10 adds.
+const prefix310 = "pcmk__3_10_upgrade-"
 
-// An upgrader310 brings a CIB from schema 3.10 to 4.0.
+// An upgrader310 upgrades a CIB from schema 3.10 to 4.0.
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// copies are elements that stand for a reference, with all below them, and
-	// what the upgrade added: at the end, they become references again where
-	// their id is defined elsewhere.
+	// copies marks the elements that replaced a reference or that the upgrade added. At the end, each one
+	// whose ID is defined elsewhere becomes a reference again.
 	copies  map[*etree.Element]bool
 	changed bool
 }
 
-// upgrade310 changes what schema 4.0 no longer has: it takes references apart,
-// changes everything in place and puts references together again.
+// upgrade310 replaces the constructs that schema 4.0 no longer has. It expands all references, transforms
+// the document in place, and then restores the references.
 func upgrade310(root *etree.Element, note func(string)) error {
 	u := &upgrader310{root: root, note: note, copies: map[*etree.Element]bool{}}
 	if err := u.resolve(); err != nil {
@@ -48,8 +47,7 @@ func upgrade310(root *etree.Element, note func(string)) error {
 	return nil
 }
 
-// each calls f for the element and all below it, parents first; f may change
-// the children of what it gets.
+// each calls f for an element and its descendants, parents first. f may change the children of its argument.
 func each(e *etree.Element, f func(*etree.Element)) {
 	f(e)
 	for _, k := range e.ChildElements() {
@@ -57,7 +55,7 @@ func each(e *etree.Element, f func(*etree.Element)) {
 	}
 }
 
-// replace puts elements in the place of a child.
+// replace replaces the element old with the given elements.
 func replace(old *etree.Element, with ...*etree.Element) {
 	p := old.Parent()
 	i := slices.IndexFunc(p.Child, func(t etree.Token) bool { return t == etree.Token(old) })
@@ -69,14 +67,14 @@ func replace(old *etree.Element, with ...*etree.Element) {
 
 func drop(e *etree.Element) { e.Parent().RemoveChild(e) }
 
-// copied makes a copy that the upgrade knows as one.
+// copied clones an element and marks the clone as a copy.
 func (u *upgrader310) copied(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
 	each(c, func(k *etree.Element) { u.copies[k] = true })
 	return c
 }
 
-// added makes an element that was not there.
+// added creates a new element and records that the upgrade changed the document.
 func (u *upgrader310) added(tag string, attrs ...string) *etree.Element {
 	e := document.New(tag, attrs...)
 	u.copies[e] = true
@@ -84,10 +82,10 @@ func (u *upgrader310) added(tag string, attrs ...string) *etree.Element {
 	return e
 }
 
-// maxResolved bounds what references may grow to.
+// maxResolved is the maximum number of references that are expanded.
 const maxResolved = 100_000
 
-// resolve puts a copy of what it refers to in the place of each reference.
+// resolve replaces each reference with a copy of its target.
 func (u *upgrader310) resolve() error {
 	byID := map[string][]*etree.Element{}
 	total := 0
@@ -111,7 +109,7 @@ func (u *upgrader310) resolve() error {
 				c := u.copied(target)
 				if name, named := document.Lookup(k, "name"); named && k.Tag == "nvpair" {
 					c.Child = nil
-					document.Set(c, "id", made+ref+"-"+name)
+					document.Set(c, "id", prefix310+ref+"-"+name)
 					document.Set(c, "name", name)
 				}
 				stand = append(stand, c)
@@ -131,12 +129,12 @@ func (u *upgrader310) resolve() error {
 	return walk(u.root, 0)
 }
 
-// maxDepth bounds references within references.
+// maxDepth is the maximum nesting depth of references.
 const maxDepth = 32
 
 var setTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes", "utilization"}
 
-// sets puts sets of options behind all else, in the order in which they count.
+// sets moves an element's attribute sets after its other children, in order of precedence.
 func (u *upgrader310) sets(e *etree.Element) {
 	var other, sets []etree.Token
 	for _, t := range e.Child {
@@ -150,14 +148,14 @@ func (u *upgrader310) sets(e *etree.Element) {
 		return
 	}
 	slices.SortStableFunc(sets, func(a, b etree.Token) int {
-		x, y := setRank(a.(*etree.Element)), setRank(b.(*etree.Element)) //nolint:forcetypeassert // gathered above
+		x, y := setRank(a.(*etree.Element)), setRank(b.(*etree.Element)) //nolint:forcetypeassert // sets contains only elements
 		return slices.Compare(x[:], y[:])
 	})
 	e.Child = append(other, sets...)
 	e.ReindexChildren()
 }
 
-// setRank orders sets: the bootstrap options first, then by falling score.
+// setRank returns the sort key of a set: cib-bootstrap-options comes first, then the others by descending score.
 func setRank(e *etree.Element) [2]int {
 	if e.Tag == "cluster_property_set" && document.ID(e) == "cib-bootstrap-options" {
 		return [2]int{0, 0}
@@ -181,14 +179,14 @@ func setRank(e *etree.Element) [2]int {
 	return [2]int{4, -n}
 }
 
-// properties are cluster properties that have another name.
+// properties maps the old names of renamed cluster properties to their new names.
 var properties = map[string]string{
 	"crmd-finalization-timeout": "join-finalization-timeout",
 	"crmd-integration-timeout":  "join-integration-timeout",
 	"crmd-transition-delay":     "transition-delay",
 }
 
-// settings renames and drops single settings.
+// settings renames or drops individual obsolete settings.
 func (u *upgrader310) settings(e *etree.Element) {
 	switch e.Tag {
 	case "cib":
@@ -239,11 +237,10 @@ func (u *upgrader310) warn(format string, args ...any) {
 	u.note("WARNING: " + fmt.Sprintf(format, args...))
 }
 
-// unset is a value that undoes those before it.
+// unset is the value that cancels the earlier values of the same name.
 const unset = "#default"
 
-// onlyFirst keeps, of several settings of a name in one set, the one that
-// counts.
+// onlyFirst removes duplicate names from a set, keeping the nvpair that takes effect.
 func (u *upgrader310) onlyFirst(set *etree.Element) {
 	byName := map[string][]*etree.Element{}
 	for p := range document.Children(set, "nvpair") {
@@ -270,7 +267,7 @@ func (u *upgrader310) onlyFirst(set *etree.Element) {
 	}
 }
 
-// nodes makes members of ping nodes, on which nothing may run.
+// nodes converts ping nodes to members and bans all resources from them.
 func (u *upgrader310) nodes() {
 	constraints := document.Section(u.root, "constraints")
 	for n := range document.Children(document.Section(u.root, "nodes"), "node") {
@@ -279,26 +276,26 @@ func (u *upgrader310) nodes() {
 		}
 		document.Set(n, "type", "member")
 		name := document.Get(n, "uname")
-		constraints.AddChild(u.added("rsc_location", "id", made+"ping-node-ban-"+name, "rsc-pattern", ".*", "node", name,
+		constraints.AddChild(u.added("rsc_location", "id", prefix310+"ping-node-ban-"+name, "rsc-pattern", ".*", "node", name,
 			"score", "-INFINITY", "resource-discovery", "never"))
 	}
 }
 
-// promotables makes promotable clones of the element master.
+// promotables converts master elements to promotable clones.
 func (u *upgrader310) promotables() {
 	each(document.Section(u.root, "resources"), func(e *etree.Element) {
 		if e.Tag != "master" {
 			return
 		}
 		e.Tag = "clone"
-		id := made + "promotable-legacy-" + document.ID(e) + "-meta_attributes"
+		id := prefix310 + "promotable-legacy-" + document.ID(e) + "-meta_attributes"
 		meta := u.added("meta_attributes", "id", id, "score", "INFINITY")
 		meta.AddChild(u.added("nvpair", "id", id+"-promotable", "name", "promotable", "value", "true"))
 		e.InsertChildAt(0, meta)
 	})
 }
 
-// manyRules makes a constraint of each rule where one has several.
+// manyRules splits a location constraint with several rules into one constraint per rule.
 func (u *upgrader310) manyRules() {
 	split := map[string]int{}
 	for _, loc := range document.Section(u.root, "constraints").ChildElements() {
@@ -317,7 +314,7 @@ func (u *upgrader310) manyRules() {
 		for i, rule := range rules {
 			part := u.added("rsc_location")
 			part.Attr = slices.Clone(loc.Attr)
-			document.Set(part, "id", made+document.ID(loc)+"-"+strconv.Itoa(i+1))
+			document.Set(part, "id", prefix310+document.ID(loc)+"-"+strconv.Itoa(i+1))
 			for _, tag := range []string{"resource_set", "rule", "lifetime"} {
 				for k := range document.Children(loc, tag) {
 					switch {
@@ -338,14 +335,14 @@ func (u *upgrader310) manyRules() {
 		if n := split[ref]; ok && n > 0 {
 			var ids []string
 			for i := range n {
-				ids = append(ids, fmt.Sprintf("@id = '%s%s-%d'", made, ref, i+1))
+				ids = append(ids, fmt.Sprintf("@id = '%s%s-%d'", prefix310, ref, i+1))
 			}
 			rename(p, "reference", "xpath", "//*["+strings.Join(ids, " or ")+"]")
 		}
 	}
 }
 
-// rename puts one attribute in the place of another.
+// rename replaces the attribute old with a new name and value, keeping its position.
 func rename(e *etree.Element, old, name, value string) {
 	for i := range e.Attr {
 		if e.Attr[i].Key == old {
@@ -354,7 +351,7 @@ func rename(e *etree.Element, old, name, value string) {
 	}
 }
 
-// moved is a clone that takes the original's place, as a copy or not.
+// moved clones an element that is being moved, and preserves which of its descendants are marked as copies.
 func (u *upgrader310) moved(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
 	var mark func(from, to *etree.Element)
@@ -371,8 +368,8 @@ func (u *upgrader310) moved(e *etree.Element) *etree.Element {
 	return c
 }
 
-// references puts references in the place of copies whose id is defined
-// elsewhere, and takes from permissions what they referred to and is gone.
+// references turns copies back into references if their ID is defined elsewhere. It also disables ACL
+// permissions that refer to removed elements.
 func (u *upgrader310) references() {
 	ids, originals := map[string]bool{}, map[string]bool{}
 	each(u.root, func(e *etree.Element) {
@@ -408,6 +405,6 @@ func (u *upgrader310) references() {
 	}
 }
 
-// ACLNote is the one note of an upgrade that matters only if the result is stored.
+// ACLNote is the only upgrade note that matters only if the upgraded CIB is stored.
 const ACLNote = `WARNING: CIB syntax changes may invalidate ACLs that use "xpath". It is strongly recommended to run ` +
 	`"cibadmin --upgrade" and then examine the updated CIB carefully to ensure ACLs still match the desired intent.`

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// lifetimes makes a part of the rule of what limited a location in time, and
-// drops the limits of other constraints.
+// lifetimes merges the lifetime of each location constraint into its rule, and drops the lifetimes of other
+// constraints.
 func (u *upgrader310) lifetimes() {
 	constraints := document.Section(u.root, "constraints")
 	live := u.liveRules(constraints)
@@ -32,7 +32,7 @@ func (u *upgrader310) lifetimes() {
 	if len(live) == 0 {
 		return
 	}
-	const id = made + "coloc-order-lifetime-rules"
+	const id = prefix310 + "coloc-order-lifetime-rules"
 	keep := u.added("rsc_location", "id", id, "rsc-pattern", "a^")
 	rule := u.added("rule", "id", id+"-rule", "score", "-INFINITY")
 	for _, r := range live {
@@ -42,8 +42,8 @@ func (u *upgrader310) lifetimes() {
 	constraints.AddChild(keep)
 }
 
-// liveRules are the rules defined in limits of colocations and orders that
-// something else refers to.
+// liveRules returns the rules that are defined in the lifetimes of colocation and order constraints and are
+// referenced elsewhere.
 func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 	inLimit, all := map[string]int{}, map[string]int{}
 	each(u.root, func(e *etree.Element) {
@@ -74,9 +74,9 @@ func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 	return live
 }
 
-// limited puts the rules of a limit beside what the constraint says itself.
+// limited combines the rules of a lifetime with the location constraint's own rule or node.
 func (u *upgrader310) limited(loc, life *etree.Element) {
-	id := made + document.ID(loc)
+	id := prefix310 + document.ID(loc)
 	both := u.added("rule", "id", id+"-lifetime-and-rule", "boolean-op", "and")
 	own := document.Child(loc, "rule")
 	if own == nil {
@@ -109,8 +109,7 @@ func (u *upgrader310) limited(loc, life *etree.Element) {
 	loc.AddChild(both)
 }
 
-// agents drops resources whose kind no longer exists, with the constraints that
-// are left without a resource.
+// agents drops the resources of unsupported classes, and the constraints that are then left without a resource.
 func (u *upgrader310) agents() {
 	gone := u.goneResources()
 	if len(gone) == 0 {
@@ -160,10 +159,10 @@ func (u *upgrader310) agents() {
 	}
 }
 
-// goneClasses are classes of agents that no longer exist.
+// goneClasses lists the agent classes that are no longer supported.
 var goneClasses = []string{"nagios", "upstart"}
 
-// goneResources lists what is to be dropped, parents first, and says why.
+// goneResources returns the resources to drop, parents first, and adds a note for each.
 func (u *upgrader310) goneResources() []*etree.Element {
 	resources := document.Section(u.root, "resources")
 	templates := map[string]string{}
@@ -230,7 +229,7 @@ func (u *upgrader310) goneResources() []*etree.Element {
 	return out
 }
 
-// goneMeta are meta-attributes that no longer exist.
+// goneMeta lists the meta-attributes that are no longer supported.
 var goneMeta = []struct {
 	parents, names []string
 	hint           string
@@ -247,7 +246,7 @@ var goneMeta = []struct {
 	},
 }
 
-// dropped drops meta-attributes that no longer exist.
+// dropped removes the meta-attributes that are no longer supported.
 func (u *upgrader310) dropped() {
 	each(u.root, func(set *etree.Element) {
 		if set.Tag != "meta_attributes" || set.Parent() == nil {

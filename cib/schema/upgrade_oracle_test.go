@@ -19,20 +19,19 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// realVariable names the classic crm_simulate, which saves the CIB that it has
-// upgraded.
+// realVariable gives the path of Pacemaker's crm_simulate, which can save the CIB that it has upgraded.
 const realVariable = "QUORATE_REAL_SIMULATE"
 
-// TestUpgradesAreTheClassicOnes brings CIBs, and CIBs changed at random, to the
-// newest schema and compares the outcome with that of the classic tool.
-func TestUpgradesAreTheClassicOnes(t *testing.T) {
+// This test upgrades real CIBs and random mutations of them to the newest schema, and compares the results
+// with those of Pacemaker's crm_simulate.
+func TestUpgradeMatchesPacemaker(t *testing.T) {
 	real := os.Getenv(realVariable)
 	if real == "" {
-		t.Skipf("%s names no crm_simulate to compare with", realVariable)
+		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", realVariable)
 	}
 	all := inputs(t)
 	if len(all) == 0 {
-		t.Skip("no CIBs beside the module")
+		t.Skip("no test CIBs are available")
 	}
 	keys := make([]string, 0, len(all))
 	for f := range all {
@@ -59,7 +58,7 @@ func TestUpgradesAreTheClassicOnes(t *testing.T) {
 	t.Logf("%d CIBs upgraded, %d refused", upgraded, refused)
 }
 
-// compareUpgrade is true where the CIB can be upgraded.
+// compareUpgrade compares both upgrades of one CIB, and reports whether the CIB could be upgraded.
 func compareUpgrade(t *testing.T, real string, root *etree.Element) bool {
 	t.Helper()
 	if document.Child(root, "status") == nil {
@@ -70,7 +69,7 @@ func compareUpgrade(t *testing.T, real string, root *etree.Element) bool {
 	if err := os.WriteFile(in, document.Format(root), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	text, err := exec.Command(real, "-Q", "-x", in, "-O", out).CombinedOutput() //nolint:gosec // what the user names
+	text, err := exec.Command(real, "-Q", "-x", in, "-O", out).CombinedOutput() //nolint:gosec // the user chooses the program
 	var ee *exec.ExitError
 	if err != nil && !errors.As(err, &ee) {
 		t.Fatal(err)

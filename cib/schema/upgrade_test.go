@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestUpgrades shows what becomes of the configuration of an older CIB (upgrade
-// from=X.Y to=X.Y), with the notes.
+// TestUpgrades prints the notes and the resulting configuration for each "upgrade from=X.Y to=X.Y" test case.
 func TestUpgrades(t *testing.T) {
 	datadriven.RunTest(t, "testdata/upgrades", func(t *testing.T, d *datadriven.TestData) string {
 		var from, to string
@@ -53,7 +52,7 @@ func TestUpgrades(t *testing.T) {
 	})
 }
 
-func TestWhatNamesNoSchemaIsNotUpgraded(t *testing.T) {
+func TestUnknownOrDisabledSchemaIsNotUpgraded(t *testing.T) {
 	for _, with := range []string{"", "pacemaker-0.7", "pacemaker-1.1", "transitional-0.6"} {
 		root := document.Empty("")
 		document.Set(root, "validate-with", with)
@@ -68,8 +67,8 @@ func TestWhatNamesNoSchemaIsNotUpgraded(t *testing.T) {
 	}
 }
 
-// FuzzUpgrade checks that an upgrade of anything ends, leaves the original
-// alone and gives a CIB that is valid by the schema that it names.
+// FuzzUpgrade checks that an upgrade of any input terminates, does not modify the original, and produces a
+// valid CIB.
 func FuzzUpgrade(f *testing.F) {
 	for _, with := range []string{"pacemaker-1.2", "pacemaker-2.0", "pacemaker-3.9"} {
 		f.Add(with, `<crm_config><cluster_property_set id="p"><nvpair id="n" name="default-resource-stickiness" value="1"/></cluster_property_set></crm_config>`+

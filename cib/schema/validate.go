@@ -15,18 +15,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// MaxFaults bounds what one validation reports.
+// MaxFaults is the maximum number of errors that one validation reports.
 const MaxFaults = 50
 
-// A Fault is one thing that is wrong, with its place.
+// A Fault is one validation error and its location.
 type Fault struct {
-	Line    int // 0 where it is not known
+	Line    int // 0 if unknown
 	Element string
 	Path    string
 	Msg     string
 }
 
-// String gives the fault in the form that libxml2 users know.
+// String formats the error in the style of libxml2.
 func (f Fault) String() string {
 	if f.Line > 0 {
 		return fmt.Sprintf("line %d: element %s: %s", f.Line, f.Element, f.Msg)
@@ -34,8 +34,8 @@ func (f Fault) String() string {
 	return fmt.Sprintf("element %s (%s): %s", f.Element, f.Path, f.Msg)
 }
 
-// Validate gives what is wrong with a CIB by the schema that it names, nil if
-// nothing is. Lines may be nil. With validate-with="none" nothing is wrong.
+// Validate checks a CIB against the schema that it names, and returns nil if it is valid. lines may be nil.
+// A CIB with validate-with="none" is always valid.
 func Validate(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines, ids: map[string]*etree.Element{}, v: version(slices.Index(names, Latest()))}
 	if root.Tag != "cib" {
@@ -56,26 +56,25 @@ func Validate(root *etree.Element, lines document.Lines) []Fault {
 	return v.faults
 }
 
-// faultsBy gives what is wrong with a CIB by a schema that it need not name, no
-// more than most of it.
+// faultsBy validates a CIB against the schema at, regardless of validate-with. It returns no more than most errors.
 func faultsBy(root *etree.Element, at version, most int) []Fault {
 	v := validator{root: root, ids: map[string]*etree.Element{}, v: at, most: most}
 	v.run(root)
 	return v.faults
 }
 
-// valid tells whether a schema allows a CIB.
+// valid reports whether a CIB is valid in the schema at.
 func valid(root *etree.Element, at version) bool { return len(faultsBy(root, at, 1)) == 0 }
 
 type validator struct {
 	v      version
 	root   *etree.Element
-	above  document.Trail // of the element at hand
+	above  document.Trail // ancestors of the current element
 	lines  document.Lines
 	ids    map[string]*etree.Element
 	refs   []reference
 	faults []Fault
-	most   int // faults that are wanted, 0 for MaxFaults
+	most   int // maximum number of errors; 0 means MaxFaults
 }
 
 type reference struct {
@@ -100,7 +99,7 @@ func (v *validator) run(root *etree.Element) {
 	v.references()
 }
 
-// numbers checks the versions.
+// numbers checks admin_epoch, epoch and num_updates.
 func (v *validator) numbers(root *etree.Element) {
 	for _, name := range []string{"admin_epoch", "epoch", "num_updates"} {
 		val, ok := document.Lookup(root, name)
@@ -123,12 +122,12 @@ func (v *validator) element(e *etree.Element) {
 	})
 }
 
-// ofStatus tells whether an element is the status section or in it.
+// ofStatus reports whether an element is the status section or inside it.
 func ofStatus(above document.Trail, e *etree.Element) bool {
 	return len(above) == 1 && e.Tag == "status" || len(above) > 1 && above[1].Tag == "status"
 }
 
-// single checks one element, and calls below for its children that may stand there.
+// single checks one element, and calls below for each child that is allowed in it.
 func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
 	def, ok := elements()[e.FullTag()]
 	if !ok {
@@ -143,7 +142,7 @@ func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
 			v.fault(e, fmt.Sprintf("text is not allowed here: %.40q", strings.TrimSpace(t.Data)))
 		case *etree.Element:
 			counts[t.FullTag()]++
-			if k, ok := def.kids[t.FullTag()]; !ok || !k.in.has(v.v) {
+			if k, ok := def.children[t.FullTag()]; !ok || !k.in.has(v.v) {
 				v.fault(t, v.misplaced(e, t, def))
 				continue
 			}
@@ -154,10 +153,10 @@ func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
 	v.special(e, counts)
 }
 
-// counts checks how often each child is there.
+// counts checks the number of children of each kind.
 func (v *validator) counts(e *etree.Element, def element, counts map[string]int) {
-	for _, name := range def.kidList {
-		k := def.kids[name]
+	for _, name := range def.childNames {
+		k := def.children[name]
 		switch {
 		case !k.in.has(v.v):
 		case (k.need == '!' || k.need == '+') && counts[name] == 0:
@@ -173,18 +172,18 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 		return "unknown element in " + parent.FullTag()
 	}
 	var list []string
-	for _, name := range def.kidList {
-		if def.kids[name].in.has(v.v) {
+	for _, name := range def.childNames {
+		if def.children[name].in.has(v.v) {
 			list = append(list, name)
 		}
 	}
 	if len(list) == 0 {
 		return "is not allowed in " + parent.FullTag() + ", which has no children"
 	}
-	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.inVersion(def.kids[child.FullTag()].in)
+	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.inVersion(def.children[child.FullTag()].in)
 }
 
-// inVersion says that something is only wrong in the schema at hand.
+// inVersion returns a suffix that names the current schema if another schema would allow the construct.
 func (v *validator) inVersion(in span) string {
 	if in == (span{}) || in.has(v.v) {
 		return ""
@@ -258,7 +257,7 @@ func (v *validator) value(e *etree.Element, rule attr, val string) {
 	}
 }
 
-// refers tells whether the value is the id of something.
+// refers reports whether the attribute's value must be the ID of another element.
 func (a attr) refers(at version) bool {
 	return a.kind == "ref" || a.kind == "idref" || a.kind == "member" && at < v33
 }
@@ -313,7 +312,7 @@ func (v *validator) id(e *etree.Element, id string) {
 	v.ids[id] = e
 }
 
-// references checks that each reference names something.
+// references checks that every reference resolves.
 func (v *validator) references() {
 	for _, r := range v.refs {
 		if v.ids[r.to] == nil {
@@ -322,7 +321,7 @@ func (v *validator) references() {
 	}
 }
 
-// Score tells whether a text is a score as the schemas have it.
+// Score reports whether s is a valid score according to the schemas.
 func Score(s string) bool {
 	switch s {
 	case "INFINITY", "+INFINITY", "-INFINITY":
@@ -335,7 +334,7 @@ func Score(s string) bool {
 	return strings.Trim(digits, "0123456789") == ""
 }
 
-// NCName tells whether a text may be an id.
+// NCName reports whether s is a valid XML ID.
 func NCName(s string) bool {
 	for i, c := range s {
 		switch {

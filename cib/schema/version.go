@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// names of the schemas, oldest first.
+// names lists the schemas, oldest first.
 var names = []string{
 	"pacemaker-1.0", "pacemaker-1.2", "pacemaker-1.3", "pacemaker-2.0", "pacemaker-2.1", "pacemaker-2.2",
 	"pacemaker-2.3", "pacemaker-2.4", "pacemaker-2.5", "pacemaker-2.6", "pacemaker-2.7", "pacemaker-2.8", "pacemaker-2.9",
@@ -21,24 +21,24 @@ var names = []string{
 	"pacemaker-3.6", "pacemaker-3.7", "pacemaker-3.8", "pacemaker-3.9", "pacemaker-3.10", "pacemaker-4.0",
 }
 
-// unchecked is the validate-with of a CIB that nothing checks.
+// unchecked is the validate-with value that disables validation.
 const unchecked = "none"
 
 // Known reports whether a validate-with value names a schema, or is "none".
 func Known(name string) bool { return name == unchecked || slices.Contains(names, name) }
 
-// Older tells whether the schema comes before Latest.
+// Older reports whether name is a known schema that is older than [Latest].
 func Older(name string) bool {
 	i, j := slices.Index(names, name), slices.Index(names, Latest())
 	return i >= 0 && i < j
 }
 
-// Latest is the schema that cibadmin --upgrade leads older ones to: the newest one that
-// the classic shells know.
+// Latest returns the schema to which cibadmin --upgrade upgrades older CIBs. It is the newest schema that
+// crmsh and pcs support.
 func Latest() string { return document.DefaultSchema }
 
-// Target returns the schema that cibadmin --upgrade leads a CIB to. One that has left the
-// classic shells behind goes all the way.
+// Target returns the schema to which cibadmin --upgrade upgrades a CIB that has the schema with. That is
+// [Latest], or [Newest] if the CIB is already newer than Latest.
 func Target(with string) string {
 	if slices.Index(names, with) > slices.Index(names, Latest()) {
 		return Newest()
@@ -46,8 +46,8 @@ func Target(with string) string {
 	return Latest()
 }
 
-// Of returns the schema that a CIB is checked by: the one that it names, else the newest
-// that allows it, up to Latest if there is one.
+// Of returns the schema that a CIB is validated against. If the CIB names none, Of returns the newest
+// schema in which it is valid, preferring those up to [Latest].
 func Of(root *etree.Element) string {
 	if with, ok := document.Lookup(root, "validate-with"); ok {
 		return with
@@ -66,21 +66,20 @@ func Of(root *etree.Element) string {
 	return Latest()
 }
 
-// Signs reports whether a schema has an attribute of the element cib, such as those that
-// tell who wrote it last.
+// Signs reports whether a schema allows an attribute on the cib element, such as update-origin.
 func Signs(with, attribute string) bool {
 	v := slices.Index(names, with)
 	a, ok := elements()["cib"].attrs[attribute]
 	return ok && (v < 0 || a.in.has(version(v)))
 }
 
-// Newest is the schema that decisions are made in.
+// Newest returns the newest known schema, which the scheduler uses.
 func Newest() string { return names[len(names)-1] }
 
-// A version is a schema's place among the names.
+// A version is the index of a schema in names.
 type version int
 
-// The versions that rules name.
+// The versions that the validation and upgrade code refers to.
 var (
 	v12  = mustVersion("1.2")
 	v13  = mustVersion("1.3")
@@ -102,16 +101,15 @@ func mustVersion(s string) version {
 	return version(i)
 }
 
-// A span is the versions in which something is allowed, both ends included.
+// A span is the inclusive range of versions in which something is allowed.
 type span struct{ from, to version }
 
-// always is the span of what every version has.
+// always is the span of all versions.
 var always = span{0, version(len(names) - 1)}
 
 func (s span) has(v version) bool { return s.from <= v && v <= s.to }
 
-// readSpan cuts @FROM-TO off a word of the vocabulary; either end may be left
-// out.
+// readSpan splits the suffix @FROM-TO off a word of the vocabulary. Either bound may be omitted.
 func readSpan(word string) (rest string, s span) {
 	rest, text, ok := strings.Cut(word, "@")
 	if !ok {

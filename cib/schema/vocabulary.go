@@ -9,14 +9,12 @@ import (
 	"sync"
 )
 
-// The vocabulary, one element per line: its name, its attributes, a slash, its
-// children.
+// vocabulary describes one element per line: its name, its attributes, a slash, and its children.
 //
-// An attribute may have a type (NAME=TYPE) and end with ! where it must be there.
-// "a|b" asks for exactly one of the two, "a?b" allows at most one. A child may
-// end with ! (exactly one is needed), + (at least one) or ? (at most one).
-// @FROM-TO limits anything to the schemas from one version to another; the file
-// special.go has what cannot be said here.
+// An attribute may have a type (NAME=TYPE), and ends with ! if it is required. "a|b" requires exactly one
+// of two attributes, and "a?b" allows at most one. A child may end with ! (exactly one), + (at least one)
+// or ? (at most one). The suffix @FROM-TO restricts an item to a range of schema versions. Rules that this
+// notation cannot express are in special.go.
 const vocabulary = `
 cib validate-with admin_epoch epoch num_updates crm_feature_set remote-tls-port=count remote-clear-port=count have-quorum=bool dc-uuid cib-last-written no-quorum-panic=bool update-origin@1.2- update-client@1.2- update-user@1.2- execution-date@1.2- / configuration! status?
 configuration / crm_config! nodes! resources! constraints! acls@1.2-? fencing-topology@1.2-? tags@1.3-? alerts@2.5-? rsc_defaults? op_defaults?
@@ -88,32 +86,32 @@ select_resources /
 recipient id=id! value! description / meta_attributes instance_attributes
 `
 
-// An attr is one attribute of an element.
+// An attr describes one attribute of an element.
 type attr struct {
 	name, kind string
 	required   bool
 	in         span
 }
 
-// A kid is a child of an element; need is '!', '+', '?' or 0.
-type kid struct {
+// A childRule describes one allowed child of an element. need is '!', '+', '?' or 0.
+type childRule struct {
 	name string
 	need byte
 	in   span
 }
 
 type element struct {
-	attrs    map[string]attr
-	order    []string   // of attrs, for texts
-	required []string   // those of them that must be there
-	oneOf    [][]string // exactly one of each
-	mostOne  [][]string // at most one of each
-	kids     map[string]kid
-	kidList  []string
+	attrs      map[string]attr
+	order      []string   // attribute names in the order of the vocabulary
+	required   []string   // names of the required attributes
+	oneOf      [][]string // groups of which exactly one attribute is required
+	mostOne    [][]string // groups of which at most one attribute is allowed
+	children   map[string]childRule
+	childNames []string
 }
 
-// elements are those of the vocabulary. They and enums are made when a CIB is checked: most
-// calls of a tool check none.
+// elements returns the parsed vocabulary. Like enums, it is built lazily, because most tool invocations
+// validate nothing.
 var elements = sync.OnceValue(func() map[string]element { return readVocabulary(vocabulary) })
 
 func readVocabulary(text string) map[string]element {
@@ -121,19 +119,19 @@ func readVocabulary(text string) map[string]element {
 	for line := range strings.Lines(strings.TrimSpace(text)) {
 		left, right, _ := strings.Cut(line, "/")
 		words := strings.Fields(left)
-		e := element{attrs: map[string]attr{}, kids: map[string]kid{}}
+		e := element{attrs: map[string]attr{}, children: map[string]childRule{}}
 		for _, w := range words[1:] {
 			e.addAttrs(w)
 		}
 		e.required = slices.DeleteFunc(slices.Clone(e.order), func(name string) bool { return !e.attrs[name].required })
 		for w := range strings.FieldsSeq(right) {
 			name, in := readSpan(strings.TrimRight(w, "!+?"))
-			k := kid{name: name, in: in}
+			k := childRule{name: name, in: in}
 			if last := w[len(w)-1]; last == '!' || last == '+' || last == '?' {
 				k.need = last
 			}
-			e.kids[name] = k
-			e.kidList = append(e.kidList, name)
+			e.children[name] = k
+			e.childNames = append(e.childNames, name)
 		}
 		all[words[0]] = e
 	}
@@ -158,8 +156,7 @@ func (e *element) addAttrs(word string) {
 	}
 }
 
-// enums are the values of attributes that have few; a value may have a span as
-// well.
+// enums lists the values of each enumeration type. A value may have a version span too.
 var enums = sync.OnceValue(func() map[string][]word {
 	return map[string][]word{
 		"bool":        words("true false 1 0"),
@@ -197,7 +194,7 @@ func words(list string) []word {
 	return out
 }
 
-// allowed lists the values of an enumeration in a version.
+// allowed returns the values of an enumeration in one schema version.
 func allowed(kind string, v version) []string {
 	var out []string
 	for _, w := range enums()[kind] {

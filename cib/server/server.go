@@ -21,8 +21,8 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// Methods says who may call what. What a member of haclient may change is, in
-// Pacemaker as here, everything unless ACLs say otherwise.
+// Methods returns the access level that each gRPC method requires. As in Pacemaker, a member of the
+// haclient group may change anything unless ACLs restrict it.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		cibv1.Store_Do_FullMethodName:       ipc.AccessWrite,
@@ -41,7 +41,7 @@ func New(s Store, log *slog.Logger) *ipc.Server {
 	return srv
 }
 
-// A Store is a CIB that each user has in his own way.
+// A Store provides a view of the CIB for each user.
 type Store interface {
 	As(u acl.User) cib.Store
 }
@@ -51,7 +51,7 @@ type service struct {
 	s Store
 }
 
-// store is the CIB of the caller; root and the daemons' user may name another user.
+// store returns the CIB as seen by the caller. Root and the daemons' user may name another user instead.
 func (s *service) store(ctx context.Context, named string) cib.Store {
 	return s.s.As(acl.User(ipc.CallerOf(ctx, named)))
 }
@@ -77,7 +77,7 @@ func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
 		case err != nil:
 			return err
 		case cib.Op(in.GetQuery().GetOp()) != cib.OpQuery:
-			return status.Errorf(codes.InvalidArgument, "%q is no query: use Do", in.GetQuery().GetOp())
+			return status.Errorf(codes.InvalidArgument, "%q is not a query: use Do", in.GetQuery().GetOp())
 		}
 		answer, err := s.Do(stream.Context(), in.GetQuery())
 		if err != nil {

@@ -1,15 +1,17 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package trial is a commit that the cluster takes back unless somebody confirms it in time.
-// It is pure: documents go in, documents and patchsets come out.
+// Package trial implements confirmed commits. A trial is a configuration change that the cluster rolls back
+// unless somebody confirms it in time. The package is pure: it takes documents and returns documents and
+// patchsets.
 //
-// [Begin] puts a record into the changed configuration, so that change and record are one
-// write, replicated and stored like any other. The record is a set of cluster properties
-// that mean nothing to older releases. Every controller watches it and sends [TakeBack]
-// when the time is over; a client sends [Confirm] before. Both patchsets fit only while the
-// record stands, so exactly one of them takes effect. There is one trial at a time.
+// [Begin] adds a rollback record to the changed configuration, so the change and its record are replicated
+// and stored as one write. The record is a cluster property set that older releases ignore. Every
+// controller watches the record and applies the patchset from [TakeBack] when the deadline passes, unless a
+// client has applied the one from [Confirm] first. Both patchsets apply only while the record exists, so
+// exactly one of them takes effect. Only one trial can be pending at a time.
 //
-// Controllers write with all rights. A record therefore counts only with its seal, an empty
-// access role named after its digest: whoever may write that could give himself any right.
+// Controllers write with full privileges, so a forged record could bypass ACLs. A record is therefore valid
+// only with its seal, an empty ACL role whose ID contains the record's digest. A user who can create that
+// role could grant themselves any permission anyway.
 package trial

@@ -27,10 +27,10 @@ import (
 // SetID is the id of the cluster_property_set that records a trial.
 const SetID = "unconfirmed-commit"
 
-// Client is the update-client of the write by which the cluster ends a trial.
+// Client is the update-client of the write with which the cluster rolls back a trial.
 const Client = "unconfirmed-commit"
 
-// Shortest and Longest bound how long a trial lasts.
+// Shortest and Longest are the limits on the duration of a trial.
 const (
 	Shortest = time.Second
 	Longest  = 24 * time.Hour
@@ -41,34 +41,34 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
-	// The way back may hold old passwords, and tools blank the values of names like passw*.
+	// The rollback data may contain old passwords. Its name starts with "passw" so that tools mask its value.
 	nameUndo = "passw-unconfirmed-undo"
 )
 
 var (
-	// ErrNone is returned where no commit waits for confirmation.
-	ErrNone = errors.New("trial: no commit waits for confirmation")
-	// ErrPending is returned where another commit waits for confirmation.
-	ErrPending = errors.New("trial: another commit waits for confirmation")
+	// ErrNone means that no commit is waiting for confirmation.
+	ErrNone = errors.New("trial: no commit is waiting for confirmation")
+	// ErrPending means that another commit is already waiting for confirmation.
+	ErrPending = errors.New("trial: another commit is waiting for confirmation")
 )
 
-// A Trial is a commit that waits for confirmation.
+// A Trial is a commit that is waiting for confirmation.
 type Trial struct {
-	ID       string    // differs from trial to trial
-	Deadline time.Time // by the clock of the committer
+	ID       string    // unique for each trial
+	Deadline time.Time // according to the committer's clock
 	Span     time.Duration
-	Epoch    uint64 // of the configuration that the commit made
+	Epoch    uint64 // epoch of the configuration that the commit produced
 
 	undo string
 }
 
-// Begin returns a copy of after with the record that leads back to before.
+// Begin returns a copy of after with a record that allows a rollback to before.
 func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	if _, ok := Pending(before); ok {
 		return nil, ErrPending
 	}
 	if span < Shortest || span > Longest {
-		return nil, fmt.Errorf("trial: the time to confirm is %v; it must be from %v to %v", span, Shortest, Longest)
+		return nil, fmt.Errorf("trial: the confirmation timeout is %v, but must be between %v and %v", span, Shortest, Longest)
 	}
 	next := document.Clone(Without(after))
 	properties := document.Section(next, "crm_config")
@@ -94,7 +94,7 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 	return next, nil
 }
 
-// Pending returns the trial that a document records, if it is whole and sealed.
+// Pending returns the trial that a document records, if the record is complete and has a matching seal.
 func Pending(root *etree.Element) (Trial, bool) {
 	set := record(root)
 	if set == nil {
@@ -110,14 +110,13 @@ func Pending(root *etree.Element) (Trial, bool) {
 	return t, true
 }
 
-// Without returns the document without any record of a trial: a copy, or the document
-// itself where it has none.
+// Without returns a copy of the document without any trial record or seal. If there is none, it returns root itself.
 func Without(root *etree.Element) *etree.Element {
-	if len(traces(root)) == 0 {
+	if len(recordElements(root)) == 0 {
 		return root
 	}
 	root = document.Clone(root)
-	for _, e := range traces(root) {
+	for _, e := range recordElements(root) {
 		parent := e.Parent()
 		if parent.RemoveChild(e); parent.Tag == "acls" && len(parent.Child) == 0 {
 			parent.Parent().RemoveChild(parent)
@@ -135,9 +134,9 @@ func Confirm(root *etree.Element) (*etree.Element, error) {
 	return t.end(root, Without(root)), nil
 }
 
-// TakeBack returns the patchset that ends the trial and undoes its change. Later changes
-// stay, but for those of the same values and those that need what the trial brought; lost
-// names them.
+// TakeBack returns the patchset that ends the trial and rolls back its change. Later changes are kept,
+// unless they modified the same values or depend on something that the trial added. lost names the changes
+// that are not kept.
 func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err error) {
 	t, ok := Pending(root)
 	if !ok {
@@ -145,22 +144,22 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	}
 	undo, err := unpack(t.undo)
 	if err != nil {
-		return nil, nil, fmt.Errorf("trial: read the record: %w", err)
+		return nil, nil, fmt.Errorf("trial: read the rollback record: %w", err)
 	}
 	next, conflicts := undo.Apply(Without(root))
 	for _, c := range conflicts {
 		lost = append(lost, c.String())
 	}
-	lost = append(lost, dropDependants(root, next)...)
+	lost = append(lost, dropDependents(root, next)...)
 	if faults := schema.Validate(next, nil); len(faults) > 0 {
-		return nil, nil, fmt.Errorf("trial: the configuration would not be valid without the commit: %s", faults[0])
+		return nil, nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
 	}
 	return t.end(root, next), lost, nil
 }
 
-// end returns a patchset from root to next that fits only while this trial is recorded.
-// Naming a version would do that too, but would fail whenever the status changes. So it
-// begins by moving the seal to where it is.
+// end returns a patchset from root to next that applies only while this trial is pending. A source version
+// would ensure that too, but would also fail after every status change. Instead the patchset starts by
+// moving the seal to its current position, which fails if the seal is gone.
 func (t Trial) end(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	patch.WithoutVersions(diff)
@@ -178,8 +177,8 @@ func record(root *etree.Element) *etree.Element {
 	return document.ChildWith(document.Section(root, "crm_config"), "cluster_property_set", "id", SetID)
 }
 
-// traces returns the record and all seals, whether they belong together or not.
-func traces(root *etree.Element) []*etree.Element {
+// recordElements returns the record and all seals, whether or not they match.
+func recordElements(root *etree.Element) []*etree.Element {
 	var out []*etree.Element
 	if set := record(root); set != nil {
 		out = append(out, set)
@@ -207,12 +206,12 @@ func sealID(set *etree.Element) string {
 func pack(c merge.Change) string {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
-	_, _ = w.Write(c.Bytes()) // a buffer takes everything
+	_, _ = w.Write(c.Bytes()) // writing to a bytes.Buffer cannot fail
 	_ = w.Close()
 	return base64.StdEncoding.EncodeToString(b.Bytes())
 }
 
-// maxUndo bounds the unpacked way back, in bytes.
+// maxUndo is the maximum size of the decompressed rollback data, in bytes.
 const maxUndo = 64 << 20
 
 func unpack(text string) (merge.Change, error) {

@@ -24,7 +24,7 @@ func addResource(parent *etree.Element, id string) {
 	document.Add(parent, "primitive", "id", id, "class", "lsb", "type", "x")
 }
 
-// onTrial returns a document with the resource old, and one where the resource new is on trial.
+// onTrial returns a document with the resource "old", and its successor in which a trial adds the resource "new".
 func onTrial(t *testing.T) (before, root *etree.Element) {
 	t.Helper()
 	before = document.Empty("pacemaker-3.9")
@@ -49,7 +49,7 @@ func applied(t *testing.T, root, diff *etree.Element, err error) *etree.Element 
 	return root
 }
 
-func TestTheRecordIsValidAndNoOption(t *testing.T) {
+func TestRecordIsValidAndCausesNoOptionWarning(t *testing.T) {
 	_, root := onTrial(t)
 	for _, name := range []string{"pacemaker-1.2", "pacemaker-2.0", "pacemaker-3.9", schema.Newest()} {
 		document.Set(root, "validate-with", name)
@@ -65,13 +65,13 @@ func TestTheRecordIsValidAndNoOption(t *testing.T) {
 	}
 }
 
-func TestOfConfirmingAndTakingBackOnlyTheFirstCounts(t *testing.T) {
+func TestOnlyFirstOfConfirmAndRollbackApplies(t *testing.T) {
 	before, root := onTrial(t)
 	keep, err := Confirm(root)
 	kept := applied(t, root, keep, err)
 	undo, _, err := TakeBack(root)
 	undone := applied(t, root, undo, err)
-	if !document.Equal(undone, before) || document.ByID(kept, "", "new") == nil || len(traces(kept)) > 0 {
+	if !document.Equal(undone, before) || document.ByID(kept, "", "new") == nil || len(recordElements(kept)) > 0 {
 		t.Errorf("undone:\n%skept:\n%s", document.Format(undone), document.Format(kept))
 	}
 	for doc, late := range map[*etree.Element]*etree.Element{kept: undo, undone: keep} {
@@ -81,7 +81,7 @@ func TestOfConfirmingAndTakingBackOnlyTheFirstCounts(t *testing.T) {
 	}
 }
 
-func TestLaterChangesStayUnlessTheyNeedTheTrial(t *testing.T) {
+func TestRollbackKeepsIndependentLaterChanges(t *testing.T) {
 	want, root := onTrial(t)
 	resources := document.Section(root, "resources")
 	document.Add(resources, "clone", "id", "many").AddChild(document.ByID(root, "", "new"))
@@ -94,7 +94,7 @@ func TestLaterChangesStayUnlessTheyNeedTheTrial(t *testing.T) {
 	}
 }
 
-func TestARecordThatDoesNotMatchItsSealIsIgnored(t *testing.T) {
+func TestRecordWithWrongSealIsIgnored(t *testing.T) {
 	before, root := onTrial(t)
 	document.Set(document.ChildWith(record(root), "nvpair", "name", nameUndo), "value", pack(merge.Diff(before, document.Empty(""))))
 	if _, _, err := TakeBack(root); !errors.Is(err, ErrNone) {
@@ -110,7 +110,7 @@ func FuzzAnyWayBack(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		if c, err := merge.Parse(data); err == nil {
 			next, _ := c.Apply(root)
-			dropDependants(root, next)
+			dropDependents(root, next)
 		}
 	})
 }

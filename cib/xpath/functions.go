@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// functions are the functions that expressions may use, those of XPath 1.0 and four later
-// ones, with what each costs for a byte of text. The library also has replace and string-join, which
-// can make long texts of short ones.
+// functions maps each allowed function to its cost per byte of text. It has the functions of XPath 1.0 and
+// four later ones. The library's replace and string-join are excluded, because they can produce very long
+// strings from short ones.
 var functions = map[string]int{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
@@ -19,30 +19,29 @@ var functions = map[string]int{
 	"ends-with": 0, "lower-case": 8, "matches": 64, "reverse": 0,
 }
 
-// notFunctions are the words that may stand before a parenthesis beside functions.
+// notFunctions lists the operators and node tests that may precede a parenthesis.
 var notFunctions = map[string]bool{
 	"and": true, "or": true, "div": true, "mod": true,
 	"node": true, "text": true, "comment": true, "processing-instruction": true,
 }
 
-// bytesPerStep is how many bytes a function with a cost of 1 gets through while the
-// navigator takes a step.
+// bytesPerStep is the number of bytes that a function with cost 1 processes in the time of one navigator step.
 const bytesPerStep = 128
 
-// bytesPerCall is what a call costs for any text, in bytes.
+// bytesPerCall is the fixed overhead of a function call, expressed in bytes of text.
 const bytesPerCall = 8
 
-// A price is what an expression's functions cost beside the steps of the navigator.
+// A price is the cost of an expression's functions, in addition to the navigator's steps.
 type price struct {
-	value int // for each byte of a value: of the most expensive nest of functions
-	fixed int // for each time that all is evaluated: of the texts in the expression
+	value int // cost per byte of a value, for the most expensive chain of nested calls
+	fixed int // cost per evaluation, for the calls and their string literals
 }
 
-// survey refuses functions that are none of XPath 1.0, and returns the price of the
-// others. What else is wrong with an expression is for the compiler to find.
-func survey(expr string) (price, error) {
+// checkFunctions rejects functions that are not allowed and returns the price of the others. It leaves all
+// other errors to the XPath compiler.
+func checkFunctions(expr string) (price, error) {
 	var p price
-	var open []int // what a byte costs within each open parenthesis
+	var open []int // cost per byte inside each open parenthesis
 	cost := func() int {
 		if len(open) == 0 {
 			return 0
@@ -63,10 +62,10 @@ func survey(expr string) (price, error) {
 		case c == '(':
 			own, ok := functions[word]
 			if !ok && word != "" && !notFunctions[word] {
-				return p, fmt.Errorf("%w: %s() is no function of XPath 1.0", ErrSyntax, word)
+				return p, fmt.Errorf("%w: %s() is not a function of XPath 1.0", ErrSyntax, word)
 			}
 			if word == "matches" {
-				own *= 1 + len(expr)/32 // matching also costs by the length of the pattern
+				own *= 1 + len(expr)/32 // the cost of matching also grows with the pattern length
 			}
 			p.fixed += own * bytesPerCall
 			open = append(open, cost()+own)
@@ -76,7 +75,7 @@ func survey(expr string) (price, error) {
 			open = open[:max(0, len(open)-1)]
 			word = ""
 		case strings.IndexByte(" \t\r\n", c) >= 0:
-			// A function's name may stand apart from its parenthesis.
+			// White space may separate a function name from its parenthesis.
 		case nameByte(c):
 			if i > 0 && !nameByte(expr[i-1]) {
 				word = ""

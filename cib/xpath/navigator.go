@@ -12,63 +12,62 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// element, as index of attribute or text, means that the navigator stands on
-// an element.
+// element is the value of navigator.attr and navigator.text when the navigator is on an element.
 const element = -1
 
-// navigator walks a tree. It stands on the document (at nil), on an element,
-// on an attribute of it, or on a text or comment among its children.
+// navigator walks a tree. Its position is the document node (at is nil), an element, one of that element's
+// attributes, or one of its text or comment children.
 type navigator struct {
 	root   *etree.Element
-	at     *spot
+	at     *node
 	attr   int
-	text   int // index of a child that is no element
+	text   int // index of the current text or comment child
 	budget *budget
 }
 
-// A spot is an element with the way to it, for elements do not know their parents
-// (see document.Draft).
-type spot struct {
+// A node is an element with a link to its parent. The link is needed because shared elements have no
+// reliable parent (see document.Draft).
+type node struct {
 	*etree.Element
-	up    *spot // nil for the root
-	index int   // among the children of up
+	up    *node // nil for the root
+	index int   // index among the children of up
 }
 
-func (s *spot) trail() document.Trail {
+func (s *node) trail() document.Trail {
 	if s == nil {
 		return nil
 	}
 	return append(s.up.trail(), s.Element)
 }
 
-// A budget is how many steps an evaluation may still take.
+// A budget limits the work of one evaluation.
 type budget struct {
-	spots []spot // to be used
+	nodes []node // preallocated and still unused
 	left  int
-	step  int // what a step takes from it
+	step  int // cost of one navigator step
 	price price
 }
 
 func (b *budget) spend(n int) {
 	if b.left -= n; b.left < 0 {
-		panic(overrun{})
+		panic(budgetExceeded{})
 	}
 }
 
-// spot returns a new one.
-func (b *budget) spot(e *etree.Element, up *spot, index int) *spot {
-	if len(b.spots) == 0 {
-		b.spots = make([]spot, 64)
+// node returns a new node from a preallocated slab.
+func (b *budget) node(e *etree.Element, up *node, index int) *node {
+	if len(b.nodes) == 0 {
+		b.nodes = make([]node, 64)
 	}
-	s := &b.spots[0]
-	b.spots = b.spots[1:]
-	*s = spot{e, up, index}
+	s := &b.nodes[0]
+	b.nodes = b.nodes[1:]
+	*s = node{e, up, index}
 	return s
 }
 
 func (n *navigator) step() { n.budget.spend(n.budget.step) }
 
-// read returns a value, and charges for what functions do with it.
+// read returns s and charges the budget for the functions that may process it.
 func (n *navigator) read(s string) string {
 	n.budget.spend(len(s) * (1 + n.budget.price.value) / bytesPerStep)
 	return s
@@ -199,7 +198,7 @@ func (n *navigator) MoveToNextAttribute() bool {
 	for i := n.attr + 1; i < len(n.at.Attr); i++ {
 		a := &n.at.Attr[i]
 		if a.Space == "xmlns" || (a.Space == "" && a.Key == "xmlns") {
-			continue // declarations are no attributes to XPath
+			continue // XPath does not treat namespace declarations as attributes
 		}
 		n.attr = i
 		return true
@@ -212,33 +211,33 @@ func (n *navigator) MoveToChild() bool {
 	n.step()
 	switch {
 	case n.at == nil:
-		n.at = n.budget.spot(n.root, nil, 0)
+		n.at = n.budget.node(n.root, nil, 0)
 		return true
 	case n.attr != element || n.text != element || len(n.at.Child) == 0:
 		return false
 	}
-	return n.stand(n.at, 0, 1)
+	return n.moveToChildAt(n.at, 0, 1)
 }
 
 // MoveToFirst implements xpath.NodeNavigator.
 func (n *navigator) MoveToFirst() bool {
 	n.step()
 	parent, i, ok := n.place()
-	return ok && i > 0 && n.stand(parent, 0, 1)
+	return ok && i > 0 && n.moveToChildAt(parent, 0, 1)
 }
 
 // MoveToNext implements xpath.NodeNavigator.
 func (n *navigator) MoveToNext() bool {
 	n.step()
 	parent, i, ok := n.place()
-	return ok && n.stand(parent, i+1, 1)
+	return ok && n.moveToChildAt(parent, i+1, 1)
 }
 
 // MoveToPrevious implements xpath.NodeNavigator.
 func (n *navigator) MoveToPrevious() bool {
 	n.step()
 	parent, i, ok := n.place()
-	return ok && n.stand(parent, i-1, -1)
+	return ok && n.moveToChildAt(parent, i-1, -1)
 }
 
 // MoveTo implements xpath.NodeNavigator.
@@ -251,8 +250,8 @@ func (n *navigator) MoveTo(other xpath.NodeNavigator) bool {
 	return true
 }
 
-// place gives the parent and the index among its children.
-func (n *navigator) place() (parent *spot, index int, ok bool) {
+// place returns the parent of the current position and the position's index among the parent's children.
+func (n *navigator) place() (parent *node, index int, ok bool) {
 	switch {
 	case n.at == nil || n.attr != element:
 		return nil, 0, false
@@ -262,13 +261,13 @@ func (n *navigator) place() (parent *spot, index int, ok bool) {
 	return n.at.up, n.at.index, n.at.up != nil
 }
 
-// stand moves to the first child from index i on, in the direction, that XPath
-// knows.
-func (n *navigator) stand(parent *spot, i, direction int) bool {
+// moveToChildAt moves to the first element, text or comment among parent's children, starting at index i
+// and searching in the given direction.
+func (n *navigator) moveToChildAt(parent *node, i, direction int) bool {
 	for ; i >= 0 && i < len(parent.Child); i += direction {
 		switch t := parent.Child[i].(type) {
 		case *etree.Element:
-			n.at, n.attr, n.text = n.budget.spot(t, parent, i), element, element
+			n.at, n.attr, n.text = n.budget.node(t, parent, i), element, element
 			return true
 		case *etree.CharData, *etree.Comment:
 			n.at, n.attr, n.text = parent, element, i

@@ -14,42 +14,41 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Bounds of one evaluation.
+// Limits on one evaluation.
 const (
 	MaxExpression = 8 << 10
 	MaxSteps      = 20_000_000
 	MaxMatches    = 1_000_000
 )
 
-// Errors of Select.
+// Errors that [Select] returns.
 var (
-	// ErrSyntax: the text is no XPath 1.0 expression that selects nodes.
+	// ErrSyntax means that the text is not an XPath 1.0 expression that selects nodes.
 	ErrSyntax = errors.New("xpath: invalid expression")
-	// ErrBound: the evaluation would take too long or give too much.
+	// ErrBound means that the evaluation would take too long or return too much.
 	ErrBound = errors.New("xpath: expression is too expensive")
 )
 
-// A Match is one node that an expression selects: an element, or one of its
-// attributes (Attr is its name, "" for the element) or pieces of text.
+// A Match is one node that an expression selects: an element, an attribute or a text node. Attr is the name
+// of the attribute, or "" if the match is not an attribute.
 type Match struct {
 	Element *etree.Element
 	Attr    string
-	Text    bool // the match is text inside of Element
+	Text    bool // the match is a text or comment child of Element
 	Value   string
 
-	at *spot
+	at *node
 }
 
-// Trail returns the way to the match's element from the root, nil for the document.
+// Trail returns the trail from the root to the match's element, or nil for the document node.
 func (m Match) Trail() document.Trail { return m.at.trail() }
 
-// Select gives what the expression selects in the document with the root, in
-// document order.
+// Select returns the nodes that an expression selects in a document, in document order.
 func Select(root *etree.Element, expr string) ([]Match, error) {
 	return selectBounded(root, expr, MaxSteps)
 }
 
-// Elements gives the elements that the expression selects.
+// Elements returns the elements that an expression selects, ignoring other kinds of nodes.
 func Elements(root *etree.Element, expr string) ([]*etree.Element, error) {
 	matches, err := Select(root, expr)
 	if err != nil {
@@ -64,9 +63,8 @@ func Elements(root *etree.Element, expr string) ([]*etree.Element, error) {
 	return found, nil
 }
 
-// Owners gives the elements that the expression selects, where an attribute or a text
-// stands for the element that holds it, and the document for its root. Each comes
-// once.
+// Owners is like [Elements], but maps a selected attribute or text node to its element, and the document
+// node to the root. It returns each element once.
 func Owners(root *etree.Element, expr string) ([]*etree.Element, error) {
 	trails, err := Trails(root, expr)
 	if err != nil {
@@ -79,7 +77,7 @@ func Owners(root *etree.Element, expr string) ([]*etree.Element, error) {
 	return found, nil
 }
 
-// Trails gives the ways to the elements that [Owners] gives.
+// Trails returns the trails to the elements that [Owners] returns.
 func Trails(root *etree.Element, expr string) ([]document.Trail, error) {
 	matches, err := Select(root, expr)
 	if err != nil {
@@ -88,7 +86,7 @@ func Trails(root *etree.Element, expr string) ([]document.Trail, error) {
 	var found []document.Trail
 	for _, m := range matches {
 		if m.Element == nil {
-			m.Element, m.at = root, &spot{Element: root}
+			m.Element, m.at = root, &node{Element: root}
 		}
 		if len(found) == 0 || found[len(found)-1].End() != m.Element {
 			found = append(found, m.Trail())
@@ -97,21 +95,21 @@ func Trails(root *etree.Element, expr string) ([]document.Trail, error) {
 	return found, nil
 }
 
-// overrun is what the navigator throws when the budget is spent.
-type overrun struct{}
+// budgetExceeded is the value with which the navigator panics when the budget is used up.
+type budgetExceeded struct{}
 
 func selectBounded(root *etree.Element, expr string, steps int) (found []Match, err error) {
 	if len(expr) > MaxExpression {
 		return nil, fmt.Errorf("%w: longer than %d bytes", ErrSyntax, MaxExpression)
 	}
-	price, err := survey(expr)
+	price, err := checkFunctions(expr)
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
-		case overrun:
+		case budgetExceeded:
 			found, err = nil, fmt.Errorf("%w: more than %d steps", ErrBound, steps)
 		default:
 			// The library panics for some malformed expressions.
@@ -142,7 +140,7 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 	return inOrder(root, found), nil
 }
 
-// inOrder sorts matches by their place in the document and drops doubles.
+// inOrder sorts matches in document order and removes duplicates.
 func inOrder(root *etree.Element, found []Match) []Match {
 	if len(found) < 2 {
 		return found

@@ -83,7 +83,7 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoSelectionIsRefused(t *testing.T) {
+func TestInvalidExpressionsAreRejected(t *testing.T) {
 	root := parse(t, sample)
 	for _, expr := range []string{
 		``, `//`, `//[`, `//primitive[`, `1+1`, `'text'`, `count(//primitive)`, `//primitive[@id=']`, `foo(`, `//a[unknown()]`,
@@ -95,7 +95,7 @@ func TestWhatIsNoSelectionIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnExpensiveExpressionIsStopped(t *testing.T) {
+func TestExpensiveExpressionIsStopped(t *testing.T) {
 	root := document.New("a")
 	for range 200 {
 		document.Add(document.Add(root, "b"), "c")
@@ -106,7 +106,7 @@ func TestAnExpensiveExpressionIsStopped(t *testing.T) {
 	}
 }
 
-func TestFunctionsAreThoseOfXPath1(t *testing.T) {
+func TestOnlyAllowedFunctionsAreAccepted(t *testing.T) {
 	root := parse(t, sample)
 	for _, expr := range []string{
 		`//*[translate(@id,'IP','ip')='ip' and (not(../x) or (@a div (2) = 1))]`, `//*[text() and normalize-space ( . ) = "replace(x)"]`,
@@ -120,15 +120,14 @@ func TestFunctionsAreThoseOfXPath1(t *testing.T) {
 	for _, expr := range []string{
 		`//*[replace(@id,'.','aaaa')='x']`, `//*[fn:string-join(//@id, ',')='x']`,
 	} {
-		if _, err := Select(root, expr); !errors.Is(err, ErrSyntax) || !strings.Contains(err.Error(), "no function of XPath 1.0") {
+		if _, err := Select(root, expr); !errors.Is(err, ErrSyntax) || !strings.Contains(err.Error(), "not a function of XPath 1.0") {
 			t.Errorf("%s: %v", expr, err)
 		}
 	}
 }
 
-// Work on text costs by its length: what an expression may do is not only a matter of
-// the nodes that it visits.
-func TestWorkOnTextIsStopped(t *testing.T) {
+// The cost of an expression includes the length of the text that it processes, not just the nodes that it visits.
+func TestExpensiveStringFunctionsAreStopped(t *testing.T) {
 	root := parse(t, sample)
 	document.Set(root, "long", strings.Repeat("long ", 200_000))
 	for range 10_000 {
@@ -150,7 +149,7 @@ func TestWorkOnTextIsStopped(t *testing.T) {
 			t.Errorf("%s: %v, %d MiB allocated", what, err, n>>20)
 		}
 	}
-	// What people write is far from the bounds.
+	// Realistic expressions stay far below the limits.
 	many := `//*[starts-with(@id,'resource-') ` + strings.Repeat(`or starts-with(@id,'resource-') `, 50) + `]`
 	for _, expr := range []string{many, `//*[contains(translate(@id,'ABCDEFGHIJKLMNOPQRSTUVWXYZ','abcdefghijklmnopqrstuvwxyz'),'ip')]`} {
 		if _, err := Select(root, expr); err != nil {

@@ -51,7 +51,7 @@ func TestDiscardedConfigurationsAreListedRestoredAndDismissed(t *testing.T) {
 		args     string
 		code     int
 		output   string // a regular expression
-		resource string // the only one that the cluster has afterwards
+		resource string // the only resource in the cluster after the step
 	}{
 		{"discarded", 0, allOpen, "db"},
 		{"discarded 2", 0, `<primitive id="mail"`, "db"},

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cibhistory is quorate cib: the changes of the configuration that this node
-// keeps, the configuration as it was, and the way back.
+// Package cibhistory implements "quorate cib". The command lists the configuration changes that this node
+// has logged, shows earlier configurations, undoes a change, and restores configurations that a merge
+// discarded.
 package cibhistory

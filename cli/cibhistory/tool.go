@@ -21,14 +21,14 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-const short = "show changes of the configuration, older versions of it, and undo a change"
+const short = "list and undo configuration changes, and show earlier configurations"
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "cib", Short: short, Dir: cli.NoLink, Run: Run}}
 }
 
-// maxTries bounds how often an undo begins again because somebody wrote meanwhile.
+// maxTries limits how often an undo is retried because of concurrent writes.
 const maxTries = 20
 
 type call struct {
@@ -38,7 +38,7 @@ type call struct {
 	dry    bool
 }
 
-// Run is quorate cib.
+// Run implements "quorate cib".
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := call{io: io}
 	cmd := &cobra.Command{
@@ -46,9 +46,9 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
 	fs := cmd.Flags()
-	fs.IntVarP(&c.number, "number", "n", 20, "With log, how many changes to show at most; 0 is all")
+	fs.IntVarP(&c.number, "number", "n", 20, "With log, the maximum number of changes to show; 0 shows all")
 	fs.BoolVarP(&c.patch, "patch", "p", false, "With log, show the changes as patchsets for cibadmin --patch")
-	fs.BoolVar(&c.dry, "dry-run", false, "With undo and restore, show what would change, and change nothing")
+	fs.BoolVar(&c.dry, "dry-run", false, "With undo and restore, show the result without changing anything")
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -67,9 +67,9 @@ func (c *call) run(ctx context.Context, args []string) error {
 	case args[0] == "log":
 		return c.log(version)
 	case args[0] != "show" && args[0] != "undo":
-		return exit.Errorf(exit.Usage, "quorate cib: %q is none of log, show and undo, or discarded, restore and dismiss", args[0])
+		return exit.Errorf(exit.Usage, "quorate cib: unknown command %q: use log, show, undo, discarded, restore or dismiss", args[0])
 	case len(args) < 2:
-		return exit.Errorf(exit.Usage, "quorate cib: %s needs a version; quorate cib log lists them", args[0])
+		return exit.Errorf(exit.Usage, "quorate cib: %s needs a version; run 'quorate cib log' to list the versions", args[0])
 	}
 	store, err := cibsource.Open(c.io)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 
 func (c *call) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
 
-// log lists the changes, newest first; with a version only the one that led to it.
+// log lists the changes, newest first. If only is not zero, it lists just the change that produced that version.
 func (c *call) log(only cib.Version) error {
 	n := 0
 	for ch, err := range c.changes() {
@@ -101,7 +101,7 @@ func (c *call) log(only cib.Version) error {
 		}
 	}
 	if n == 0 {
-		return exit.Errorf(exit.NoSuch, "quorate cib: no such change is known on this node (%s); root and hacluster can read them", c.io.Paths.CIBDir())
+		return exit.Errorf(exit.NoSuch, "quorate cib: no such change was found in %s on this node; only root and hacluster can read the change log", c.io.Paths.CIBDir())
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (c *call) undo(ctx context.Context, store cib.Store, version cib.Version) e
 			return failed(err)
 		}
 		if diff == nil {
-			c.io.Printf("Nothing of the change to %d.%d is in effect any more\n", version.AdminEpoch, version.Epoch)
+			c.io.Printf("Nothing to undo: the change to %d.%d is no longer in effect", version.AdminEpoch, version.Epoch)
 			return nil
 		}
 		if c.dry {
@@ -157,7 +157,7 @@ func (c *call) undo(ctx context.Context, store cib.Store, version cib.Version) e
 		}
 		res, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: "quorate"})
 		if ce, ok := errors.AsType[*cib.Error](err); ok && ce.Code == cib.CodeOld && try < maxTries {
-			continue // somebody wrote in between
+			continue // another write came first, so try again
 		}
 		if err != nil {
 			return cibsource.Failed("quorate cib: undo", err)
@@ -168,8 +168,8 @@ func (c *call) undo(ctx context.Context, store cib.Store, version cib.Version) e
 	}
 }
 
-// reversal returns the patchset that undoes a change, nil where there is nothing to do.
-// It fits the present document alone, and leaves the next version to the cluster.
+// reversal returns the patchset that undoes a change, or nil if there is nothing to undo. The patchset
+// applies only to the current version, and has no target version so that the cluster assigns one.
 func (c *call) reversal(now *etree.Element, version cib.Version) (*etree.Element, error) {
 	before, after, err := history.Around(now, c.changes(), version)
 	if err != nil {

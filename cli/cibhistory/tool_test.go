@@ -20,8 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-// node makes a node whose configuration was written three times, and returns a way to
-// call the tool there.
+// node creates a node with three logged configuration changes, and returns a function that runs the tool on it.
 func node(t *testing.T) func(args ...string) (out string, code int) {
 	t.Helper()
 	paths := daemon.Paths{Root: t.TempDir()}
@@ -61,7 +60,7 @@ func node(t *testing.T) func(args ...string) (out string, code int) {
 	}
 }
 
-func TestAChangeIsSeenAndUndone(t *testing.T) {
+func TestChangeCanBeListedShownAndUndone(t *testing.T) {
 	run := node(t)
 	for _, c := range []struct {
 		args string
@@ -76,11 +75,11 @@ func TestAChangeIsSeenAndUndone(t *testing.T) {
 		{"undo --dry-run 3", 0, []string{`@type=web`}, "undone"},
 		{"undo 3", 0, []string{"The change to 0.3 is undone; the configuration is 0.5 now\n"}, ""},
 		{"show 5", 0, []string{`type="web"/>`, "db"}, "web2"},
-		{"undo 3", 105, []string{"are missing"}, ""}, // the file's own writes are not in the node's history
+		{"undo 3", 105, []string{"are missing"}, ""}, // writes to CIB_file do not appear in the node's change log
 		{"log 99", 105, []string{"no such change"}, ""},
 		{"show", 64, []string{"needs a version"}, ""},
-		{"shwo 3", 64, []string{"none of log, show and undo"}, ""},
-		{"undo x", 64, []string{`"x" is no version`}, ""},
+		{"shwo 3", 64, []string{"unknown command"}, ""},
+		{"undo x", 64, []string{`"x" is not a version`}, ""},
 	} {
 		out, code := run(strings.Fields(c.args)...)
 		for _, want := range c.want {

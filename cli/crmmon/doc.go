@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crmmon is crm_mon: the state of the cluster once or as a screen that
-// follows each change, as text, HTML or XML, with the options, layouts and exit
-// codes that operators and front ends know.
+// Package crmmon implements crm_mon. It shows the cluster status as text, HTML or XML, either once or
+// continuously. Its options, output and exit codes are compatible with Pacemaker's crm_mon.
 package crmmon

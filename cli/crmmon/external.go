@@ -31,10 +31,10 @@ import (
 
 const (
 	agentTimeout = 30 * time.Second
-	fencingPoll  = time.Second // a fencing that fails changes nothing in the CIB
+	fencingPoll  = time.Second // polled because a failed fencing does not change the CIB
 )
 
-// A notice is what the external agent is told.
+// A notice is one event that is passed to the external agent.
 type notice struct {
 	node, resource, task, text string
 	rc, targetRC, status       int
@@ -50,7 +50,7 @@ func (o *options) findAgent() (err error) {
 	return nil
 }
 
-// startNotifier calls the external agent for what happens from now on, one call at a time.
+// startNotifier starts calling the external agent for each new event, one call at a time.
 func (o *options) startNotifier(ctx context.Context, io *cli.IO) (stop func(), err error) {
 	src, err := open(io)
 	if err != nil {
@@ -58,15 +58,15 @@ func (o *options) startNotifier(ctx context.Context, io *cli.IO) (stop func(), e
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var turn sync.Mutex
-	tell := func(n notice) {
+	notify := func(n notice) {
 		turn.Lock()
 		defer turn.Unlock()
 		o.callAgent(ctx, io, n)
 	}
 	var all sync.WaitGroup
-	all.Go(func() { watch(ctx, src.store, (&results{tell: tell}).take) })
+	all.Go(func() { watch(ctx, src.store, (&results{notify: notify}).take) })
 	if src.cluster {
-		all.Go(func() { watchFencing(ctx, src.control, tell) })
+		all.Go(func() { watchFencing(ctx, src.control, notify) })
 	}
 	return func() { cancel(); all.Wait(); src.close() }, nil
 }
@@ -90,10 +90,10 @@ func (o *options) callAgent(ctx context.Context, io *cli.IO, n notice) {
 	}
 }
 
-// results finds the results of operations in the changes of a CIB.
+// results extracts operation results from a stream of CIB changes.
 type results struct {
-	root *etree.Element
-	tell func(notice)
+	root   *etree.Element
+	notify func(notice)
 }
 
 func (r *results) take(c cib.Change) error {
@@ -120,7 +120,7 @@ func (r *results) apply(c cib.Change) (*etree.Element, error) {
 }
 
 func (r *results) compare(next *etree.Element) {
-	// A failure has two records, and a record may be written again: each is told once.
+	// A failure is recorded twice and a record may be rewritten, so deduplicate the notices.
 	type record struct {
 		notice
 		call string
@@ -134,17 +134,17 @@ func (r *results) compare(next *etree.Element) {
 		}
 	}
 	document.Compare(r.root, next, into(&old), into(&fresh))
-	told := map[record]bool{}
+	notified := map[record]bool{}
 	for i, rec := range slices.Concat(old, fresh) {
-		if i >= len(old) && !told[rec] {
-			r.tell(rec.notice)
+		if i >= len(old) && !notified[rec] {
+			r.notify(rec.notice)
 		}
-		told[rec] = true
+		notified[rec] = true
 	}
 }
 
-// resultOf reads a record of a history. ok is false for other elements, for operations
-// under way, and for probes that found nothing, as expected.
+// resultOf converts an operation history entry to a notice. ok is false for other elements, for pending
+// operations, and for probes that found the resource stopped as expected.
 func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 	node := slices.IndexFunc(above, func(e *etree.Element) bool { return e.Tag == "node_state" })
 	if e.Tag != "lrm_rsc_op" || node < 0 {
@@ -166,8 +166,8 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 	return n, true
 }
 
-func watchFencing(ctx context.Context, control crmd.Controller, tell func(notice)) {
-	var known map[string]bool // nil until the first answer, which is the past
+func watchFencing(ctx context.Context, control crmd.Controller, notify func(notice)) {
+	var known map[string]bool // nil until the first reply, whose events are old and not reported
 	for going := true; going; going = pause(ctx, nil, fencingPoll) {
 		ask, cancel := context.WithTimeout(ctx, controlTimeout)
 		events, err := control.FenceHistory(ask, "*")
@@ -185,7 +185,7 @@ func watchFencing(ctx context.Context, control crmd.Controller, tell func(notice
 			if e.State == fencing.StateFailed {
 				n.rc, n.text = int(outcome.GenericError), n.text+" ("+e.Reason+")"
 			}
-			tell(n)
+			notify(n)
 		}
 		known = ended
 	}

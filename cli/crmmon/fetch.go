@@ -29,13 +29,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// How long a picture may take to get.
+// Timeouts for fetching the status.
 const (
 	cibTimeout     = 10 * time.Second
 	controlTimeout = 2 * time.Second
 )
 
-// A source is where the state comes from: the node's daemons or a file.
+// A source provides the cluster status, from the local daemons or from a file.
 type source struct {
 	store   cib.Store
 	control crmd.Controller // nil for a file
@@ -63,15 +63,15 @@ func (s *source) close() {
 	}
 }
 
-// view gets the present state.
+// view fetches the current status.
 func (s *source) view(ctx context.Context, show statusview.Options) (*statusview.View, error) {
 	ask, cancel := context.WithTimeout(ctx, cibTimeout)
 	defer cancel()
 	v := &statusview.View{Options: show}
-	var beside sync.WaitGroup // on a busy node each answer waits for the processor
-	defer beside.Wait()
+	var wg sync.WaitGroup // ask both daemons concurrently, since each can be slow on a busy node
+	defer wg.Wait()
 	if s.cluster {
-		beside.Go(func() { s.askController(ask, v) })
+		wg.Go(func() { s.askController(ask, v) })
 	}
 	root, err := cibsource.Read(ask, s.store)
 	if err != nil {
@@ -85,8 +85,8 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	return v, nil
 }
 
-// askController adds what only the controller knows. A controller that is away
-// leaves the picture without it.
+// askController adds the information that only the controller has. If the controller is unreachable, the
+// view says so instead.
 func (s *source) askController(ctx context.Context, v *statusview.View) {
 	ask, cancel := context.WithTimeout(ctx, controlTimeout)
 	defer cancel()
@@ -100,19 +100,20 @@ func (s *source) askController(ctx context.Context, v *statusview.View) {
 	v.Fencing, v.FencingUnknown = events, err != nil
 }
 
-// advice says why this node is in no cluster, "" where it is or only time is missing.
+// advice explains why this node is not part of a cluster. It returns "" if the node is a member or is
+// merely still joining.
 func (s *source) advice(ctx context.Context, io *cli.IO, v *statusview.View, err error) string {
 	switch {
 	case !s.cluster:
 	case errors.Is(err, ipc.ErrUnavailable):
-		return cmp.Or(corosync.Obstacle(ctx, io), "systemctl start quorate.target starts this node; root and members of haclient may look at it")
+		return cmp.Or(corosync.Obstacle(ctx, io), "run 'systemctl start quorate.target' to start this node; only root and members of haclient can see its status")
 	case err == nil && v.Cluster.DC == nil:
 		return corosync.Obstacle(ctx, io)
 	}
 	return ""
 }
 
-// explain gives the exit code and the lines for an error of the source.
+// explain returns the exit code and the message lines for an error from the source.
 func explain(tool string, simple bool, err error) (exit.Code, []string) {
 	code := cibsource.Code(err)
 	why := code.String()
@@ -134,7 +135,7 @@ func explain(tool string, simple bool, err error) (exit.Code, []string) {
 	}
 }
 
-// legacyXML writes the elements in the older envelope.
+// legacyXML writes the elements inside the legacy <crm_mon> root element.
 func legacyXML(w io.Writer, body []*etree.Element) error {
 	root := document.New("crm_mon", "version", cli.PacemakerVersion)
 	for _, e := range body {
@@ -145,7 +146,7 @@ func legacyXML(w io.Writer, body []*etree.Element) error {
 	return err
 }
 
-// A replacement collects a file's new content and puts it in place whole.
+// A replacement buffers the new content of a file and replaces the file atomically.
 type replacement struct {
 	bytes.Buffer
 	path string

@@ -18,15 +18,14 @@ import (
 	"github.com/quorate/quorate/cli/statusview"
 )
 
-// How changes are followed.
+// Timing of continuous updates.
 const (
-	settleTime    = 100 * time.Millisecond // changes that come together are shown together
+	settleTime    = 100 * time.Millisecond // changes within this time are shown as one update
 	reconnectTime = 500 * time.Millisecond
 )
 
-// follow calls show with the present state, after each change, and after each
-// interval. It goes on while the cluster is away; show decides by its error when
-// it is over.
+// follow calls show with the current status at the start, after each change, and at each interval. It keeps
+// running while the cluster is unreachable, and stops when show returns an error or ctx ends.
 func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
 	src, err := open(io)
 	if err != nil {
@@ -61,7 +60,7 @@ func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.
 	}
 }
 
-// pause waits for a change or the end of the interval; false when ctx ends.
+// pause waits for a change or for the interval to pass. It returns false if ctx ends first.
 func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration) bool {
 	tick := time.NewTimer(interval)
 	defer tick.Stop()
@@ -82,8 +81,8 @@ func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration)
 	}
 }
 
-// watch passes on each change of the document until ctx ends. It begins again, with a
-// snapshot, when the daemon was away or take has failed.
+// watch calls take for each change of the CIB until ctx ends. If the connection or take fails, it starts a
+// new watch, which begins with a snapshot.
 func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 	for ctx.Err() == nil {
 		w, err := store.Watch(ctx)
@@ -103,11 +102,10 @@ func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 	}
 }
 
-// backgroundVariable marks the process that --daemonize leaves behind.
+// backgroundVariable is set in the environment of the process that --daemonize starts.
 const backgroundVariable = "QUORATE_CRM_MON_BACKGROUND"
 
-// background starts the tool again without a terminal and writes the id of the
-// new process.
+// background restarts the tool detached from the terminal and writes the new process's ID to the PID file.
 func (o *options) background(io *cli.IO) error {
 	if o.to == "" && o.agent == "" {
 		return exit.Errorf(exit.Usage, "%s: --daemonize needs --output-to or --external-agent", o.request[0])
@@ -130,8 +128,8 @@ func (o *options) background(io *cli.IO) error {
 	return cmd.Process.Release()
 }
 
-// writePID writes a process id into a file of its own. The default one lies where
-// anybody may put a link, or a file that stays theirs: whatever is there goes first.
+// writePID writes a process ID to a newly created file. It first removes any existing file or symbolic
+// link, because the default path is in /tmp, where another user could have put one.
 func writePID(path string, pid int) error {
 	flags := os.O_WRONLY | os.O_CREATE | os.O_EXCL
 	switch st, err := os.Lstat(path); {
@@ -143,7 +141,7 @@ func writePID(path string, pid int) error {
 			return err
 		}
 	default:
-		flags = os.O_WRONLY | syscall.O_NOFOLLOW // /dev/null
+		flags = os.O_WRONLY | syscall.O_NOFOLLOW // a device such as /dev/null
 	}
 	f, err := os.OpenFile(path, flags, 0o644)
 	if err != nil {

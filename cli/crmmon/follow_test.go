@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestTheProcessIDIsWrittenThroughNoLink(t *testing.T) {
+func TestWritePIDDoesNotFollowSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	other, path := filepath.Join(dir, "other"), filepath.Join(dir, "mon.pid")
 	if err := os.WriteFile(other, []byte("mine"), 0o600); err != nil {
@@ -18,7 +18,7 @@ func TestTheProcessIDIsWrittenThroughNoLink(t *testing.T) {
 	if err := os.Symlink(other, path); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"17\n", "18\n"} { // over the link, then over the file
+	for _, want := range []string{"17\n", "18\n"} { // the first write replaces the link, the second the file
 		if err := writePID(path, 17+int(want[1]-'7')); err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/cli/statusview"
 )
 
-// The keys of the live screen are those of the options that they switch.
+// keys maps each key of the interactive screen to its action. Each key is the letter of the corresponding
+// command-line option.
 var keys = map[string]func(*statusview.Options){
 	"n": func(o *statusview.Options) { o.ByNode = !o.ByNode },
 	"r": func(o *statusview.Options) { o.Inactive = !o.Inactive },
@@ -51,17 +52,17 @@ const helpText = `Keys:
   ?  this help            q  quit
 `
 
-// A model is the live screen: the newest state and how it is shown.
+// A model is the state of the interactive screen: the latest status and the display options.
 type model struct {
 	view   *statusview.View
 	err    error
 	show   statusview.Options
 	help   bool
-	top    int // first line shown
+	top    int // index of the first visible line
 	height int
 }
 
-// update is the message of a new state.
+// update is the message that delivers a new status to the screen.
 type update struct {
 	view *statusview.View
 	err  error
@@ -112,7 +113,7 @@ func (m model) View() tea.View {
 	return v
 }
 
-// text is what stands on the screen: the lines from top on that fit.
+// text returns the lines that are visible on the screen.
 func (m model) text() string {
 	var b strings.Builder
 	switch {
@@ -139,10 +140,10 @@ func (m model) text() string {
 	return strings.Join(lines, "\n")
 }
 
-// tabWidth is how far apart the stops of tabs are.
+// tabWidth is the distance between tab stops.
 const tabWidth = 8
 
-// untab puts blanks in place of tabs: the screen counts cells.
+// untab expands tabs to spaces, because the screen library lays out text by cell.
 func untab(s string) string {
 	var b strings.Builder
 	col := 0
@@ -159,7 +160,7 @@ func untab(s string) string {
 	return b.String()
 }
 
-// screen runs the live screen until the user quits.
+// screen runs the interactive screen until the user quits.
 func (o *options) screen(ctx context.Context, io *cli.IO) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -35,7 +35,7 @@ func testView(t *testing.T) *statusview.View {
 	return &statusview.View{Cluster: c}
 }
 
-// send feeds messages to a model and returns what it shows then.
+// send feeds messages to a model and returns the updated model and its screen text.
 func send(m model, msgs ...tea.Msg) (model, string) {
 	for _, msg := range msgs {
 		next, _ := m.Update(msg)
@@ -54,7 +54,7 @@ func TestScreenFollowsStateAndKeys(t *testing.T) {
 	}
 	m, text = send(m, update{view: testView(t)})
 	if !strings.Contains(text, "  * Online: [ alpha ]") || strings.Contains(text, "spare") {
-		t.Errorf("the default picture is %q", text)
+		t.Errorf("the default screen is %q", text)
 	}
 	if strings.Contains(text, "\t") {
 		t.Error("a tab reached the screen")
@@ -84,10 +84,10 @@ func TestScreenScrollsWithinItsHeight(t *testing.T) {
 	}
 }
 
-func TestEachKeyOfTheHelpDoesSomething(t *testing.T) {
+func TestHelpListsEveryKey(t *testing.T) {
 	for k := range keys {
 		if !strings.Contains(helpText, k+"  ") {
-			t.Errorf("the help does not tell of key %s", k)
+			t.Errorf("the help does not mention key %s", k)
 		}
 	}
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// simple writes the state in one line, as nagios takes it, and fails where
-// something is to be looked at.
+// simple writes the status as one line for Nagios. It returns an error if the cluster needs attention.
 func simple(w io.Writer, v *statusview.View) error {
 	if v.Daemon != nil && v.Daemon.State != "running" {
 		fmt.Fprintln(w, "CLUSTER WARN: the resource manager does not answer")

@@ -28,7 +28,7 @@ func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_mon", Short: "show the state of the cluster", Run: Run}}
 }
 
-// options are the command line.
+// options holds the parsed command line.
 type options struct {
 	show    statusview.Options
 	request []string
@@ -41,30 +41,30 @@ type options struct {
 	interval                  time.Duration
 	fencing                   string
 	changes                   []sectionChange
-	force                     statusview.Section // shown by options of their own
+	force                     statusview.Section // sections that their own flags enable
 	hideHeaders, watchFencing bool
 	noCurses, fancy, pending  bool
 	intervalText, bans, file  string
 }
 
-// sectionChange is one --include or --exclude, in the order given.
+// sectionChange is one --include or --exclude option.
 type sectionChange struct {
 	list    string
 	exclude bool
 }
 
-// Run is crm_mon.
+// Run implements crm_mon.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{request: append([]string{io.Tool}, args...)}
 	cmd := &cobra.Command{
 		Use: io.Tool, Short: "show the state of the cluster",
-		Args: cobra.ArbitraryArgs, // clients pass stray words
+		Args: cobra.ArbitraryArgs, // some callers pass extra arguments, which are ignored
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sys := io
 			if o.file != "" {
 				sys, o.once = onFile(io, o.file), true
 			}
-			if err := o.settle(cmd.Flags()); err != nil {
+			if err := o.complete(cmd.Flags()); err != nil {
 				return err
 			}
 			return o.run(cmd.Context(), sys)
@@ -81,45 +81,45 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.stylesheet, "html-stylesheet", "", "link to a style sheet (with --output-as=html)")
 	fs.StringVar(&o.title, "html-title", "Cluster Status", "title of the page (with --output-as=html)")
 	fs.BoolVar(&o.fancy, "text-fancy", false, "accepted for compatibility")
-	fs.VarP(&changes{o, false}, "include", "I", "`sections` to show as well")
-	fs.VarP(&changes{o, true}, "exclude", "U", "`sections` not to show")
-	fs.StringVar(&o.show.Node, "node", "", "show this `node` only, or those with this tag")
-	fs.StringVar(&o.show.Resource, "resource", "", "show this `resource` only, or those with this tag")
+	fs.VarP(&changes{o, false}, "include", "I", "additional `sections` to show")
+	fs.VarP(&changes{o, true}, "exclude", "U", "`sections` to hide")
+	fs.StringVar(&o.show.Node, "node", "", "show only this `node`, or the nodes with this tag")
+	fs.StringVar(&o.show.Resource, "resource", "", "show only this `resource`, or the resources with this tag")
 	fs.BoolVarP(&o.show.ByNode, "group-by-node", "n", false, "group resources by node")
 	fs.BoolVarP(&o.show.Inactive, "inactive", "r", false, "show inactive resources")
 	o.sectionFlag(fs, "failcounts", "f", statusview.SecFailcounts, "show fail counts")
-	o.sectionFlag(fs, "operations", "o", statusview.SecOperations, "show the history of operations")
-	fs.BoolVarP(&o.show.Timing, "timing-details", "t", false, "show the history of operations with times")
+	o.sectionFlag(fs, "operations", "o", statusview.SecOperations, "show the operation history")
+	fs.BoolVarP(&o.show.Timing, "timing-details", "t", false, "show the operation history with timing details")
 	o.sectionFlag(fs, "tickets", "c", statusview.SecTickets, "show cluster tickets")
-	fs.StringVarP(&o.fencing, "fence-history", "m", "1", "fencing: 0 off, 1 failures and pending, 2 also successes, 3 all")
+	fs.StringVarP(&o.fencing, "fence-history", "m", "1", "fencing history to show: 0 none, 1 failed and pending, 2 also successful, 3 all without omitting repeats")
 	fs.Lookup("fence-history").NoOptDefVal = "2"
-	fs.StringVarP(&o.bans, "neg-locations", "L", "", "show negative location constraints, those whose id has a `prefix`")
+	fs.StringVarP(&o.bans, "neg-locations", "L", "", "show negative location constraints, optionally only those whose ID starts with `prefix`")
 	fs.Lookup("neg-locations").NoOptDefVal = anyBan
 	o.sectionFlag(fs, "show-node-attributes", "A", statusview.SecAttributes, "show node attributes")
 	fs.BoolVarP(&o.hideHeaders, "hide-headers", "D", false, "hide the summary")
-	fs.BoolVarP(&o.show.Detail, "show-detail", "R", false, "show node ids and instances of clones")
+	fs.BoolVarP(&o.show.Detail, "show-detail", "R", false, "show node IDs and individual clone instances")
 	fs.BoolVar(&o.show.Descriptions, "show-description", false, "show the descriptions of resources")
 	fs.BoolVarP(&o.show.Brief, "brief", "b", false, "brief output")
-	fs.BoolVarP(&o.simple, "simple-status", "s", false, "one line, for nagios")
-	fs.StringVarP(&o.intervalText, "interval", "i", "5s", "`time` between updates where nothing changes")
+	fs.BoolVarP(&o.simple, "simple-status", "s", false, "show the status as one line, for Nagios")
+	fs.StringVarP(&o.intervalText, "interval", "i", "5s", "`time` between updates while nothing changes")
 	fs.BoolVarP(&o.once, "one-shot", "1", false, "show the state once and exit")
 	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (with --output-to or --external-agent)")
 	fs.StringVarP(&o.pidFile, "pid-file", "p", "/tmp/ClusterMon.pid", "`file` for the process id (with --daemonize)")
-	fs.StringVarP(&o.agent, "external-agent", "E", "", "`program` to call for each result of an operation or a fencing")
-	fs.StringVarP(&o.recipient, "external-recipient", "e", "", "`text` that it gets as CRM_notify_recipient")
+	fs.StringVarP(&o.agent, "external-agent", "E", "", "`program` to run for each operation result and fencing event")
+	fs.StringVarP(&o.recipient, "external-recipient", "e", "", "`text` to pass to the external agent in CRM_notify_recipient")
 	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "not supported: use alerts")
 	fs.StringVarP(&o.asHTML, "as-html", "h", "", "write the state to an HTML `file`; deprecated")
-	fs.BoolVarP(&o.legacyXML, "as-xml", "X", false, "write the older XML; deprecated")
-	fs.BoolVarP(&o.noCurses, "disable-ncurses", "N", false, "no live screen; deprecated")
+	fs.BoolVarP(&o.legacyXML, "as-xml", "X", false, "write the legacy XML format; deprecated")
+	fs.BoolVarP(&o.noCurses, "disable-ncurses", "N", false, "disable the interactive screen; deprecated")
 	fs.BoolP("web-cgi", "w", false, "HTML for CGI; deprecated")
 	fs.CountP("verbose", "V", "accepted for compatibility")
-	fs.BoolVarP(&o.show.Quiet, "quiet", "Q", false, "show less")
+	fs.BoolVarP(&o.show.Quiet, "quiet", "Q", false, "show less output")
 	fs.BoolVarP(&o.pending, "pending", "j", false, "pending operations are always shown")
-	fs.StringVarP(&o.file, "xml-file", "x", "", "show the state that this `file` has")
+	fs.StringVarP(&o.file, "xml-file", "x", "", "read the CIB from this `file` instead of the cluster")
 	_ = fs.MarkHidden("pending")
 }
 
-// onFile is the IO of a tool that works on a CIB file.
+// onFile returns a copy of sys whose environment makes the tool read the CIB from path.
 func onFile(sys *cli.IO, path string) *cli.IO {
 	out := *sys
 	out.Env = func(name string) string {
@@ -136,7 +136,7 @@ func onFile(sys *cli.IO, path string) *cli.IO {
 
 const anyBan = "\x00"
 
-// sectionFlag is a switch that shows a section.
+// sectionFlag defines a boolean flag that enables a section.
 func (o *options) sectionFlag(fs *pflag.FlagSet, name, short string, s statusview.Section, usage string) {
 	f := fs.VarPF(&sectionSwitch{o, s}, name, short, usage)
 	f.NoOptDefVal = "true"
@@ -156,7 +156,7 @@ func (f *sectionSwitch) Set(v string) error {
 	return nil
 }
 
-// changes collects --include and --exclude.
+// changes collects the --include and --exclude options in order.
 type changes struct {
 	o       *options
 	exclude bool
@@ -169,8 +169,8 @@ func (c *changes) Set(v string) error {
 	return nil
 }
 
-// settle turns what was given into what is to be done.
-func (o *options) settle(fs *pflag.FlagSet) error {
+// complete validates the flags and derives the remaining options from them.
+func (o *options) complete(fs *pflag.FlagSet) error {
 	if on, _ := fs.GetBool("web-cgi"); on || strings.HasSuffix(o.request[0], ".cgi") {
 		o.as, o.cgi, o.once = "html", true, true
 	}
@@ -203,7 +203,7 @@ func (o *options) settle(fs *pflag.FlagSet) error {
 	return o.sections(fs.Changed("neg-locations"))
 }
 
-// sections decides what is shown.
+// sections determines which sections are shown.
 func (o *options) sections(bans bool) error {
 	def := statusview.SecDefault
 	if o.as == "xml" {
@@ -224,7 +224,7 @@ func (o *options) sections(bans bool) error {
 		o.show.BanPrefix = prefix
 	}
 	if o.as != "xml" && !o.asked("options") && !o.asked("summary") {
-		s &^= statusview.SecOptions // as the original: all means all but these in text
+		s &^= statusview.SecOptions // as in Pacemaker, "all" does not include the options in text output
 	}
 	s |= o.force
 	if o.show.Timing {
@@ -258,14 +258,14 @@ func (o *options) sections(bans bool) error {
 	return nil
 }
 
-// asked tells whether a section was included by its own name.
+// asked reports whether --include named a section explicitly.
 func (o *options) asked(name string) bool {
 	return slices.ContainsFunc(o.changes, func(c sectionChange) bool {
 		return !c.exclude && slices.Contains(strings.Split(c.list, ","), name)
 	})
 }
 
-// run shows the state, once or on and on.
+// run shows the status once or continuously.
 func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if o.daemonize && io.Env(backgroundVariable) == "" {
 		return o.background(io)
@@ -285,13 +285,13 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	}
 	return o.follow(ctx, io, func(v *statusview.View, err error) error {
 		if o.daemonize && (err != nil || o.to == "") {
-			return nil // nobody would read it, and the cluster may come back
+			return nil // nobody sees errors in the background, and the cluster may return
 		}
 		return o.emit(io, v, err)
 	})
 }
 
-// live tells whether a screen can be drawn and is wanted.
+// live reports whether to use the interactive screen.
 func (o *options) live(io *cli.IO) bool {
 	if o.noCurses || o.daemonize || o.as != "" && o.as != "console" || o.to != "" || o.cgi {
 		return false
@@ -311,7 +311,7 @@ func (o *options) oneShot(ctx context.Context, io *cli.IO) error {
 	}
 	defer src.close()
 	v, err := src.view(ctx, o.show)
-	if forPeople := !o.simple && !o.legacyXML && o.as != "xml" && o.as != "html"; forPeople {
+	if humanReadable := !o.simple && !o.legacyXML && o.as != "xml" && o.as != "html"; humanReadable {
 		if text := src.advice(ctx, io, v, err); text != "" {
 			defer io.Errorf("hint: %s\n", text)
 		}
@@ -319,7 +319,7 @@ func (o *options) oneShot(ctx context.Context, io *cli.IO) error {
 	return o.emit(io, v, err)
 }
 
-// emit writes one picture, or the error in the form of the format.
+// emit writes the status once, or the error, in the selected output format.
 func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 	if err != nil {
 		return o.fail(io, err)
@@ -346,7 +346,7 @@ func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 	return errors.Join(err, done())
 }
 
-// fail reports that the state is not to be had.
+// fail reports an error from fetching the status.
 func (o *options) fail(stdio *cli.IO, err error) error {
 	code, lines := explain(o.request[0], o.simple, err)
 	switch {
@@ -362,12 +362,12 @@ func (o *options) fail(stdio *cli.IO, err error) error {
 		return exit.Silent(code)
 	}
 	if o.simple {
-		code = exit.InvalidParam // nagios' word for critical
+		code = exit.InvalidParam // exit code 2 means "critical" to Nagios
 	}
 	return &exit.ErrorCode{Code: code, Msg: strings.Join(lines, "\n"), Err: err}
 }
 
-// destination is where the picture goes, and what to call when it is complete.
+// destination returns the writer for the output, and a function to call when the output is complete.
 func (o *options) destination(stdio *cli.IO) (io.Writer, func() error, error) {
 	if o.to == "" || o.to == "-" {
 		return stdio.Stdout, func() error { return nil }, nil

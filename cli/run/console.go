@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// ConsoleTools lists "quorate console". It hands over to consoled, so that no other tool
-// pays for the console's packages when it starts.
+// ConsoleTools returns the "quorate console" command. It runs consoled as a subprocess, so that the
+// console's packages do not slow down the startup of the other tools.
 func ConsoleTools() []cli.Tool {
 	return []cli.Tool{{Name: "console", Short: consoleShort, Dir: cli.NoLink, Run: consoleTool}}
 }

@@ -1,12 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package run is `quorate run`: it starts the six daemons of a node in the
-// foreground, for machines without systemd, tests and the demonstration.
+// Package run implements "quorate run", which runs a node's six daemons in the foreground. It is meant for
+// machines without systemd, for tests and for the demonstration.
 //
-// The daemons start in order, each as soon as the one before it says that it
-// serves (sd_notify, as under systemd), and stop in reverse, the controller
-// first, which drains the node's resources. A daemon that ends by itself is
-// started again, with a back-off that grows while it keeps dying. When the
-// supervisor is killed the daemons die with it: the node has crashed.
+// The daemons start in order, each as soon as the previous one reports readiness through sd_notify, as
+// under systemd. They stop in reverse order, starting with the controller, which first moves the node's
+// resources away. A daemon that exits is restarted with exponential backoff. If the supervisor is killed,
+// the daemons are killed too, as in a node crash.
 package run

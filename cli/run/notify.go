@@ -13,16 +13,16 @@ import (
 	"sync"
 )
 
-// A notifySocket takes the sd_notify(3) messages of one child.
+// A notifySocket receives the sd_notify(3) messages of one child.
 type notifySocket struct {
 	path  string
 	conn  *net.UnixConn
 	ready chan struct{} // closed at the first READY=1
 	once  sync.Once
-	alive chan struct{} // has a token after a WATCHDOG=1
+	alive chan struct{} // signaled on each WATCHDOG=1
 }
 
-// maxNotify bounds one message; longer ones are cut by the kernel.
+// maxNotify is the maximum size of a message. The kernel truncates longer ones.
 const maxNotify = 4096
 
 func listenNotify(dir, name string) (*notifySocket, error) {
@@ -32,7 +32,7 @@ func listenNotify(dir, name string) (*notifySocket, error) {
 	}
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
-		return nil, fmt.Errorf("quorate run: %w (is the path of the node's root too long?)", err)
+		return nil, fmt.Errorf("quorate run: %w (is the --root path too long for a socket name?)", err)
 	}
 	n := &notifySocket{path: path, conn: conn, ready: make(chan struct{}), alive: make(chan struct{}, 1)}
 	go n.read()

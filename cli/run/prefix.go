@@ -10,11 +10,10 @@ import (
 	"sync"
 )
 
-// maxLine bounds what is kept of a line that has no end yet.
+// maxLine is the maximum length of an unterminated line that is buffered.
 const maxLine = 64 << 10
 
-// A prefixer writes whole lines of several sources, each with its name before
-// it.
+// A prefixer interleaves whole lines from several sources, prefixing each line with the name of its source.
 type prefixer struct {
 	mu sync.Mutex
 	w  io.Writer // guarded by mu
@@ -22,7 +21,7 @@ type prefixer struct {
 
 func newPrefixer(w io.Writer) *prefixer { return &prefixer{w: w} }
 
-func (p *prefixer) say(name, format string, args ...any) {
+func (p *prefixer) logf(name, format string, args ...any) {
 	p.line(name, fmt.Appendf(nil, format, args...))
 }
 
@@ -34,7 +33,7 @@ func (p *prefixer) line(name string, text []byte) {
 
 func (p *prefixer) writer(name string) *lineWriter { return &lineWriter{p: p, name: name} }
 
-// A lineWriter cuts a stream into lines.
+// A lineWriter splits a stream into lines and passes them to a prefixer.
 type lineWriter struct {
 	p    *prefixer
 	name string

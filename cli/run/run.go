@@ -20,9 +20,8 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// order is the start order of the daemons with the distance of each one's
-// metrics port from the base: the controller has the base port itself, which is
-// the one that dashboards of ha_cluster_exporter scrape.
+// order lists the daemons in start order, each with the offset of its metrics port from the base port. The
+// controller uses the base port itself, because ha_cluster_exporter dashboards scrape that one.
 var order = []struct {
 	name   string
 	metric int
@@ -48,11 +47,11 @@ func runTool(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&o.root, "root", io.Paths.Root, "`folder` that all paths of the node are under")
-	fs.StringVar(&o.libexec, "libexec", "", "`folder` of the daemons (default: beside this program, else ../libexec/quorate)")
-	fs.StringVar(&o.metrics, "metrics", "", "`host:port` of the controller's metrics; the other daemons get the ports after it")
+	fs.StringVar(&o.root, "root", io.Paths.Root, "`directory` under which all of the node's paths are placed")
+	fs.StringVar(&o.libexec, "libexec", "", "`directory` that contains the daemons (default: this program's directory, or else ../libexec/quorate)")
+	fs.StringVar(&o.metrics, "metrics", "", "`host:port` of the controller's metrics; the other daemons use the following ports")
 	fs.StringVar(&o.level, "log-level", "info", "lowest `level` that is logged")
-	fs.StringSliceVar(&o.only, "only", nil, "start these `daemons` only")
+	fs.StringSliceVar(&o.only, "only", nil, "start only these `daemons`")
 	fs.DurationVar(&o.stopTimeout, "stop-timeout", 5*time.Minute, "how long the node may take to drain and stop")
 	return cli.Execute(ctx, io, cmd, args)
 }
@@ -68,7 +67,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 		}
 	}
 	tree := paths.Tree{Root: o.root}
-	if err := makeFolders(tree); err != nil {
+	if err := makeDirs(tree); err != nil {
 		return exit.Errorf(exit.CantCreat, "quorate run: %w", err)
 	}
 	s := &supervisor{log: newPrefixer(io.Stderr), stopTimeout: o.stopTimeout, runDir: tree.RunDir()}
@@ -92,9 +91,9 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	return s.run(ctx)
 }
 
-// makeFolders makes what the units get from tmpfiles: the folders of state and
-// run time, also those that agents write to.
-func makeFolders(p paths.Tree) error {
+// makeDirs creates the state and runtime directories, including those that agents write to. Under systemd,
+// tmpfiles creates them.
+func makeDirs(p paths.Tree) error {
 	for _, d := range []struct {
 		path string
 		mode os.FileMode
@@ -120,7 +119,7 @@ func makeFolders(p paths.Tree) error {
 	return nil
 }
 
-// findDaemons returns the folder that holds the daemons.
+// findDaemons returns the directory that contains the daemons.
 func findDaemons(given string) (string, error) {
 	dirs := []string{given}
 	if given == "" {
@@ -139,7 +138,7 @@ func findDaemons(given string) (string, error) {
 			return dir, nil
 		}
 	}
-	return "", fmt.Errorf("no %s in %v: say where the daemons are with --libexec", order[0].name, dirs)
+	return "", fmt.Errorf("no %s in %v: specify the directory of the daemons with --libexec", order[0].name, dirs)
 }
 
 func nextPort(base string, distance int) (string, error) {

@@ -25,8 +25,8 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// The test program stands in for the daemons: each says that it starts, that it
-// is ready, and on SIGTERM that it stops.
+// The test binary also serves as a fake daemon. It records its start, reports readiness, and records its
+// stop on SIGTERM.
 func TestMain(m *testing.M) {
 	if os.Getenv("RUN_TEST_DAEMON") == "" {
 		os.Exit(m.Run())
@@ -40,8 +40,8 @@ func TestMain(m *testing.M) {
 	note("stop")
 }
 
-// note appends a line to a file that all stand-ins share: what comes through
-// their pipes may be overtaken by the next one's.
+// note appends a line to a file that all fake daemons share. Their standard output would not preserve the
+// order of events.
 func note(word string) {
 	f, err := os.OpenFile(os.Getenv("RUN_TEST_NOTES"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -52,7 +52,7 @@ func note(word string) {
 	_ = f.Close()
 }
 
-// dieOnce ends the daemon that is named at its first start.
+// dieOnce makes the named daemon exit the first time that it starts.
 func dieOnce(name string) {
 	me := filepath.Base(os.Args[0])
 	mark := filepath.Join(filepath.Dir(os.Args[0]), me+".died")
@@ -63,8 +63,8 @@ func dieOnce(name string) {
 	}
 }
 
-// runNode runs a node of stand-ins until all are started, then stops it, and
-// returns what was printed, what the stand-ins noted, and the exit code.
+// runNode runs a node of fake daemons until all have started, and then stops it. It returns the output, the
+// daemons' notes and the exit code.
 func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "notes")
@@ -101,8 +101,8 @@ func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	return lines, strings.Split(strings.TrimSpace(string(text)), "\n"), code
 }
 
-// said picks the daemons that noted a word, in order.
-func said(lines []string, word string) []string {
+// daemonsThatNoted returns the daemons that noted the given word, in order.
+func daemonsThatNoted(lines []string, word string) []string {
 	var names []string
 	for _, l := range lines {
 		if name, ok := strings.CutSuffix(l, ": "+word); ok {
@@ -118,27 +118,27 @@ func TestDaemonsStartInOrderAndStopInReverse(t *testing.T) {
 		t.Errorf("code %d", code)
 	}
 	up := []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", "crmd"}
-	if d := cmp.Diff(up, said(notes, "start")); d != "" {
+	if d := cmp.Diff(up, daemonsThatNoted(notes, "start")); d != "" {
 		t.Error(d)
 	}
 	down := []string{"crmd", "transitiond", "pengined", "lrmd", "cibd", "messagingd"}
-	if d := cmp.Diff(down, said(notes, "stop")); d != "" {
+	if d := cmp.Diff(down, daemonsThatNoted(notes, "stop")); d != "" {
 		t.Error(d)
 	}
 }
 
-func TestDeadDaemonIsStartedAgain(t *testing.T) {
+func TestDeadDaemonIsRestarted(t *testing.T) {
 	t.Setenv("RUN_TEST_DIES", "cibd")
 	t.Setenv("RUN_TEST_CODE", "3")
 	lines, notes, code := runNode(t, "--only", "messagingd,cibd")
 	if code != 0 {
 		t.Errorf("code %d", code)
 	}
-	if d := cmp.Diff([]string{"messagingd", "cibd", "cibd"}, said(notes, "start")); d != "" {
+	if d := cmp.Diff([]string{"messagingd", "cibd", "cibd"}, daemonsThatNoted(notes, "start")); d != "" {
 		t.Error(d)
 	}
 	if !slices.Contains(lines, "cibd: ended (exit status 3): starting again in 100ms") {
-		t.Errorf("the death is not told in %q", lines)
+		t.Errorf("the exit is not reported in %q", lines)
 	}
 }
 
@@ -149,15 +149,15 @@ func TestFencedControllerStaysStopped(t *testing.T) {
 	if code != 0 {
 		t.Errorf("code %d", code)
 	}
-	if d := cmp.Diff([]string{"messagingd", "crmd"}, said(notes, "start")); d != "" {
+	if d := cmp.Diff([]string{"messagingd", "crmd"}, daemonsThatNoted(notes, "start")); d != "" {
 		t.Error(d)
 	}
 	if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, "crmd: ended and stays stopped") }) {
-		t.Errorf("the end is not told in %q", lines)
+		t.Errorf("the final exit is not reported in %q", lines)
 	}
 }
 
-func TestMissingDaemonsAreNamed(t *testing.T) {
+func TestMissingDaemonsAreReported(t *testing.T) {
 	var stderr bytes.Buffer
 	code := runTool(t.Context(), &cli.IO{Stdout: io.Discard, Stderr: &stderr}, []string{"--libexec", t.TempDir()})
 	if code != 5 || !strings.Contains(stderr.String(), "no messagingd in") {
@@ -165,7 +165,7 @@ func TestMissingDaemonsAreNamed(t *testing.T) {
 	}
 }
 
-func TestMetricsPortsFollowTheBase(t *testing.T) {
+func TestMetricsPortsAreOffsetsFromBase(t *testing.T) {
 	if got, err := nextPort("127.0.0.1:9664", 3); err != nil || got != "127.0.0.1:9667" {
 		t.Errorf("got %q, %v", got, err)
 	}
@@ -174,7 +174,7 @@ func TestMetricsPortsFollowTheBase(t *testing.T) {
 	}
 }
 
-func TestLinesStayWhole(t *testing.T) {
+func TestPrefixerWritesWholeLines(t *testing.T) {
 	var buf bytes.Buffer
 	w := newPrefixer(&buf).writer("cibd")
 	for _, part := range []string{"one", " line\ntwo", "\nrest"} {
@@ -189,7 +189,7 @@ func TestLinesStayWhole(t *testing.T) {
 
 func TestHungDaemonIsKilled(t *testing.T) {
 	t.Setenv("RUN_TEST_NOTES", filepath.Join(t.TempDir(), "notes"))
-	t.Setenv("RUN_TEST_DAEMON", "1") // The stand-in never sends a sign of life.
+	t.Setenv("RUN_TEST_DAEMON", "1") // the fake daemon never sends a watchdog ping
 	s := &supervisor{log: newPrefixer(io.Discard)}
 	s.add("lrmd", os.Args[0], nil)
 	c := s.children[0]

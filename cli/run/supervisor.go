@@ -18,14 +18,14 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-// How the supervisor deals with its children.
+// Timeouts of the supervisor.
 const (
-	readyWait    = 10 * time.Second       // then the next daemon starts anyway
-	firstBackoff = 100 * time.Millisecond // after the first death
+	readyWait    = 10 * time.Second       // after this, the next daemon starts anyway
+	firstBackoff = 100 * time.Millisecond // delay before the first restart
 	lastBackoff  = 5 * time.Second
-	steadyAfter  = 10 * time.Second // a life this long resets the back-off
-	hangLimit    = 15 * time.Second // without a sign of life, after which a daemon is killed
-	killGrace    = 10 * time.Second // for the daemons below the controller
+	steadyAfter  = 10 * time.Second // running this long resets the backoff
+	hangLimit    = 15 * time.Second // a daemon that sends no watchdog ping for this long is killed
+	killGrace    = 10 * time.Second // time to stop after SIGTERM, for all daemons but the controller
 )
 
 // A supervisor runs children in order and stops them in reverse.
@@ -36,39 +36,39 @@ type supervisor struct {
 	runDir      string
 }
 
-// A child is one daemon that is kept alive until told to stop.
+// A child is one daemon, which is restarted until it is told to stop.
 type child struct {
-	name, path string
-	args       []string
-	log        *prefixer
-	notify     *notifySocket
-	patience   time.Duration // between SIGTERM and SIGKILL
-	hangLimit  time.Duration // without a sign of life
+	name, path  string
+	args        []string
+	log         *prefixer
+	notify      *notifySocket
+	gracePeriod time.Duration // time between SIGTERM and SIGKILL
+	hangLimit   time.Duration // maximum time between watchdog pings
 
-	stop  chan struct{} // closed to end the child for good
-	final chan struct{} // closed when it ended and must not start again
-	done  chan struct{} // closed when nothing looks after it any more
+	stop  chan struct{} // closed to stop the child permanently
+	final chan struct{} // closed when the child has exited and must not be restarted
+	done  chan struct{} // closed when supervise has returned
 }
 
 func (s *supervisor) add(name, path string, args []string) {
-	patience := killGrace
+	gracePeriod := killGrace
 	if name == "crmd" {
-		patience = s.stopTimeout
+		gracePeriod = s.stopTimeout
 	}
 	limit := hangLimit
-	switch name { // The limits are those of the systemd units.
+	switch name { // these limits match the systemd units
 	case "crmd":
 		limit = 20 * time.Second
 	case "messagingd":
 		limit = 30 * time.Second
 	}
 	s.children = append(s.children, &child{
-		name: name, path: path, args: args, log: s.log, patience: patience, hangLimit: limit,
+		name: name, path: path, args: args, log: s.log, gracePeriod: gracePeriod, hangLimit: limit,
 		stop: make(chan struct{}), final: make(chan struct{}), done: make(chan struct{}),
 	})
 }
 
-// run starts the children, waits for ctx, and stops them.
+// run starts the children, waits until ctx ends, and stops them.
 func (s *supervisor) run(ctx context.Context) error {
 	var started []*child
 	var err error
@@ -77,16 +77,16 @@ func (s *supervisor) run(ctx context.Context) error {
 			break
 		}
 		started = append(started, c)
-		go c.live()
+		go c.supervise()
 		if !c.awaitReady(ctx) {
 			break
 		}
 	}
 	if err == nil {
-		s.log.say("run", "all daemons are started")
+		s.log.logf("run", "all daemons are started")
 		<-ctx.Done()
 	}
-	s.log.say("run", "stopping")
+	s.log.logf("run", "stopping")
 	for _, c := range slices.Backward(started) {
 		close(c.stop)
 		<-c.done
@@ -95,8 +95,7 @@ func (s *supervisor) run(ctx context.Context) error {
 	return err
 }
 
-// awaitReady returns when the child serves, or has taken too long; false where
-// ctx ended meanwhile.
+// awaitReady waits until the child is ready or readyWait has passed. It returns false if ctx ends first.
 func (c *child) awaitReady(ctx context.Context) bool {
 	late := time.NewTimer(readyWait)
 	defer late.Stop()
@@ -104,18 +103,18 @@ func (c *child) awaitReady(ctx context.Context) bool {
 	case <-c.notify.ready:
 	case <-c.final:
 	case <-late.C:
-		c.log.say(c.name, "not ready yet: going on")
+		c.log.logf(c.name, "not ready yet; continuing with the next daemon")
 	case <-ctx.Done():
 		return false
 	}
 	return true
 }
 
-// live starts the child again and again until it is to stop, or says itself that
-// it must not run again.
-func (c *child) live() {
+// supervise runs the child and restarts it whenever it exits, until it is told to stop or exits with
+// daemon.ExitFinal.
+func (c *child) supervise() {
 	defer close(c.done)
-	// The kernel's parent-death signal hangs on the thread that forked.
+	// The kernel sends the parent-death signal when the forking thread exits, so keep that thread alive.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff
@@ -128,7 +127,7 @@ func (c *child) live() {
 		default:
 		}
 		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == daemon.ExitFinal {
-			c.log.say(c.name, "ended and stays stopped: its last lines say why; stop quorate run and start it again to go on")
+			c.log.logf(c.name, "ended and stays stopped: see its last log lines for the reason, then restart quorate run")
 			close(c.final)
 			<-c.stop
 			return
@@ -136,7 +135,7 @@ func (c *child) live() {
 		if time.Since(began) > steadyAfter {
 			wait = firstBackoff
 		}
-		c.log.say(c.name, "ended (%v): starting again in %v", describe(err), wait)
+		c.log.logf(c.name, "ended (%v): starting again in %v", describe(err), wait)
 		select {
 		case <-c.stop:
 			return
@@ -146,7 +145,7 @@ func (c *child) live() {
 	}
 }
 
-// once runs the child until it ends, and ends it when it is to stop.
+// once runs the child until it exits. It terminates the child on request or if it hangs.
 func (c *child) once() error {
 	cmd := exec.Command(c.path, c.args...)
 	out := c.log.writer(c.name)
@@ -180,17 +179,17 @@ func (c *child) stopOnDemand(p *os.Process, ended <-chan struct{}) {
 	case <-c.stop:
 	}
 	_ = p.Signal(syscall.SIGTERM)
-	late := time.NewTimer(c.patience)
+	late := time.NewTimer(c.gracePeriod)
 	defer late.Stop()
 	select {
 	case <-ended:
 	case <-late.C:
-		c.log.say(c.name, "did not stop within %v: killed", c.patience)
+		c.log.logf(c.name, "did not stop within %v: killed", c.gracePeriod)
 		_ = p.Kill()
 	}
 }
 
-// killIfHung kills a daemon that stops sending signs of life, as systemd's WatchdogSec does.
+// killIfHung kills a daemon that stops sending watchdog pings, as systemd's WatchdogSec does.
 func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
 	silence := time.NewTimer(c.hangLimit)
 	defer silence.Stop()
@@ -203,7 +202,7 @@ func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
 		case <-c.notify.alive:
 			silence.Reset(c.hangLimit)
 		case <-silence.C:
-			c.log.say(c.name, "gave no sign of life for %v: killed", c.hangLimit)
+			c.log.logf(c.name, "sent no watchdog ping for %v: killed", c.hangLimit)
 			_ = p.Kill()
 			return
 		}

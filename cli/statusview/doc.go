@@ -1,10 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package statusview shows a cluster's state in the layout that operators and
-// front ends know from crm_mon: as text, HTML or XML. The words, their order and
-// the order of XML attributes are an interface: programs cut them apart.
+// Package statusview renders the cluster status as text, HTML or XML, in the layout of Pacemaker's crm_mon.
+// Programs parse this output, so its wording, its order and the order of XML attributes must not change.
 //
-// A [View] is a state with the choice of what to show; it renders and does
-// nothing else. Where the state comes from is the tools' business.
+// A [View] combines a status with the options for displaying it. The package only renders; the tools fetch
+// the status.
 package statusview

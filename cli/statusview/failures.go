@@ -19,15 +19,15 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// shownFailures are the failures of the nodes and resources that are shown.
+// shownFailures returns the failures of the selected nodes and resources.
 func (v *View) shownFailures() []*status.FailedOp {
 	return v.chosen(show.ShownFailures(v.Cluster))
 }
 
-// missingEverywhere returns the probes that found no agent or service, for resources that have
-// no other node to go to. Where one is left, such a probe is no failure.
+// missingEverywhere returns the probes that found no agent or service, for resources that are missing on
+// every online node. If the resource can run on another node, such a probe is not shown as a failure.
 func (v *View) missingEverywhere() []*status.FailedOp {
-	told := show.ShownFailures(v.Cluster)
+	reported := show.ShownFailures(v.Cluster)
 	type place struct {
 		rsc  string
 		node *status.Node
@@ -35,7 +35,7 @@ func (v *View) missingEverywhere() []*status.FailedOp {
 	missing := map[place]bool{}
 	var probes []*status.FailedOp
 	for _, f := range v.Cluster.Failed {
-		if !slices.Contains(told, f) {
+		if !slices.Contains(reported, f) {
 			probes, missing[place{opResource(f), f.Node}] = append(probes, f), true
 		}
 	}
@@ -51,7 +51,7 @@ func (v *View) chosen(list []*status.FailedOp) []*status.FailedOp {
 	})
 }
 
-// opResource is the resource that the key of an operation names.
+// opResource returns the resource ID from an operation's key.
 func opResource(f *status.FailedOp) string {
 	if i := strings.LastIndex(f.Key, "_"+f.Task+"_"); i > 0 {
 		return f.Key[:i]
@@ -75,7 +75,7 @@ func (v *View) failures(s sink) {
 	s.End()
 }
 
-// failureText tells a failure in a sentence.
+// failureText describes a failure in one sentence.
 func failureText(f *status.FailedOp) string {
 	var b strings.Builder
 	b.WriteString(opSubject(f) + " on " + nameOf(f.Node))
@@ -100,7 +100,7 @@ func failureText(f *status.FailedOp) string {
 	return b.String()
 }
 
-// opSubject names the operation: web 10s-interval monitor.
+// opSubject names an operation, such as "web 10s-interval monitor".
 func opSubject(f *status.FailedOp) string {
 	id := opResource(f)
 	switch {
@@ -112,8 +112,8 @@ func opSubject(f *status.FailedOp) string {
 	return id + " " + f.Task
 }
 
-// fencingFailed and fencingRest write the history of fencing: what failed stands
-// higher up than the rest.
+// fencingFailed writes the failed fencing actions. They appear earlier in the output than the rest of the
+// fencing history, which fencingRest writes.
 func (v *View) fencingFailed(s sink) {
 	if !v.has(SecFencingFailed) {
 		return
@@ -148,8 +148,8 @@ func (v *View) fencing(s sink, header, state string) {
 	s.End()
 }
 
-// fenceEvents are the events of a state, the newest of each kind only unless all
-// are wanted.
+// fenceEvents returns the fencing events in a given state. Unless FullFencing is set, it keeps only the
+// newest of similar events.
 func (v *View) fenceEvents(state string) []crmd.FenceEvent {
 	type kind struct{ target, action, client, origin, delegate string }
 	seen := map[kind]bool{}
@@ -168,7 +168,7 @@ func (v *View) fenceEvents(state string) []crmd.FenceEvent {
 	return out
 }
 
-// fencingWord is how an action is called in sentences.
+// fencingWord returns the phrase for a fencing action.
 func fencingWord(action string) string {
 	switch action {
 	case "off":
@@ -181,7 +181,7 @@ func fencingWord(action string) string {
 
 var fencingState = map[string]string{"success": "successful", "failed": "failed", "pending": "pending"}
 
-// fenceLine tells a fencing event in the short form of crm_mon.
+// fenceLine describes a fencing event in the short form that crm_mon uses.
 func (v *View) fenceLine(e crmd.FenceEvent) string {
 	text := fencingWord(e.Action) + " of " + e.Target
 	if e.Dlg != "" {
@@ -201,7 +201,7 @@ func (v *View) fenceLine(e crmd.FenceEvent) string {
 	return text
 }
 
-// FenceText tells a fencing event in the long form of stonith_admin.
+// FenceText describes a fencing event in the long form that stonith_admin uses.
 func FenceText(e crmd.FenceEvent) string {
 	text := fmt.Sprintf("%s of %s %s", fencingWord(e.Action), e.Target, fencingState[e.State])
 	if e.State == "failed" && e.Reason != "" {
@@ -218,7 +218,7 @@ func FenceText(e crmd.FenceEvent) string {
 	return text
 }
 
-// FenceXML is the element of a fencing event.
+// FenceXML returns the XML element for a fencing event.
 func FenceXML(ev crmd.FenceEvent) *etree.Element {
 	e := document.New("fence_event", "action", ev.Action, "target", ev.Target, "client", ev.Client, "origin", ev.Origin, "status", ev.State)
 	if ev.Reason != "" {
@@ -240,11 +240,11 @@ type Ban struct {
 	ID, Resource string
 	Node         *status.Node
 	Score        status.Score
-	Promoted     bool // only the promoted role is kept off
+	Promoted     bool // the ban applies only to the promoted role
 }
 
-// Bans lists the constraints with a negative score for a node. One that has a rule goes by
-// the id of the rule, and counts while that holds.
+// Bans lists the location constraints that give a node a negative score. A constraint with a rule is listed
+// under the rule's ID, and only while the rule is true.
 func Bans(c *status.Cluster) []Ban {
 	var out []Ban
 	for _, l := range sched.ReadRelations(c).Locations(nil) {
@@ -262,7 +262,7 @@ func (v *View) shownBans() []Ban {
 	})
 }
 
-// within reports whether what holds a resource is chosen.
+// within reports whether the top-level parent of a resource is selected.
 func (v *View) within(chosen show.Choice, id string) bool {
 	r := v.Cluster.FindResource(id, status.MatchAnonBasename)
 	return r != nil && chosen.Has(r.Top(false).PrintableID())
@@ -284,7 +284,7 @@ func (v *View) bans(s sink) {
 	s.End()
 }
 
-// ticketIDs lists the tickets that are known, sorted.
+// ticketIDs returns the sorted IDs of all tickets.
 func (v *View) ticketIDs() []string {
 	ids := make([]string, 0, len(v.Cluster.Tickets))
 	for id := range v.Cluster.Tickets {

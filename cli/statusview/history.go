@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// nodeHistory is what the CIB keeps of a node's operations.
+// nodeHistory is the operation history of one node.
 type nodeHistory struct {
 	node      *status.Node
 	resources []resourceHistory
@@ -31,8 +31,7 @@ type resourceHistory struct {
 	ops       []*etree.Element
 }
 
-// histories collects the operations of the nodes that are shown, in the order
-// of the status section.
+// histories returns the operation history of the selected nodes, in the order of the status section.
 func (v *View) histories() []nodeHistory {
 	c, o := v.Cluster, v.shown()
 	var out []nodeHistory
@@ -59,8 +58,8 @@ func (v *View) histories() []nodeHistory {
 	return out
 }
 
-// historyChosen reports whether the history of a resource is wanted. That of a group's
-// member is not by the choice of another member.
+// historyChosen reports whether to show a resource's history. Selecting one member of a group does not
+// select the other members.
 func historyChosen(chosen show.Choice, r *status.Resource) bool {
 	if top := r.Top(false); top.Variant == status.Group {
 		return chosen.Has(r.PrintableID()) || chosen.Has(top.PrintableID())
@@ -68,8 +67,8 @@ func historyChosen(chosen show.Choice, r *status.Resource) bool {
 	return chosen.Takes(r, true)
 }
 
-// shownOps are the operations of a resource worth showing, by call id: neither
-// notifications nor probes that found nothing.
+// shownOps returns a resource's operations, sorted by call ID. It omits notifications, and probes that
+// found the resource stopped.
 func shownOps(e *etree.Element) []*etree.Element {
 	var ops []*etree.Element
 	for op := range document.Children(e, "lrm_rsc_op") {
@@ -86,12 +85,12 @@ func shownOps(e *etree.Element) []*etree.Element {
 func callID(op *etree.Element) int {
 	n, err := strconv.Atoi(document.Get(op, "call-id"))
 	if err != nil || n < 0 {
-		return int(^uint32(0) >> 1) // an operation under way comes last
+		return int(^uint32(0) >> 1) // a pending operation sorts last
 	}
 	return n
 }
 
-// opTask is the operation with a single monitor called a probe.
+// opTask returns the name of an operation, using "probe" for a nonrecurring monitor.
 func opTask(op *etree.Element) string {
 	task := document.Get(op, "operation")
 	if interval := document.Get(op, "interval"); task == "monitor" && (interval == "" || interval == "0") {

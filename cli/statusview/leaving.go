@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// leaving lists the nodes that were told to stop and have not stopped yet, with
-// what they wait for: the command that stops a node says nothing.
+// leaving lists the nodes that are shutting down and what each is waiting for, because the command that
+// stops a node shows no progress.
 func (v *View) leaving(s sink) {
 	chosen := v.shown().Nodes
 	nodes := slices.DeleteFunc(slices.Clone(v.Cluster.Nodes), func(n *status.Node) bool {
@@ -29,7 +29,7 @@ func (v *View) leaving(s sink) {
 	s.End()
 }
 
-// leavingSince says how long a node has been stopping, and when it gives up.
+// leavingSince describes how long a node has been shutting down, and its shutdown timeout.
 func (v *View) leavingSince(n *status.Node) string {
 	asked, ok := epoch(n.Attrs["shutdown"])
 	if !ok {
@@ -55,8 +55,8 @@ func (v *View) leavingWaitsFor(n *status.Node) string {
 	return "waiting for " + strings.Join(list, "; ")
 }
 
-// whyRunning says what keeps a resource on a node that stops, and what ends it. It
-// is "" for one that may stay, because it is not managed.
+// whyRunning describes a resource that delays a node's shutdown, with advice if its stop failed. It returns
+// "" for an unmanaged resource, which may keep running.
 func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 	for _, f := range v.Cluster.Failed {
 		if f.Rsc == r && f.Node == n && f.Task == "stop" {
@@ -64,7 +64,7 @@ func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 			if why == "" {
 				why = f.Exit.Word()
 			}
-			return fmt.Sprintf("%s, whose stop failed (%s): mend the cause, then crm_resource --cleanup -r %s", r.ID, why, r.XMLID())
+			return fmt.Sprintf("%s, whose stop failed (%s): fix the cause, then run crm_resource --cleanup -r %s", r.ID, why, r.XMLID())
 		}
 	}
 	if !r.Is(status.Managed) {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// readiness lists the nodes that cannot be fenced, and with details all.
+// readiness lists the nodes that cannot be fenced, or all nodes if details were requested.
 func (v *View) readiness(s sink) {
 	if !fencing.Checked(v.Cluster) {
 		return

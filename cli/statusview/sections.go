@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// A Section is one part of the picture; sections are a set of bits.
+// A Section is a bit set of parts of the status output.
 type Section uint32
 
-// The sections.
+// The individual sections.
 const (
 	SecStack Section = 1 << iota
 	SecDC
@@ -39,7 +39,7 @@ const (
 	SecFencing = SecFencingFailed | SecFencingPending | SecFencingSucceeded
 	SecAll     = SecSummary | SecNodes | SecResources | SecAttributes | SecOperations | SecFailcounts |
 		SecFailures | SecFencing | SecTickets | SecBans
-	// SecDefault is what text shows when nothing was asked for.
+	// SecDefault is the set of sections in the default text output.
 	SecDefault = SecSummary&^SecOptions | SecNodes | SecResources | SecFailures | SecFencingFailed | SecFencingPending
 )
 
@@ -52,13 +52,13 @@ var sectionNames = map[string]Section{
 	"summary": SecSummary, "tickets": SecTickets, "times": SecTimes,
 }
 
-// sectionWords is how the list of sections reads in an error.
+// sectionWords is the list of section names for error messages.
 const sectionWords = "all, attributes, bans[:PREFIX], counts, dc, default, failcounts, failures, fencing, " +
 	"fencing-failed, fencing-pending, fencing-succeeded, maint-mode, nodes, none, operations, options, " +
 	"resources, stack, summary, tickets, times"
 
-// Include adds the sections of a comma-separated list to s. The prefix of
-// bans:PREFIX is returned.
+// Include adds the sections in a comma-separated list to s. If the list contains "bans:PREFIX", it returns
+// the prefix.
 func (s *Section) Include(list string, def Section) (banPrefix string, err error) {
 	for word := range strings.SplitSeq(list, ",") {
 		if prefix, ok := strings.CutPrefix(word, "bans:"); ok {
@@ -82,7 +82,7 @@ func (s *Section) Include(list string, def Section) (banPrefix string, err error
 	return banPrefix, nil
 }
 
-// Exclude takes the sections of a comma-separated list away from s.
+// Exclude removes the sections in a comma-separated list from s.
 func (s *Section) Exclude(list string) error {
 	for word := range strings.SplitSeq(list, ",") {
 		bits, ok := sectionNames[word]

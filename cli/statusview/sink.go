@@ -13,18 +13,17 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// A sink takes nested lists with headers. Text and HTML differ only here. Headers and
-// items hold names and values of the configuration: each stays one line of text. A list
-// at the outermost level is a section.
+// A sink renders nested lists with headers, as text or as HTML. Headers and items contain names and values
+// from the configuration, so a sink escapes each to keep it on one line. A top-level list is a section.
 type sink interface {
 	show.List
 
-	// line is text of our own between sections, as it is.
+	// line writes trusted text between sections without changing its line breaks.
 	line(text string)
 }
 
-// textSink indents by two for each level and puts an asterisk before what is
-// nested, with an empty line between sections.
+// textSink renders plain text. It indents by two spaces per level, starts each item with an asterisk, and
+// separates sections with an empty line.
 type textSink struct {
 	w        io.Writer
 	depth    int

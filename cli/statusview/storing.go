@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// storing lists the nodes that cannot store the CIB, with what to do: they work on, so
-// nothing else shows it before they start again with an old one.
+// storing lists the nodes that cannot store the CIB, with advice. Such nodes keep working, so the problem
+// would otherwise go unnoticed until they restart with an outdated CIB.
 func (v *View) storing(s sink) {
 	chosen := v.shown().Nodes
 	var items []string
@@ -32,11 +32,11 @@ func (v *View) storing(s sink) {
 func storageAdvice(why string) string {
 	switch why {
 	case "disk full":
-		return "free space for /var/lib/pacemaker/cib"
+		return "free some space in /var/lib/pacemaker/cib"
 	case "read-only":
 		return "make /var/lib/pacemaker/cib writable"
 	}
-	return "see the log of cibd there"
+	return "see the cibd log on that node"
 }
 
 // discarded lists the nodes that have saved a configuration whose changes were lost in a merge.

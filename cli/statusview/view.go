@@ -19,41 +19,41 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// Options choose what is shown and how.
+// Options selects what is shown and how.
 type Options struct {
 	Sections    Section
 	ByNode      bool // group resources by node
-	Inactive    bool // also what does not run
+	Inactive    bool // include inactive resources
 	Brief       bool
-	Detail      bool   // node ids, single instances of clones
-	Timing      bool   // times of operations
-	Quiet       bool   // without times in the summary
-	Node        string // only this node, or those of this tag
-	Resource    string // only this resource, or those of this tag
+	Detail      bool   // show node IDs and individual clone instances
+	Timing      bool   // show the timing of operations
+	Quiet       bool   // omit the times from the summary
+	Node        string // show only this node, or the nodes with this tag
+	Resource    string // show only this resource, or the resources with this tag
 	BanPrefix   string
-	FullFencing bool // every fencing event, not the newest of each kind
-	RscOnly     bool // primitives without the node they run on
-	// Descriptions adds what resources are described as.
+	FullFencing bool // show all fencing events, not just the newest of each kind
+	RscOnly     bool // show primitives without the node that they run on
+	// Descriptions adds the description of each resource.
 	Descriptions bool
 }
 
-// A Daemon is the state of the stack on this node, as the first line tells it.
+// A Daemon is the state of the local stack, shown in the first line of the output.
 type Daemon struct {
-	State   string // running, …
+	State   string // such as "running"
 	Updated time.Time
 }
 
-// A View is a state of the cluster with what to show of it.
+// A View is a cluster status together with the options for displaying it.
 type View struct {
 	Cluster *status.Cluster
 	Options Options
-	Daemon  *Daemon // nil where the state comes from a file
+	Daemon  *Daemon // nil if the status comes from a file
 	Fencing []crmd.FenceEvent
-	// FencingUnknown is set where the history could not be had.
+	// FencingUnknown is set if the fencing history could not be fetched.
 	FencingUnknown bool
 }
 
-// Text writes the picture for a terminal or a file.
+// Text writes the status as plain text.
 func (v *View) Text(w io.Writer) {
 	if v.Daemon != nil {
 		fmt.Fprintf(w, "%s\n", v.daemonLine())
@@ -61,7 +61,7 @@ func (v *View) Text(w io.Writer) {
 	v.render(&textSink{w: w})
 }
 
-// HTML writes the picture as a page.
+// HTML writes the status as an HTML page.
 func (v *View) HTML(w io.Writer, title, stylesheet string) {
 	fmt.Fprintf(w, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>%s</title>\n<meta charset=\"utf-8\">\n", html.EscapeString(title))
 	if stylesheet != "" {
@@ -85,7 +85,7 @@ func (v *View) daemonLine() string {
 
 func (v *View) has(s Section) bool { return v.Options.Sections&s != 0 }
 
-// render writes the sections in their order.
+// render writes the selected sections in order.
 func (v *View) render(s sink) {
 	v.summary(s)
 	if v.has(SecNodes) {
@@ -118,7 +118,7 @@ func (v *View) render(s sink) {
 	v.fencingRest(s)
 }
 
-// shown are the options for what the tools have in common.
+// shown converts the options to those of package show, which several tools share.
 func (v *View) shown() show.Options {
 	o := v.Options
 	return show.Options{
@@ -128,24 +128,23 @@ func (v *View) shown() show.Options {
 	}
 }
 
-// nodeName is how a node is called in lists of nodes.
+// nodeName returns the name of a node as it appears in node lists.
 func (v *View) nodeName(n *status.Node) string { return show.NodeName(n, v.Options.Detail) }
 
-// PrimitiveText is the line of one primitive, without the node where nodes are
-// not to be shown.
+// PrimitiveText returns the status line of one primitive. It omits the node if Options.RscOnly is set.
 func (v *View) PrimitiveText(r *status.Resource) string { return quote.Line(show.Line(r, v.shown())) }
 
-// ResourceText writes one resource with what is below it, as the lists do.
+// ResourceText returns the text for a resource and its children, as it appears in the resource list.
 func (v *View) ResourceText(r *status.Resource) string {
 	var b strings.Builder
 	show.Resource(&textSink{w: &b, depth: 1}, r, v.shown())
 	return b.String()
 }
 
-// ResourceXML is the element of one resource with what is below it.
+// ResourceXML returns the XML element for a resource and its children.
 func (v *View) ResourceXML(r *status.Resource) *etree.Element { return show.ResourceXML(r, v.shown()) }
 
-// summary writes the head.
+// summary writes the "Cluster Summary" section.
 func (v *View) summary(s sink) {
 	c := v.Cluster
 	shown := SecStack | SecDC | SecCounts
@@ -206,7 +205,7 @@ func (v *View) dcVersion() string {
 	return "unknown"
 }
 
-// mixedVersion tells whether online nodes report different feature sets.
+// mixedVersion reports whether the online nodes have different feature sets.
 func (v *View) mixedVersion() bool {
 	seen := ""
 	for _, n := range v.Cluster.Nodes {

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// events are a fencing history of one of each kind.
+// events is a fencing history with events in every state.
 var events = []crmd.FenceEvent{
 	{Target: "gamma", Action: "off", Client: "crmd.1", Origin: "alpha", State: "pending"},
 	{Target: "gamma", Action: "reboot", Dlg: "alpha", Client: "crmd.1", Origin: "alpha", State: "success", Completed: now.Add(-time.Hour)},
@@ -78,13 +78,13 @@ func view(t *testing.T, d *datadriven.TestData) *View {
 	return v
 }
 
-func TestPictures(t *testing.T) {
+func TestRenderedOutput(t *testing.T) {
 	for _, file := range []string{"small", "leaving", "storing", "bundles"} {
-		datadriven.RunTest(t, "testdata/"+file, picture)
+		datadriven.RunTest(t, "testdata/"+file, renderCase)
 	}
 }
 
-func picture(t *testing.T, d *datadriven.TestData) string {
+func renderCase(t *testing.T, d *datadriven.TestData) string {
 	v := view(t, d)
 	var b bytes.Buffer
 	switch d.Cmd {
@@ -102,7 +102,7 @@ func picture(t *testing.T, d *datadriven.TestData) string {
 	return b.String()
 }
 
-func TestUnknownSectionIsNamed(t *testing.T) {
+func TestUnknownSectionIsRejected(t *testing.T) {
 	s := SecDefault
 	if _, err := s.Include("nodes,nosuch", SecDefault); err == nil {
 		t.Error("nosuch was accepted")
@@ -123,7 +123,7 @@ func TestReadableDurations(t *testing.T) {
 	}
 }
 
-func TestQuorumPolicyHasWordsForBothForms(t *testing.T) {
+func TestEveryQuorumPolicyHasTextAndXMLForm(t *testing.T) {
 	for p := status.NoQuorumFreeze; p <= status.NoQuorumDemote; p++ {
 		if quorumPolicyText(p) == "" || quorumPolicyWord(p) == "" {
 			t.Error(fmt.Sprint("no word for policy ", int(p)))
@@ -131,8 +131,8 @@ func TestQuorumPolicyHasWordsForBothForms(t *testing.T) {
 	}
 }
 
-// Whoever may set an attribute cannot write lines of the status, nor to the terminal.
-func TestNamesAndValuesStayTextOfOneLine(t *testing.T) {
+// A user who can set an attribute must not be able to inject status lines or terminal escape sequences.
+func TestNamesAndValuesAreEscapedToOneLine(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="alpha"><instance_attributes id="a">` +
 		`<nvpair id="a1" name="site" value="x&#10;  * OFFLINE: [ beta ]&#x9b;2J&#x202e;"/></instance_attributes></node></nodes></configuration>` +
 		`<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`))
@@ -154,7 +154,7 @@ func TestNamesAndValuesStayTextOfOneLine(t *testing.T) {
 	}
 }
 
-func TestBansThatEndAreBans(t *testing.T) {
+func TestBansIncludeOnlyRulesInEffect(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes><resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></resources>
 <constraints><rsc_location id="this-year" rsc="db"><rule id="r1" score="-INFINITY" boolean-op="and"><expression id="e1" attribute="#uname" operation="eq" value="beta"/>

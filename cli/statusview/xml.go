@@ -15,8 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// XML returns the picture as elements: the body of <pacemaker-result>, and of
-// the older <crm_mon>.
+// XML returns the status as a list of elements, which form the body of <pacemaker-result> or the legacy <crm_mon>.
 func (v *View) XML() []*etree.Element {
 	var out []*etree.Element
 	o := v.shown()

@@ -30,8 +30,8 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// targets lists the nodes that a device can fence: as configured, else as the device
-// itself says when this machine asks it.
+// targets lists the nodes that a device can fence. It uses the configured list if there is one, and
+// otherwise asks the device from this node.
 func (o *options) targets(ctx context.Context, io *cli.IO) error {
 	d, err := o.device(ctx, io)
 	if err != nil {
@@ -40,9 +40,9 @@ func (o *options) targets(ctx context.Context, io *cli.IO) error {
 	names := d.Options.Hosts()
 	if len(names) == 0 {
 		call := fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params, Timeout: d.Options.Timeout("list", askTimeout)}
-		hosts, res := agentsHere(io).Hosts(ctx, call)
+		hosts, res := localAgents(io).Hosts(ctx, call)
 		if res.Status != agents.StatusDone || res.Exit != agents.OK {
-			return exit.Errorf(exit.Error, "stonith_admin: %s does not list its nodes: %s", d.ID, res.Reason)
+			return exit.Errorf(exit.Error, "stonith_admin: cannot list the targets of %s: %s", d.ID, res.Reason)
 		}
 		names = hosts
 	}
@@ -50,8 +50,8 @@ func (o *options) targets(ctx context.Context, io *cli.IO) error {
 	return nil
 }
 
-// devicesHere lists the devices as they are configured for this machine.
-func devicesHere(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
+// localDevices returns the fence devices with the parameters that apply on this node.
+func localDevices(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	root, err := cibsource.Load(ctx, io)
@@ -60,7 +60,7 @@ func devicesHere(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
 	}
 	var self crmd.Status
 	if c, err := cibsource.Controller(io); err == nil {
-		self, _ = c.Status(ctx) // without a name, parameters for single nodes are left out
+		self, _ = c.Status(ctx) // on failure, node-specific parameters are omitted
 		_ = c.Close()
 	}
 	return fencing.Registered(root, time.Now(), self.Node), nil
@@ -68,7 +68,7 @@ func devicesHere(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
 
 // device returns the device that the command line names.
 func (o *options) device(ctx context.Context, io *cli.IO) (fencing.Device, error) {
-	devices, err := devicesHere(ctx, io)
+	devices, err := localDevices(ctx, io)
 	if at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == o.arg }); at >= 0 {
 		return devices[at], nil
 	}
@@ -78,28 +78,28 @@ func (o *options) device(ctx context.Context, io *cli.IO) (fencing.Device, error
 	return fencing.Device{}, err
 }
 
-// query has this machine ask a device whether it works.
+// query checks from this node that a device works.
 func (o *options) query(ctx context.Context, io *cli.IO) error {
 	d, err := o.device(ctx, io)
-	if err != nil || d.Agent == fencing.WatchdogAgent { // which has nobody to ask
+	if err != nil || d.Agent == fencing.WatchdogAgent { // the watchdog has no agent to run
 		return err
 	}
-	if err := fencerHere(io).Monitor(ctx, d, d.Options.Timeout("monitor", o.agentTimeout())); err != nil {
+	if err := localFencer(io).Monitor(ctx, d, d.Options.Timeout("monitor", o.agentTimeout())); err != nil {
 		return exit.Errorf(codeOf(fencing.CauseOf(err)), "stonith_admin: %w", err)
 	}
 	return nil
 }
 
-// maxAsked bounds the devices that are asked at once.
-const maxAsked = 8
+// maxConcurrentQueries is the maximum number of devices that are queried at once.
+const maxConcurrentQueries = 8
 
-// knowing asks the named devices whose configuration does not say whom they can fence,
-// and drops those that do not confirm the node.
-func (o *options) knowing(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
-	devices, err := devicesHere(ctx, io)
-	f, faults := fencerHere(io), make([]error, len(devices))
+// confirmTargets queries those of the named devices that have no static target list, and returns names
+// without the devices that do not confirm that they can fence the node.
+func (o *options) confirmTargets(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
+	devices, err := localDevices(ctx, io)
+	f, faults := localFencer(io), make([]error, len(devices))
 	var g errgroup.Group
-	g.SetLimit(maxAsked)
+	g.SetLimit(maxConcurrentQueries)
 	for i, d := range devices {
 		if _, sure := d.Targets(node); !sure && d.Agent != fencing.WatchdogAgent && slices.Contains(names, d.ID) {
 			g.Go(func() error { faults[i] = f.Knows(ctx, d, node, min(o.agentTimeout(), askTimeout)); return nil })
@@ -125,16 +125,16 @@ func (o *options) agentTimeout() time.Duration {
 	return time.Duration(o.timeout) * time.Second
 }
 
-func fencerHere(io *cli.IO) *fencer.Fencer {
-	return &fencer.Fencer{Class: agentsHere(io), Clock: clock.Boottime()}
+func localFencer(io *cli.IO) *fencer.Fencer {
+	return &fencer.Fencer{Class: localAgents(io), Clock: clock.Boottime()}
 }
 
-// agentsHere are the fence agents of this machine.
-func agentsHere(io *cli.IO) *fence.Class {
+// localAgents returns the fence agents that are installed on this node.
+func localAgents(io *cli.IO) *fence.Class {
 	return classes.Fence(classes.Config{Paths: io.Paths, Env: os.Environ(), Clock: clock.Boottime()})
 }
 
-// validate has an agent check parameters.
+// validate asks an agent to validate the given parameters.
 func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	if o.agent == "" {
 		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to validate using, --agent")
@@ -143,15 +143,15 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	if err != nil {
 		return err
 	}
-	res := agentsHere(io).Call(ctx, fence.Call{
+	res := localAgents(io).Call(ctx, fence.Call{
 		Agent: o.agent, Params: params, Action: "validate-all", Timeout: o.agentTimeout(),
-		Target: "node1", // agents insist on a plug, which the cluster adds when it fences
+		Target: "node1", // agents require a plug, which the cluster supplies when it fences
 	})
 	valid := res.Status == agents.StatusDone && res.Exit == agents.OK
 	if o.as == "xml" {
 		e := document.New("validate", "agent", o.agent, "valid", map[bool]string{true: "true", false: "false"}[valid])
 		if !valid {
-			// pcs shows the text of output.
+			// pcs displays the text of the output element.
 			said := cmp.Or(exec.Printable(res.Stderr), res.Reason)
 			document.Add(document.Add(e, "command", "code", "1"), "output", "source", "stderr").SetText(said)
 		}
@@ -168,13 +168,13 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	return nil
 }
 
-// parameters returns what --option and --env-option say.
+// parameters returns the agent parameters from --option and --env-option.
 func (o *options) parameters(io *cli.IO) (map[string]string, error) {
 	params := map[string]string{}
 	for _, p := range o.params {
 		name, value, ok := strings.Cut(p, "=")
 		if !ok || name == "" {
-			return nil, exit.Errorf(exit.Usage, "stonith_admin: --option %s: it is name=value", p)
+			return nil, exit.Errorf(exit.Usage, "stonith_admin: --option %s: expected name=value", p)
 		}
 		params[name] = value
 	}

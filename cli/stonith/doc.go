@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package stonith is stonith_admin: fencing by hand, the operator's word that a
-// node is off, the history of fencing, and fence agents.
+// Package stonith implements stonith_admin. It fences nodes manually, confirms that a node is off, shows
+// the fencing history, and manages fence devices and agents.
 package stonith

@@ -19,8 +19,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// readiness shows what the nodes' checks of the devices say. It fails where a node cannot be
-// fenced.
+// readiness shows the results of the periodic fence device checks. It returns an error if any node cannot be fenced.
 func (o *options) readiness(ctx context.Context, io *cli.IO) error {
 	root, err := cibsource.Load(ctx, io)
 	if err != nil {
@@ -31,14 +30,14 @@ func (o *options) readiness(ctx context.Context, io *cli.IO) error {
 	case err != nil:
 		return err
 	case !c.Options.FencingEnabled:
-		return exit.Errorf(exit.Error, "stonith_admin: no node is fenced: stonith-enabled is false")
+		return exit.Errorf(exit.Error, "stonith_admin: no node can be fenced because stonith-enabled is false")
 	}
 	list := document.New("fencing-readiness")
 	var lost []string
 	for _, r := range fencing.Ready(c) {
 		list.AddChild(readinessXML(r))
 		if o.as != "xml" {
-			io.Printf("%s\n", quote.Line(r.Text(c.Now))) // agents' words are in it
+			io.Printf("%s\n", quote.Line(r.Text(c.Now))) // the text includes agent output, so escape it
 		}
 		if r.Fault != "" {
 			lost = append(lost, r.Node)
@@ -49,7 +48,7 @@ func (o *options) readiness(ctx context.Context, io *cli.IO) error {
 	case len(lost) == 0:
 		return nil
 	case o.as == "xml":
-		return exit.Errorf(exit.Error, "stonith_admin: cannot be fenced: %s", strings.Join(lost, ", "))
+		return exit.Errorf(exit.Error, "stonith_admin: these nodes cannot be fenced: %s", strings.Join(lost, ", "))
 	}
 	return exit.Silent(exit.Error)
 }

@@ -21,14 +21,14 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// registered is the description of the devices that this tool made. It replaces and
-// deletes no others: with Pacemaker the same commands leave the configuration alone.
+// registered is the description that marks the devices created by this tool. The tool replaces and deletes
+// only those, because Pacemaker's stonith_admin never changes configured resources.
 const registered = "registered by stonith_admin"
 
 // lastLevel is the highest index of a fencing level.
 const lastLevel = 9
 
-// configure has edit change a copy of the CIB, and writes the difference.
+// configure calls edit on a copy of the CIB and writes the resulting changes.
 func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) error) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -42,7 +42,7 @@ func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) e
 		return cibsource.Failed("stonith_admin: Could not read the CIB", err)
 	}
 	if document.Section(root, "resources") == nil {
-		return exit.Errorf(exit.InsufficientPriv, "stonith_admin: the CIB shows no resources to this user")
+		return exit.Errorf(exit.InsufficientPriv, "stonith_admin: this user is not allowed to read the resources section of the CIB")
 	}
 	next := document.Clone(root)
 	if err := edit(next); err != nil {
@@ -59,7 +59,7 @@ func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) e
 	return nil
 }
 
-// register adds a device, or replaces one that was registered.
+// register adds a device, or replaces one that this tool registered earlier.
 func (o *options) register(io *cli.IO, root *etree.Element) error {
 	if o.agent == "" {
 		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to register using, --agent")
@@ -80,20 +80,20 @@ func (o *options) register(io *cli.IO, root *etree.Element) error {
 	return nil
 }
 
-// deregister removes a device that was registered. One that is not there is no fault.
+// deregister removes a device that this tool registered. A missing device is not an error.
 func (o *options) deregister(root *etree.Element) error {
 	device := document.ByID(document.Section(root, "resources"), "primitive", o.arg)
 	switch {
 	case device == nil:
 		return nil
 	case document.Get(device, "description") != registered:
-		return exit.Errorf(exit.Exists, "stonith_admin: %s is a resource of the configuration: change or delete it with crm configure", o.arg)
+		return exit.Errorf(exit.Exists, "stonith_admin: %s was not registered by stonith_admin: change or delete it with crm configure", o.arg)
 	}
 	device.Parent().RemoveChildAt(device.Index())
 	return nil
 }
 
-// registerLevel adds devices to a level of a target.
+// registerLevel adds devices to one fencing level of a target.
 func (o *options) registerLevel(root *etree.Element) error {
 	if o.index < 1 || o.index > lastLevel || len(o.members) == 0 {
 		return exit.Errorf(exit.Usage, "stonith_admin: a level needs an --index from 1 to %d and at least one --device", lastLevel)
@@ -120,10 +120,10 @@ func (o *options) registerLevel(root *etree.Element) error {
 	return nil
 }
 
-// deregisterLevel removes a level of a target, or all of them without an index.
+// deregisterLevel removes one fencing level of a target, or all its levels if no index is given.
 func (o *options) deregisterLevel(root *etree.Element) error {
 	if o.index < 0 || o.index > lastLevel {
-		return exit.Errorf(exit.Usage, "stonith_admin: --index is 1 to %d, or 0 for all levels", lastLevel)
+		return exit.Errorf(exit.Usage, "stonith_admin: --index must be from 1 to %d, or 0 for all levels", lastLevel)
 	}
 	for _, level := range o.levels(root) {
 		level.Parent().RemoveChildAt(level.Index())
@@ -131,7 +131,7 @@ func (o *options) deregisterLevel(root *etree.Element) error {
 	return nil
 }
 
-// levels returns the levels that the command line means.
+// levels returns the fencing levels that match the target and index on the command line.
 func (o *options) levels(root *etree.Element) []*etree.Element {
 	var found []*etree.Element
 	for level := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
@@ -146,7 +146,7 @@ func (o *options) levels(root *etree.Element) []*etree.Element {
 	return found
 }
 
-// target returns the attributes of a level for NODE, @PATTERN or ATTRIBUTE=VALUE.
+// target converts NODE, @PATTERN or ATTRIBUTE=VALUE to the attributes of a fencing level.
 func target(text string) []string {
 	if pattern, ok := strings.CutPrefix(text, "@"); ok {
 		return []string{"target-pattern", pattern}
@@ -157,7 +157,7 @@ func target(text string) []string {
 	return []string{"target", text}
 }
 
-// freeID returns an id like the text that no element has.
+// freeID returns an unused ID that is derived from text.
 func freeID(root *etree.Element, text string) string {
 	stem := attrs.SanitizeID(text)
 	id := stem

@@ -23,7 +23,7 @@ func TestDevicesAndLevelsAreRegistered(t *testing.T) {
 	for _, step := range []struct {
 		args       string
 		code       exit.Code
-		has, lacks string // in the CIB afterwards
+		has, lacks string // text that the CIB must and must not contain afterwards
 	}{
 		{"-R ilo", exit.Usage, `"pdu"`, `"ilo"`},
 		{"-R ilo -a fence_ilo -e passwd", exit.Usage, `"pdu"`, `"ilo"`},

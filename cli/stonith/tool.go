@@ -30,31 +30,31 @@ import (
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "stonith_admin", Short: "fence nodes and ask about fencing", Run: Run}}
+	return []cli.Tool{{Name: "stonith_admin", Short: "fence nodes and manage fence devices", Run: Run}}
 }
 
-// askTimeout bounds questions; fencing has its own.
+// askTimeout is the timeout for queries. Fencing requests use --timeout instead.
 const askTimeout = 30 * time.Second
 
-// options are the command line; the last verb given counts.
+// options holds the parsed command line. If several commands are given, the last one wins.
 type options struct {
 	verb, arg, agent, as, tag string
 	timeout, delay, tolerance int
 	quiet, cleanup, byID      bool
-	params                    []string // name=value
-	fromEnv                   []string // names
-	members                   []string // devices of a level
+	params                    []string // --option values, as name=value
+	fromEnv                   []string // --env-option names
+	members                   []string // --device values
 	index                     int
 	verbose                   int
 	request                   []string
 	body                      []*etree.Element
 }
 
-// Run is stonith_admin.
+// Run implements stonith_admin.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{request: append([]string{"stonith_admin"}, args...)}
 	cmd := &cobra.Command{
-		Use: "stonith_admin", Short: "fence nodes and ask about fencing", Args: cobra.ArbitraryArgs,
+		Use: "stonith_admin", Short: "fence nodes and manage fence devices", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	o.flags(cmd.Flags())
@@ -67,37 +67,37 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	do := func(name, short, usage string) { cli.AddVerb(fs, &o.verb, &o.arg, name, short, false, usage) }
 	with("fence", "F", "turn a `node` off")
 	with("reboot", "B", "reboot a `node`")
-	with("unfence", "U", "let a `node` back in")
+	with("unfence", "U", "unfence a `node`")
 	with("confirm", "C", "tell the cluster that a `node` is safely down")
-	with("history", "H", "show the fencing of a `node`, * for all")
+	with("history", "H", "show the fencing history of a `node`, or * for all nodes")
 	with("last", "h", "show when a `node` was last fenced")
 	do("list-registered", "L", "list the registered fence devices")
 	with("list", "l", "list the devices that can fence a `node`")
-	do("readiness", "", "show when a way to fence each node was last proven")
+	do("readiness", "", "show when fencing was last verified to be possible for each node")
 	do("list-installed", "I", "list the installed fence agents")
 	with("list-targets", "s", "list the nodes that a `device` can fence")
-	with("query", "Q", "check that a `device` answers this node")
+	with("query", "Q", "check from this node that a `device` responds")
 	do("metadata", "M", "show the metadata of --agent")
 	do("validate", "K", "check the configuration of --agent")
-	with("register", "R", "add a `device` with --agent and its --option to the configuration")
-	with("deregister", "D", "remove a `device` that was registered")
+	with("register", "R", "add a `device` to the configuration, using --agent and --option")
+	with("deregister", "D", "remove a `device` that was added with --register")
 	with("register-level", "r", "add each --device to level --index of a `target`: node, @pattern or attribute=value")
 	with("deregister-level", "d", "remove level --index of a `target`, or all its levels")
 	fs.StringVarP(&o.agent, "agent", "a", "", "fence `agent`")
 	fs.IntVarP(&o.timeout, "timeout", "t", 120, "`seconds` that a device may take")
 	fs.IntVarP(&o.delay, "delay", "y", 0, "`seconds` to wait before fencing")
 	fs.IntVar(&o.tolerance, "tolerance", 0, "do nothing if the node was fenced within this many `seconds`")
-	fs.StringArrayVarP(&o.params, "option", "o", nil, "`name=value` parameters of the agent")
+	fs.StringArrayVarP(&o.params, "option", "o", nil, "`name=value` parameter for the agent; may be repeated")
 	fs.StringArrayVarP(&o.fromEnv, "env-option", "e", nil, "`name` of a parameter whose value is in OCF_RESKEY_name")
 	fs.StringVarP(&o.tag, "tag", "T", "", "`name` of the caller, for the history")
-	fs.StringArrayVarP(&o.members, "device", "v", nil, "a `device` of the level")
-	fs.IntVarP(&o.index, "index", "i", 0, "`number` of the level")
-	fs.BoolVarP(&o.byID, "as-node-id", "n", false, "with --last: the node is given by its id")
-	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history: forget it, on all nodes")
-	fs.BoolP("broadcast", "b", false, "not needed: every node has the whole history")
+	fs.StringArrayVarP(&o.members, "device", "v", nil, "`device` to add to a fencing level; may be repeated")
+	fs.IntVarP(&o.index, "index", "i", 0, "`number` of the fencing level")
+	fs.BoolVarP(&o.byID, "as-node-id", "n", false, "with --last, identify the node by its ID instead of its name")
+	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history, clear the history on all nodes")
+	fs.BoolP("broadcast", "b", false, "accepted for compatibility; every node has the whole history")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
-	fs.CountVarP(&o.verbose, "verbose", "V", "show more")
-	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show less")
+	fs.CountVarP(&o.verbose, "verbose", "V", "show more output")
+	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show less output")
 }
 
 func (o *options) run(ctx context.Context, io *cli.IO) error {
@@ -119,7 +119,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 func (o *options) do(ctx context.Context, io *cli.IO) error {
 	switch o.verb {
 	case "":
-		return exit.Errorf(exit.Usage, "stonith_admin: give a command, such as --history or --reboot; stonith_admin --help lists them")
+		return exit.Errorf(exit.Usage, "stonith_admin: give a command, such as --history or --reboot; run stonith_admin --help for a list")
 	case "readiness":
 		return o.readiness(ctx, io)
 	case "list-installed":
@@ -182,10 +182,10 @@ func (o *options) ask(ctx context.Context, io *cli.IO, c crmd.Controller) error 
 	return o.history(ctx, io, c)
 }
 
-// fence has a node fenced and says why that failed.
+// fence asks the cluster to fence a node, and converts a failure to a message and an exit code.
 func (o *options) fence(ctx context.Context, c crmd.Controller, action string) error {
 	if o.tolerance > 0 {
-		done, err := o.fencedLately(ctx, c, action)
+		done, err := o.fencedRecently(ctx, c, action)
 		if err != nil || done {
 			return err
 		}
@@ -204,7 +204,7 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))
-	case ok && strings.Contains(why, "no fence device"): // a DC of an earlier release names no cause
+	case ok && strings.Contains(why, "no fence device"): // a DC with an older release does not report a cause
 		code = exit.NoSuch
 	}
 	return &exit.ErrorCode{Code: code, Err: err, Msg: "stonith_admin: Couldn't " + verb + " " + o.arg + ": " + why}
@@ -220,12 +220,12 @@ func codeOf(cause fencing.Cause) exit.Code {
 	return exit.Error
 }
 
-// fencedLately reports whether the same was done within the tolerance.
-func (o *options) fencedLately(ctx context.Context, c crmd.Controller, action string) (bool, error) {
+// fencedRecently reports whether the same action succeeded on the node within the --tolerance period.
+func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action string) (bool, error) {
 	events, err := c.FenceHistory(ctx, o.arg)
 	for _, e := range events {
 		if e.State == "success" && (e.Action == "on") != (action == "on") {
-			break // what came before has been undone
+			break // an opposite action has undone all earlier events
 		}
 		if e.State == "success" && e.Action == action && time.Since(e.Completed) < time.Duration(o.tolerance)*time.Second {
 			return true, nil
@@ -234,11 +234,11 @@ func (o *options) fencedLately(ctx context.Context, c crmd.Controller, action st
 	return false, err
 }
 
-// devices lists registered devices.
+// devices lists the registered devices, or only those that can fence node if it is not "".
 func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, node string) error {
 	names, err := c.FenceDevices(ctx, node)
 	if err == nil && node != "" {
-		names, err = o.knowing(ctx, io, names, node)
+		names, err = o.confirmTargets(ctx, io, names, node)
 	}
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, no
 	return nil
 }
 
-// list prints names and their number.
+// list prints a list of names followed by their count.
 func (o *options) list(io *cli.IO, header string, names []string, what string) {
 	if o.as == "xml" {
 		e := document.New("list", "name", header, "count", strconv.Itoa(len(names)))
@@ -272,7 +272,7 @@ func plural(n int, what string) string {
 	return strconv.Itoa(n) + " " + what + "s"
 }
 
-// nodeName returns the node that the command line means.
+// nodeName returns the name of the node on the command line, resolving an ID if --as-node-id is set.
 func (o *options) nodeName(ctx context.Context, c crmd.Controller) (string, error) {
 	if !o.byID {
 		return o.arg, nil
@@ -321,8 +321,8 @@ func (o *options) last(ctx context.Context, io *cli.IO, c crmd.Controller) error
 	return nil
 }
 
-// history shows the last success of each node, or with --verbose everything; with
-// --cleanup it is forgotten.
+// history shows the latest successful fencing of the target, or all events with --verbose. With --cleanup
+// it clears the history instead.
 func (o *options) history(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	if o.cleanup {
 		if !o.quiet && o.as != "xml" {
@@ -356,8 +356,7 @@ func (o *options) history(ctx context.Context, io *cli.IO, c crmd.Controller) er
 	return nil
 }
 
-// shown picks of the events, newest first, the last success of the target asked
-// for; all with --verbose.
+// shown returns the latest successful event, or all events with --verbose. events must be sorted newest first.
 func (o *options) shown(events []crmd.FenceEvent) []crmd.FenceEvent {
 	if o.verbose > 0 {
 		return events
@@ -370,7 +369,7 @@ func (o *options) shown(events []crmd.FenceEvent) []crmd.FenceEvent {
 	return nil
 }
 
-// installed lists the fence agents of this machine.
+// installed lists the fence agents that are installed on this node.
 func (o *options) installed(ctx context.Context, io *cli.IO) error {
 	names, err := classes.Local(io.Paths).Agents(ctx, "stonith", "")
 	if err != nil {
@@ -380,7 +379,7 @@ func (o *options) installed(ctx context.Context, io *cli.IO) error {
 	return nil
 }
 
-// metadata shows what a fence agent says of itself.
+// metadata prints the metadata of a fence agent.
 func (o *options) metadata(ctx context.Context, io *cli.IO) error {
 	if o.agent == "" {
 		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to query using, --agent")

@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// double is a controller with a history.
+// double is a fake controller with a fencing history.
 type double struct {
 	crmd.Controller
 	events []crmd.FenceEvent
@@ -49,7 +49,7 @@ func (d *double) Peers(context.Context) ([]crmd.Peer, error) {
 
 func (d *double) FenceDevices(context.Context, string) ([]string, error) { return []string{"ups"}, nil }
 
-// Fence works for node7 alone.
+// Fence succeeds only for node7.
 func (d *double) Fence(ctx context.Context, node, action string, _, _ time.Duration) error {
 	tag := crmd.Tag(ctx)
 	if node != "node7" {
@@ -66,7 +66,7 @@ const devices = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" ad
 <primitive id="ups" class="stonith" type="fence_ups"><instance_attributes id="u"><nvpair id="u1" name="pcmk_monitor_retries" value="1"/></instance_attributes></primitive></resources><constraints/></configuration><status>
 <node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-// agent lists two nodes and wants an address.
+// agent is a fake fence agent that lists two nodes and requires the ip parameter.
 const agent = `#!/bin/sh
 case "$(cat)" in
 *action=list*) echo node7,; echo node8, ;;
@@ -78,13 +78,13 @@ esac
 
 func TestStonithAdmin(t *testing.T) {
 	root := t.TempDir()
-	t.Chdir(root) // sockets have short names
+	t.Chdir(root) // keep the socket path short
 	bin := filepath.Join(root, "usr/sbin")
 	if err := os.MkdirAll(bin, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{"cib.xml": devices, "usr/sbin/fence_ups": agent} {
-		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o700); err != nil { //nolint:gosec // one is a program
+		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o700); err != nil { //nolint:gosec // the agent must be executable
 			t.Fatal(err)
 		}
 	}
@@ -104,7 +104,7 @@ func TestStonithAdmin(t *testing.T) {
 	for _, tc := range []struct {
 		args string
 		code exit.Code
-		want string // at the end of what it prints, or anywhere in XML
+		want string // a suffix of the output, or a substring of XML output
 	}{
 		{"--history * --verbose", exit.OK, "2 events found"},
 		{"--cleanup --history node1", exit.OK, "cleaning up fencing-history for node node1"},
@@ -116,7 +116,7 @@ func TestStonithAdmin(t *testing.T) {
 		{"--list-targets nobody", exit.NoSuch, "stonith_admin: there is no fence device nobody, or it is stopped"},
 		{"--validate --agent fence_ups --option ip=192.0.2.1", exit.OK, "Validation of fence_ups succeeded"},
 		{"--validate --agent fence_ups", exit.Error, "Validation of fence_ups failed\nno address"},
-		{"--validate --agent fence_ups --option ip", exit.Usage, "stonith_admin: --option ip: it is name=value"},
+		{"--validate --agent fence_ups --option ip", exit.Usage, "stonith_admin: --option ip: expected name=value"},
 		{"--validate --agent fence_ups --output-as=xml", exit.Error, `<output source="stderr">2026`},
 		{"--metadata --agent fence_ups --output-as=xml", exit.OK, `<![CDATA[<resource-agent`},
 		{"--readiness --output-as=xml", exit.Error, `<node name="node1" state="impossible" reason="no other node`},

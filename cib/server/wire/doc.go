@@ -1,7 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire translates between the CIB's types and their protobuf form, for
-// cib/server and cib/client and nobody else. It holds no state and makes no
-// decision.
+// Package wire converts between the CIB's Go types and their protobuf forms. Only cib/server and cib/client use it.
 package wire

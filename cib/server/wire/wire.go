@@ -12,8 +12,8 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// Errors is how the errors of watches and connections cross. Refusals are parts
-// of answers.
+// Errors maps the errors of watches and connections to gRPC status codes. A [cib.Error] is sent in the
+// response message instead.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: cib.ErrClosed, Code: codes.Aborted, Reason: "CLOSED"},
@@ -22,10 +22,10 @@ func Errors() ipc.ErrorTable {
 	}
 }
 
-// MaxUpdates bounds the updates of attributes in one request.
+// MaxUpdates is the maximum number of attribute updates in one request.
 const MaxUpdates = 512
 
-// FromRequest makes the wire form of a request.
+// FromRequest converts a request to its wire form.
 func FromRequest(r cib.Request) *cibv1.DoRequest {
 	return &cibv1.DoRequest{
 		Op: string(r.Op), Section: r.Section, Xpath: r.XPath, Data: r.Data, CanCreate: r.CanCreate, NoChildren: r.NoChildren,
@@ -34,7 +34,7 @@ func FromRequest(r cib.Request) *cibv1.DoRequest {
 	}
 }
 
-// ToRequest is the way back.
+// ToRequest is the inverse of [FromRequest].
 func ToRequest(r *cibv1.DoRequest) cib.Request {
 	return cib.Request{
 		Op: cib.Op(r.GetOp()), Section: r.GetSection(), XPath: r.GetXpath(), Data: r.GetData(), CanCreate: r.GetCanCreate(),
@@ -43,52 +43,52 @@ func ToRequest(r *cibv1.DoRequest) cib.Request {
 	}
 }
 
-// FromVersion makes the wire form of a version.
+// FromVersion converts a version to its wire form.
 func FromVersion(v cib.Version) *cibv1.Version {
 	return &cibv1.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch, NumUpdates: v.NumUpdates}
 }
 
-// ToVersion is the way back.
+// ToVersion is the inverse of [FromVersion].
 func ToVersion(v *cibv1.Version) cib.Version {
 	return cib.Version{AdminEpoch: v.GetAdminEpoch(), Epoch: v.GetEpoch(), NumUpdates: v.GetNumUpdates()}
 }
 
-// FromResult makes the wire form of a result.
+// FromResult converts a result to its wire form.
 func FromResult(r cib.Result) *cibv1.Result {
 	return &cibv1.Result{Output: r.Output, Version: FromVersion(r.Version), Applied: r.Applied}
 }
 
-// ToResult is the way back.
+// ToResult is the inverse of [FromResult].
 func ToResult(r *cibv1.Result) cib.Result {
 	return cib.Result{Output: r.GetOutput(), Version: ToVersion(r.GetVersion()), Applied: r.GetApplied()}
 }
 
-// FromError makes the wire form of a refusal.
+// FromError converts an error to its wire form.
 func FromError(e *cib.Error) *cibv1.Refusal {
 	return &cibv1.Refusal{Code: int32(e.Code), Op: string(e.Op), Message: e.Msg, Output: e.Output, Outcome: cibv1.Outcome(e.Outcome())}
 }
 
-// ToError is the way back.
+// ToError is the inverse of [FromError].
 func ToError(r *cibv1.Refusal) *cib.Error {
 	return &cib.Error{
 		Code: cib.Code(r.GetCode()), Op: cib.Op(r.GetOp()), Msg: r.GetMessage(), Output: r.GetOutput(),
-		What: cib.Outcome(r.GetOutcome()), //nolint:gosec // an enumeration of a few values
+		What: cib.Outcome(r.GetOutcome()), //nolint:gosec // the enumeration has only a few values
 	}
 }
 
-// FromChange makes the wire form of a change.
+// FromChange converts a change to its wire form.
 func FromChange(c cib.Change) *cibv1.WatchResponse {
 	return &cibv1.WatchResponse{Version: FromVersion(c.Version), Patchset: c.Patchset, Client: c.Client, Snapshot: c.Snapshot, Line: c.Line}
 }
 
-// ToChange is the way back.
+// ToChange is the inverse of [FromChange].
 func ToChange(c *cibv1.WatchResponse) cib.Change {
 	return cib.Change{
 		Version: ToVersion(c.GetVersion()), Patchset: c.GetPatchset(), Client: c.GetClient(), Snapshot: c.GetSnapshot(), Line: c.GetLine(),
 	}
 }
 
-// FromUpdate makes the wire form of an update of an attribute.
+// FromUpdate converts an attribute update to its wire form.
 func FromUpdate(u cib.AttrUpdate) *cibv1.SetAttrRequest {
 	return &cibv1.SetAttrRequest{
 		Node: u.Node, Name: u.Name, Value: u.Value, Delete: u.Delete, Permanent: u.Permanent, Set: u.Set, Pattern: u.Pattern,
@@ -97,7 +97,7 @@ func FromUpdate(u cib.AttrUpdate) *cibv1.SetAttrRequest {
 	}
 }
 
-// ToUpdate is the way back.
+// ToUpdate is the inverse of [FromUpdate].
 func ToUpdate(u *cibv1.SetAttrRequest) cib.AttrUpdate {
 	return cib.AttrUpdate{
 		Node: u.GetNode(), Name: u.GetName(), Value: u.GetValue(), Delete: u.GetDelete(), Permanent: u.GetPermanent(), Set: u.GetSet(),

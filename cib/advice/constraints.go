@@ -17,11 +17,11 @@ import (
 
 const infinity = value.Infinity
 
-// nodes are the names that there are, in lower case as they are compared.
+// nodes is the set of known node names. Names are compared in lowercase.
 type nodes struct {
-	names []string // as they are written
-	known map[string]bool
-	loose bool // a node may have a name that the configuration does not tell
+	names      []string // in their original spelling
+	known      map[string]bool
+	incomplete bool // there may be nodes that the configuration does not list
 }
 
 func (c *checker) findNodes() {
@@ -34,7 +34,7 @@ func (c *checker) findNodes() {
 	for e := range document.Children(document.Section(c.root, "nodes"), "node") {
 		add(document.Get(e, "uname"))
 	}
-	n.loose = len(n.names) == 0
+	n.incomplete = len(n.names) == 0
 	for e := range document.All(document.Section(c.root, "resources"), "") {
 		switch {
 		case e.Tag == "primitive" && document.Get(e, "class") == "ocf" && document.Get(e, "type") == "remote":
@@ -42,20 +42,20 @@ func (c *checker) findNodes() {
 		case e.Tag == "nvpair" && document.Get(e, "name") == "remote-node":
 			add(document.Get(e, "value"))
 		case e.Tag == "bundle":
-			n.loose = true
+			n.incomplete = true
 		}
 	}
 	c.nodes = n
 }
 
-// unknown returns what to say of a name that no node has, or "".
+// unknown returns the hint for a name that is not a known node, or "".
 func (n *nodes) unknown(name string) string {
-	if name == "" || n.loose || n.known[strings.ToLower(name)] {
+	if name == "" || n.incomplete || n.known[strings.ToLower(name)] {
 		return ""
 	}
 	for _, known := range n.names {
 		if short, _, _ := strings.Cut(known, "."); strings.EqualFold(short, name) || strings.HasPrefix(strings.ToLower(name), strings.ToLower(known)+".") {
-			return fmt.Sprintf("no node is called %s: did you mean %s?", name, known)
+			return fmt.Sprintf("there is no node named %s: did you mean %s?", name, known)
 		}
 	}
 	const shown = 10
@@ -63,11 +63,11 @@ func (n *nodes) unknown(name string) string {
 	if len(n.names) > shown {
 		list += ", ..."
 	}
-	return fmt.Sprintf("no node is called %s: the nodes are %s; use one of these, or remove what names it", name, list)
+	return fmt.Sprintf("there is no node named %s: the nodes are %s; use one of these, or remove the reference", name, list)
 }
 
-// places looks at the locations.
-func (c *checker) places() {
+// locations checks the location constraints.
+func (c *checker) locations() {
 	type place struct{ rsc, node string }
 	scores := map[place][]int{}
 	banned := map[string]map[string]bool{}
@@ -90,7 +90,7 @@ func (c *checker) places() {
 		}
 		at := place{rsc, strings.ToLower(node)}
 		if slices.Contains(scores[at], -n) && (n == infinity || n == -infinity) {
-			c.hint(e, "another location says the opposite of %s on %s: -INFINITY counts, so %s never runs there: remove one of them", rsc, node, rsc)
+			c.hint(e, "another location constraint gives %s the opposite score on %s: -INFINITY wins, so %s never runs there: remove one of the constraints", rsc, node, rsc)
 		}
 		scores[at] = append(scores[at], n)
 		if n != -infinity || !c.nodes.known[at.node] {
@@ -99,13 +99,14 @@ func (c *checker) places() {
 		if banned[rsc] == nil {
 			banned[rsc] = map[string]bool{}
 		}
-		if banned[rsc][at.node] = true; len(banned[rsc]) == len(c.nodes.names) && !c.nodes.loose {
-			c.hint(e, "this is the last node that %s could run on, and it is banned from all others: it never runs: remove one of the locations", rsc)
+		if banned[rsc][at.node] = true; len(banned[rsc]) == len(c.nodes.names) && !c.nodes.incomplete {
+			c.hint(e, "%s is now banned from every node, so it never runs: remove one of its location constraints", rsc)
 		}
 	}
 }
 
-// allowed looks for resources that a cluster which runs nothing unasked never runs.
+// allowed checks for resources that can never run because the cluster is asymmetric and no location
+// constraint mentions them.
 func (c *checker) allowed() {
 	if options.Read(c.root, c.now).Bool("symmetric-cluster") {
 		return
@@ -113,7 +114,7 @@ func (c *checker) allowed() {
 	named := map[string]bool{}
 	for e := range document.Children(document.Section(c.root, "constraints"), "rsc_location") {
 		if document.Get(e, "rsc-pattern") != "" {
-			return // it may mean any
+			return // a pattern may match any resource
 		}
 		named[document.Get(e, "rsc")] = true
 		for set := range document.Children(e, "resource_set") {
@@ -139,12 +140,12 @@ func (c *checker) allowed() {
 			found = found || named[document.ID(m)] || m.Tag == "primitive" && tagged(document.ID(m))
 		}
 		if !found {
-			c.hint(r, "symmetric-cluster is false, so that a resource only runs where a location allows it, and none does: add one with a positive score")
+			c.hint(r, "symmetric-cluster is false and no location constraint allows this resource on any node, so it never runs: add one with a positive score")
 		}
 	}
 }
 
-// colocations looks for pairs that have to be together and apart.
+// colocations checks for contradictory colocation constraints.
 func (c *checker) colocations() {
 	scores := map[string][]int{}
 	for e := range document.Children(document.Section(c.root, "constraints"), "rsc_colocation") {
@@ -164,28 +165,28 @@ func (c *checker) colocations() {
 		slices.Sort(pair)
 		key := strings.Join(append(pair, document.Get(e, "node-attribute")), "\x00")
 		if slices.Contains(scores[key], -n) {
-			c.hint(e, "another colocation says the opposite of %s and %s, which cannot be together and apart: one of them never runs: remove one of the constraints", rsc, with)
+			c.hint(e, "another colocation constraint gives %s and %s the opposite score, so one of them never runs: remove one of the constraints", rsc, with)
 		}
 		scores[key] = append(scores[key], n)
 	}
 }
 
-// score returns what the score of an element counts.
+// score returns the numeric value of an element's score attribute.
 func score(e *etree.Element) int {
 	n, _ := value.Score(document.Get(e, "score"))
 	return n
 }
 
-// tooLarge tells of scores beyond what counts.
+// tooLarge checks for a score whose magnitude exceeds INFINITY.
 func (c *checker) tooLarge(e *etree.Element) {
 	text := document.Get(e, "score")
 	digits := strings.TrimLeft(strings.TrimLeft(text, "+-"), "0")
 	if strings.Trim(digits, "0123456789") == "" && (len(digits) > 7 || len(digits) == 7 && digits > "1000000") {
-		c.hint(e, "score=%q is more than a score can be and counts as INFINITY: write that, or a number below %d", text, infinity)
+		c.hint(e, "score=%q is out of range and is treated as INFINITY: use INFINITY, or a number below %d", text, infinity)
 	}
 }
 
-// fencing looks for clusters that cannot fence some or all of their nodes.
+// fencing checks whether the cluster can fence all of its nodes.
 func (c *checker) fencing() {
 	var other bool
 	covered, listed := map[string]bool{}, false
@@ -196,7 +197,7 @@ func (c *checker) fencing() {
 		}
 		names, ok := c.fences(p)
 		if !ok {
-			return // it finds out by itself
+			return // the device determines its targets at run time
 		}
 		listed = true
 		for _, n := range names {
@@ -205,20 +206,20 @@ func (c *checker) fencing() {
 	}
 	enabled := options.Read(c.root, c.now).Bool("stonith-enabled")
 	if !enabled && other && len(c.nodes.names) > 1 {
-		c.chosen(c.setting("stonith-enabled", "stonith_enabled", "fencing-enabled"), "without fencing, a node that hangs or is cut off may go on writing data that another one "+
-			"has taken over: configure a fence device for each node, then set it to true")
+		c.chosen(c.setting("stonith-enabled", "stonith_enabled", "fencing-enabled"), "without fencing, a node that hangs or is cut off may keep writing data that another node "+
+			"has taken over: configure a fence device for each node, then set stonith-enabled to true")
 	}
 	if !enabled || !listed {
 		return
 	}
 	for n := range document.Children(document.Section(c.root, "nodes"), "node") {
 		if name := document.Get(n, "uname"); !covered[strings.ToLower(name)] && document.Get(n, "type") != "remote" {
-			c.hint(n, "no fence device names %s, so its resources stay where they are if it is lost: add it to a pcmk_host_list or pcmk_host_map", name)
+			c.hint(n, "no fence device lists %s, so its resources cannot be recovered if it fails: add it to a pcmk_host_list or pcmk_host_map", name)
 		}
 	}
 }
 
-// setting returns the last cluster option with one of the names, or crm_config.
+// setting returns the last cluster option that has one of the names, or crm_config if there is none.
 func (c *checker) setting(names ...string) *etree.Element {
 	found := document.Section(c.root, "crm_config")
 	for p := range document.All(found, "nvpair") {
@@ -229,8 +230,7 @@ func (c *checker) setting(names ...string) *etree.Element {
 	return found
 }
 
-// fences lists the nodes that a fence device says it is for; ok is false where it asks
-// the device.
+// fences returns the nodes that a fence device is configured to fence. ok is false if the list is not static.
 func (c *checker) fences(p *etree.Element) (names []string, ok bool) {
 	if document.Get(p, "template") != "" {
 		return nil, false

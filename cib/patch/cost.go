@@ -9,19 +9,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// maxLooks bounds the changes among the children of one element times their number. Each
-// change names its place among them, and whoever makes or applies it looks at them all.
-const maxLooks = 20_000_000
+// maxComparisons limits the number of changed children of an element multiplied by its total number of
+// children. Creating or applying each change scans all the siblings.
+const maxComparisons = 20_000_000
 
-// crowded reports whether so much changes among the children of an element that it is
-// faster to create it again.
-func crowded(a, b *etree.Element) bool {
+// tooManyChanges reports whether so many children of an element change that recreating the element is faster.
+func tooManyChanges(a, b *etree.Element) bool {
 	most := max(len(a.Child), len(b.Child))
-	if most*most <= maxLooks {
+	if most*most <= maxComparisons {
 		return false
 	}
 	was, is := document.Apart(a.Child, b.Child)
-	if (len(was)+len(is))*most <= maxLooks {
+	if (len(was)+len(is))*most <= maxComparisons {
 		return false
 	}
 	free := map[key][]etree.Token{}
@@ -39,12 +38,12 @@ func crowded(a, b *etree.Element) bool {
 		partner[i], free[keyOf(t)] = queue[0], queue[1:]
 		changes--
 	}
-	for i, stays := range steady(was, partner) {
+	for i, stays := range unmoved(was, partner) {
 		if partner[i] != nil && (!stays || changed(partner[i], is[i])) {
 			changes++
 		}
 	}
-	return changes*most > maxLooks
+	return changes*most > maxComparisons
 }
 
 func changed(a, b etree.Token) bool {

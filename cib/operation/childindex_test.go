@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestMatesAreWhatALookAtAllChildrenFinds(t *testing.T) {
+func TestChildIndexMatchesLinearSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		item := func() *etree.Element {
 			e := document.New(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "tag"))
@@ -29,7 +29,7 @@ func TestMatesAreWhatALookAtAllChildrenFinds(t *testing.T) {
 		for range 8 {
 			wanted.AddChild(item())
 		}
-		there := matesIn(parent, wanted)
+		there := indexChildren(parent, wanted)
 		for _, e := range wanted.ChildElements() {
 			if got, want := there.find(e), find(parent, e); got != want {
 				t.Fatalf("%s in %s: %v, want %v", document.Compact(e), document.Compact(parent), got, want)

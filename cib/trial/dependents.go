@@ -12,31 +12,31 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// references are the attributes that name another element, by the elements that have them.
+// references lists, for each tag, the attributes that refer to another element.
 var references = map[string][]string{
 	"resource_ref": {"id"}, "obj_ref": {"id"}, "role": {"id"}, "primitive": {"template"}, "acl_permission": {"reference"},
 	"rsc_location": {"rsc"}, "rsc_ticket": {"rsc"}, "rsc_colocation": {"rsc", "with-rsc"}, "rsc_order": {"first", "then"},
 }
 
-// contents are the children without which an element is nothing.
+// contents lists, for each container tag, the kinds of children of which it needs at least one.
 var contents = map[string][]string{
 	"group": {"primitive"}, "clone": {"primitive", "group"}, "master": {"primitive", "group"},
 	"tag": {"obj_ref"}, "resource_set": {"resource_ref"},
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
 }
 
-// dropDependants removes from next what cannot stand without the elements that root had
-// and next has not, and returns the ids. A resource that was moved during its own trial has
-// such a constraint.
-func dropDependants(root, next *etree.Element) (dropped []string) {
+// dropDependents removes from next the elements that depend on something that root has and next lacks, and
+// returns their IDs. An example is the location constraint of a resource that was moved before the trial
+// that created it was rolled back.
+func dropDependents(root, next *etree.Element) (dropped []string) {
 	had := definitions(root)
-	for again := true; again; { // each round but the last removes an element
+	for again := true; again; { // terminates, because every pass but the last removes an element
 		again = false
 		has := definitions(next)
 		for _, e := range slices.Collect(document.All(document.Child(next, "configuration"), "")) {
 			gone := func(attr string) bool { return had[document.Get(e, attr)] != nil && has[document.Get(e, attr)] == nil }
 			was := had[document.ID(e)]
-			emptied := was != nil && was.Tag == e.Tag && filled(was) && !filled(e)
+			emptied := was != nil && was.Tag == e.Tag && hasMembers(was) && !hasMembers(e)
 			if emptied || gone("id-ref") || slices.ContainsFunc(references[e.Tag], gone) {
 				dropped, again = append(dropped, cmp.Or(document.ID(e), document.ID(e.Parent()))), true
 				e.Parent().RemoveChild(e)
@@ -46,14 +46,14 @@ func dropDependants(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
-// filled reports whether a group, set, tag or constraint is about any resource.
-func filled(e *etree.Element) bool {
+// hasMembers reports whether a group, set, tag or constraint still refers to any resource.
+func hasMembers(e *etree.Element) bool {
 	return contents[e.Tag] == nil ||
 		slices.ContainsFunc(contents[e.Tag], func(tag string) bool { return document.Child(e, tag) != nil }) ||
 		cmp.Or(document.Get(e, "rsc"), document.Get(e, "rsc-pattern"), document.Get(e, "first")) != ""
 }
 
-// definitions returns the elements of the configuration by their own ids.
+// definitions maps IDs to the configuration elements that define them. It skips elements whose id is a reference.
 func definitions(root *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for e := range document.All(document.Child(root, "configuration"), "") {

@@ -9,19 +9,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// few children are looked for one by one.
+// few is the number of children up to which a linear search is used instead of an index.
 const few = 4
 
-// mates finds children of one element as find does, without a look at all of them each
-// time.
-type mates struct {
-	byID  map[[2]string]*etree.Element // the first of each tag and id that will be asked for
-	byTag map[string]*etree.Element    // the first of each tag that will be asked for without one
+// childIndex finds an element's children like the function find, but without scanning them for every lookup.
+type childIndex struct {
+	byID  map[[2]string]*etree.Element // first child with each wanted tag and id
+	byTag map[string]*etree.Element    // first child with each tag that is wanted without an id
 }
 
-// matesIn prepares to find the children of wanted.
-func matesIn(parent, wanted *etree.Element) *mates {
-	m := &mates{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
+// indexChildren indexes those children of parent that match a child of wanted.
+func indexChildren(parent, wanted *etree.Element) *childIndex {
+	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {
 		if id, has := document.Lookup(c, "id"); has {
 			m.byID[[2]string{c.Tag, id}] = nil
@@ -35,8 +34,8 @@ func matesIn(parent, wanted *etree.Element) *mates {
 	return m
 }
 
-// add notes one more child, which is behind the others.
-func (m *mates) add(c *etree.Element) {
+// add indexes a child that was appended to the parent.
+func (m *childIndex) add(c *etree.Element) {
 	if first, wanted := m.byTag[c.Tag]; wanted && first == nil {
 		m.byTag[c.Tag] = c
 	}
@@ -47,7 +46,7 @@ func (m *mates) add(c *etree.Element) {
 	}
 }
 
-func (m *mates) find(item *etree.Element) *etree.Element {
+func (m *childIndex) find(item *etree.Element) *etree.Element {
 	id, has := document.Lookup(item, "id")
 	if !has {
 		return m.byTag[item.Tag]

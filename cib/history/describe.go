@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// An Author is who made a change, as far as the document says.
+// An Author describes who made a change, as recorded in the document.
 type Author struct {
-	When string // the wall clock where it was asked for
+	When string // wall-clock time on the node that received the request
 	Node string
 	Tool string
 	User string
@@ -35,7 +35,7 @@ func AuthorOf(ch disk.Change) Author {
 	return Author{}
 }
 
-// Words describes a change, a line for each thing that it did.
+// Words describes a change in plain words, with one line for each modification.
 func Words(ch disk.Change) []string {
 	var lines []string
 	was := before(ch.Back)
@@ -52,7 +52,7 @@ func Words(ch disk.Change) []string {
 			eachPair(was.gone(steps), owner(steps[:len(steps)-1]), func(of, name, value string) { say(of, name, " removed (was ", value, ")") },
 				func(e *etree.Element) { say("removed ", name(e)) })
 		case "move":
-			say("moved ", called(steps[len(steps)-1]))
+			say("moved ", describeStep(steps[len(steps)-1]))
 		case "modify":
 			lines = append(lines, modified(c, steps, was.attributes[path])...)
 		}
@@ -60,7 +60,7 @@ func Words(ch disk.Change) []string {
 	return lines
 }
 
-// past is what a patchset that takes a change back says of the time before.
+// past holds the old values that can be read from a change's reverse patchset.
 type past struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element
@@ -81,9 +81,9 @@ func before(back *etree.Element) past {
 	return p
 }
 
-// gone returns the element that a change removed, as far as it is known.
+// gone returns the element that a change removed, or a stub with its tag and ID if the content is unknown.
 func (p past) gone(steps []string) *etree.Element {
-	last := called(steps[len(steps)-1])
+	last := describeStep(steps[len(steps)-1])
 	if i := slices.IndexFunc(p.removed, func(e *etree.Element) bool { return name(e) == last }); i >= 0 {
 		return p.removed[i]
 	}
@@ -91,8 +91,7 @@ func (p past) gone(steps []string) *etree.Element {
 	return document.New(tag, "id", id)
 }
 
-// eachPair calls pair for the name-value pairs of a set of them, and other for an element
-// that is something else.
+// eachPair calls pair if e is an nvpair, or for each nvpair if e is a set of them. Otherwise it calls other.
 func eachPair(e *etree.Element, of string, pair func(of, name, value string), other func(*etree.Element)) {
 	switch {
 	case e.Tag == "nvpair" && document.Get(e, "name") != "":
@@ -110,16 +109,16 @@ func isSet(tag string) bool {
 	return strings.HasSuffix(tag, "_attributes") || tag == "cluster_property_set" || tag == "utilization"
 }
 
-// modified tells which attributes of an element changed.
+// modified describes the changed attributes of an element.
 func modified(c *etree.Element, steps []string, old *etree.Element) []string {
 	var lines []string
 	now := document.Child(document.Child(c, "change-result"), "")
-	of := called(steps[len(steps)-1]) + " "
+	of := describeStep(steps[len(steps)-1]) + " "
 	pair := now != nil && now.Tag == "nvpair"
 	for a := range document.Children(document.Child(c, "change-list"), "change-attr") {
 		key, value := document.Get(a, "name"), document.Get(a, "value")
 		if len(steps) == 1 && key != "validate-with" {
-			continue // the versions, and who wrote
+			continue // skip the versions and the update-* attributes
 		}
 		if pair && key == "value" {
 			of, key = owner(steps[:len(steps)-1]), document.Get(now, "name")
@@ -138,11 +137,10 @@ func modified(c *etree.Element, steps []string, old *etree.Element) []string {
 	return lines
 }
 
-// owner names whose attributes a set at a path holds, followed by a colon; "" for the
-// cluster's own.
+// owner returns "ID: " for the object that owns the attribute set at a path, or "" for cluster-wide settings.
 func owner(steps []string) string {
 	for _, s := range slices.Backward(steps) {
-		tag, id, ok := strings.Cut(called(s), " ")
+		tag, id, ok := strings.Cut(describeStep(s), " ")
 		if ok && !isSet(tag) {
 			return id + ": "
 		}
@@ -150,8 +148,8 @@ func owner(steps []string) string {
 	return ""
 }
 
-// called turns the step of a path into words: primitive[@id='web'] is primitive web.
-func called(step string) string {
+// describeStep turns a path step such as primitive[@id='web'] into "primitive web".
+func describeStep(step string) string {
 	tag, rest, ok := strings.Cut(step, "[@id='")
 	if !ok {
 		return step

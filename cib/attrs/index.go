@@ -9,26 +9,25 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// spots knows where a document has the transient attributes of each node. It follows
-// the document from version to version, so that a look-up costs the same however many
-// attributes there are. What it finds depends on the document alone: all replicas find
-// the same.
-type spots map[string]*nodeSpots // by the node's id
+// attrIndex locates the transient attributes of each node in a document. It is updated incrementally for
+// each new version, so a lookup takes constant time. Its results depend only on the document, so they are
+// the same on all replicas.
+type attrIndex map[string]*nodeIndex // keyed by node ID
 
-// nodeSpots are those of one node.
-type nodeSpots struct {
-	of     *etree.Element // transient_attributes
+// nodeIndex locates the transient attributes of one node.
+type nodeIndex struct {
+	of     *etree.Element // the node's transient_attributes element
 	sets   []*etree.Element
-	byName map[string]spot
-	// repeated: a name has several pairs. The first counts.
+	byName map[string]location
+	// repeated is set if some name occurs in several nvpairs. byName then has the first.
 	repeated bool
 }
 
-// spot is a child of a set, both by their places.
-type spot struct{ set, at int }
+// location is the index of a set and the index of a child within that set.
+type location struct{ set, at int }
 
-// node returns the attributes of a node, or nil where it has none.
-func (s spots) node(root *etree.Element, id string) *nodeSpots {
+// node returns the index of a node's attributes, or nil if the node has none.
+func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", id)
 	of := document.Child(state, "transient_attributes")
 	if of == nil {
@@ -37,7 +36,7 @@ func (s spots) node(root *etree.Element, id string) *nodeSpots {
 	}
 	n := s[id]
 	if n == nil || !n.follow(of) {
-		n = &nodeSpots{byName: map[string]spot{}}
+		n = &nodeIndex{byName: map[string]location{}}
 		n.follow(of)
 		s[id] = n
 	}
@@ -46,9 +45,10 @@ func (s spots) node(root *etree.Element, id string) *nodeSpots {
 
 func isSet(tag string) bool { return tag == "instance_attributes" || tag == "utilization" }
 
-// follow goes on to the next version of the sets. It reports whether that was possible:
-// whether all names are where they were, and others only came behind them.
-func (n *nodeSpots) follow(of *etree.Element) bool {
+// follow updates the index for a new version of the transient_attributes element. It returns false if the
+// index must be rebuilt, which is the case unless all names kept their positions and new ones were only
+// appended.
+func (n *nodeIndex) follow(of *etree.Element) bool {
 	if n.of == of {
 		return true
 	}
@@ -75,14 +75,14 @@ func (n *nodeSpots) follow(of *etree.Element) bool {
 			}
 		}
 		for j := len(before); j < len(set.Child); j++ {
-			n.enter(pairName(set.Child[j]), spot{i, j})
+			n.enter(pairName(set.Child[j]), location{i, j})
 		}
 	}
 	n.of, n.sets = of, sets
 	return true
 }
 
-func (n *nodeSpots) enter(name string, at spot) {
+func (n *nodeIndex) enter(name string, at location) {
 	if name == "" {
 		return
 	}
@@ -100,8 +100,8 @@ func pairName(t etree.Token) string {
 	return ""
 }
 
-// pair returns the pair with a name and the set that it is in, or nil.
-func (n *nodeSpots) pair(name string) (nv, set *etree.Element) {
+// pair returns the nvpair with the given name and its set, or nil.
+func (n *nodeIndex) pair(name string) (nv, set *etree.Element) {
 	if n == nil {
 		return nil, nil
 	}
@@ -110,11 +110,11 @@ func (n *nodeSpots) pair(name string) (nv, set *etree.Element) {
 		return nil, nil
 	}
 	set = n.sets[at.set]
-	return set.Child[at.at].(*etree.Element), set //nolint:forcetypeassert // only elements have names
+	return set.Child[at.at].(*etree.Element), set //nolint:forcetypeassert // only nvpair elements are indexed
 }
 
-// pairs returns all pairs with a name.
-func (n *nodeSpots) pairs(name string) []*etree.Element {
+// pairs returns all nvpairs with the given name.
+func (n *nodeIndex) pairs(name string) []*etree.Element {
 	first, _ := n.pair(name)
 	switch {
 	case first == nil:
@@ -133,9 +133,9 @@ func (n *nodeSpots) pairs(name string) []*etree.Element {
 	return all
 }
 
-// home returns the set for a new pair: the one with the id, else the first of its kind
-// that holds at all times, else nil.
-func (n *nodeSpots) home(tag, id string) *etree.Element {
+// home returns the existing set for a new nvpair, or nil. That is the set with the given tag and ID or, if
+// id is "", the first set with that tag and no rule.
+func (n *nodeIndex) home(tag, id string) *etree.Element {
 	if n == nil {
 		return nil
 	}

@@ -11,16 +11,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Books know what a valid CIB defines and refers to, so that only what changes has to
-// be checked in the next version of it.
+// Books is an index of the IDs that a valid CIB defines and refers to. It lets the next version be
+// validated by checking only the elements that changed.
 type Books struct {
 	with string
 	at   version
-	ids  map[string]int // how often each is defined
-	refs map[string]int // how often each is referred to
+	ids  map[string]int // number of definitions of each ID
+	refs map[string]int // number of references to each ID
 }
 
-// Open returns the books of a CIB, or what [Validate] finds wrong with it.
+// Open validates a CIB and returns its index, or the errors that [Validate] finds.
 func Open(root *etree.Element) (*Books, []Fault) {
 	if faults := Validate(root, nil); len(faults) > 0 {
 		return nil, faults
@@ -28,15 +28,15 @@ func Open(root *etree.Element) (*Books, []Fault) {
 	b := &Books{with: document.Get(root, "validate-with"), ids: map[string]int{}, refs: map[string]int{}}
 	if b.with != unchecked {
 		b.at = version(slices.Index(names, b.with))
-		d := b.entries()
+		d := b.delta()
 		document.Compare(document.New(""), root, func(document.Trail, *etree.Element) {}, d.count(+1))
 		d.enter()
 	}
 	return b, nil
 }
 
-// Next reports whether the next version of the CIB is certainly valid too; enter takes
-// it into the books. Where it is not, [Validate] knows.
+// Next reports whether the next version of the CIB is certain to be valid. If so, calling enter updates the
+// index to that version. If ok is false, call [Validate] for the details.
 func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	if document.Get(next, "validate-with") != b.with {
 		return nil, false
@@ -46,7 +46,7 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	}
 	v := validator{root: next, ids: map[string]*etree.Element{}, v: b.at, most: 1}
 	v.numbers(next)
-	d := b.entries()
+	d := b.delta()
 	gone, come := d.count(-1), d.count(+1)
 	var before *etree.Element
 	document.Compare(old, next, func(above document.Trail, e *etree.Element) {
@@ -55,16 +55,16 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	}, func(above document.Trail, e *etree.Element) {
 		if !v.full() && !ofStatus(above, e) {
 			v.above = above
-			v.single(news(before, e), func(*etree.Element) {})
+			v.single(changedChildren(before, e), func(*etree.Element) {})
 			come(above, e)
 		}
 	})
-	return d.enter, !v.full() && d.sound()
+	return d.enter, !v.full() && d.consistent()
 }
 
-// news returns an element without the children that a valid one had before, where it is one
-// of the long lists, which take any number of each kind.
-func news(before, e *etree.Element) *etree.Element {
+// changedChildren returns a resources or constraints element without its unchanged children, which need no
+// new check because those sections allow any number of each kind. It returns other elements as they are.
+func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e
 	}
@@ -72,21 +72,21 @@ func news(before, e *etree.Element) *etree.Element {
 	return &etree.Element{Tag: e.Tag, Attr: e.Attr, Child: changed}
 }
 
-// Unique reports whether no two elements of the configuration have the tag and the id of e.
+// Unique reports whether the schema guarantees that at most one configuration element has the tag and ID of e.
 func (b *Books) Unique(e *etree.Element) bool {
 	return b != nil && b.with != unchecked && document.ID(e) != "" && elements()[e.FullTag()].attrs["id"].kind == "id"
 }
 
-// entries are changes of the books.
-type entries struct {
+// delta holds pending changes to the counts in a Books index.
+type delta struct {
 	of        *Books
 	ids, refs map[string]int
 }
 
-func (b *Books) entries() *entries { return &entries{b, map[string]int{}, map[string]int{}} }
+func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// count returns a function that counts what an element defines and refers to.
-func (d *entries) count(by int) func(document.Trail, *etree.Element) {
+// count returns a function that adds by to the counts of the IDs that an element defines and refers to.
+func (d *delta) count(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {
 		if ofStatus(above, e) {
 			return
@@ -103,8 +103,8 @@ func (d *entries) count(by int) func(document.Trail, *etree.Element) {
 	}
 }
 
-// sound reports whether each id stays unique and each reference has its id.
-func (d *entries) sound() bool {
+// consistent reports whether, after the changes, all IDs are unique and all references resolve.
+func (d *delta) consistent() bool {
 	for id, by := range d.ids {
 		n := d.of.ids[id] + by
 		if n > 1 || n < 1 && d.of.refs[id]+d.refs[id] > 0 {
@@ -119,7 +119,7 @@ func (d *entries) sound() bool {
 	return true
 }
 
-func (d *entries) enter() {
+func (d *delta) enter() {
 	add(d.of.ids, d.ids)
 	add(d.of.refs, d.refs)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// utcForm is how instants are written for programs.
+// utcForm is the time layout for machine-readable output.
 const utcForm = "2006-01-02 15:04:05Z"
 
 func plural(n int, what string) string {
@@ -64,10 +64,10 @@ func quorumPolicyWord(p status.NoQuorumPolicy) string {
 	return "stop"
 }
 
-// ExitText is the word for an agent's exit code in lists of operations.
+// ExitText returns the description of an agent's exit code that is used in operation lists.
 func ExitText(code int) string { return status.ExitCode(code).Word() }
 
-// readable writes a number of milliseconds for people: 1m30s.
+// readable formats a number of milliseconds as a duration, such as "1m30s".
 func readable(ms uint64) string {
 	var b strings.Builder
 	const second, minute, hour, day = 1000, 60 * 1000, 3600 * 1000, 24 * 3600 * 1000
@@ -95,7 +95,7 @@ func readable(ms uint64) string {
 	return b.String()
 }
 
-// epoch reads a number of seconds since 1970; ok is false for what is none or 0.
+// epoch parses a Unix time in seconds. ok is false if s is not a positive number.
 func epoch(s string) (t time.Time, ok bool) {
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil || n <= 0 {
@@ -104,7 +104,7 @@ func epoch(s string) (t time.Time, ok bool) {
 	return time.Unix(n, 0), true
 }
 
-// localTime gives the epoch text as a calendar date.
+// localTime formats a Unix time string as a local date and time, or returns "" if it is invalid.
 func localTime(s string) string {
 	t, ok := epoch(s)
 	if !ok {

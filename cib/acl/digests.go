@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package acl
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// digestAttrs are the attributes of an operation history entry that are computed from the resource's
+// parameters. A user who cannot read a password could brute-force it from these digests.
+var digestAttrs = []string{"op-digest", "op-restart-digest", "op-secure-digest"}
+
+// isSecretDigest reports whether an attribute is a digest that covers hidden parameters.
+func (a Access) isSecretDigest(e *etree.Element, attr *etree.Attr) bool {
+	return a.secret[e] && slices.Contains(digestAttrs, attr.Key)
+}
+
+// secrets returns the history entries of resources that have hidden parameters. If a hidden parameter is
+// outside a primitive, such as in a template or group, all resources are assumed to inherit it.
+func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {
+	resources := document.Section(root, "resources")
+	hidden := a.hidden(resources)
+	if hidden == 0 {
+		return nil
+	}
+	open := map[string]bool{} // primitives without hidden parameters
+	for p := range document.All(resources, "primitive") {
+		n := a.hidden(p)
+		hidden -= n
+		open[document.ID(p)] = n == 0
+	}
+	list := map[*etree.Element]bool{}
+	markSecretOps(list, document.Section(root, "status"), func(resource string) bool { return hidden != 0 || !open[resource] }, true)
+	return list
+}
+
+// hidden counts the parameters in an element that the user may not read.
+func (a Access) hidden(e *etree.Element) int {
+	n := 0
+	for nv := range document.All(e, "nvpair") {
+		if a.rights[nv] == None {
+			n++
+		}
+	}
+	return n
+}
+
+// markSecretOps records for each history entry below e whether it belongs to a resource with hidden parameters.
+func markSecretOps(list map[*etree.Element]bool, e *etree.Element, secret func(resource string) bool, within bool) {
+	for c := range document.Children(e, "") {
+		switch c.Tag {
+		case "lrm_resource":
+			base, _, _ := strings.Cut(document.ID(c), ":")
+			markSecretOps(list, c, secret, secret(base))
+			continue
+		case "lrm_rsc_op":
+			list[c] = within
+		}
+		markSecretOps(list, c, secret, within)
+	}
+}

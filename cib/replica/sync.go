@@ -1,0 +1,318 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/protocol"
+)
+
+// syncState is the state of a synchronization in progress.
+type syncState struct {
+	states statements
+	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
+	ticks  int                                   // ticks since the last progress
+	// unsent is this member's statement, which is delayed while the member waits for the other members that
+	// its snapshot lists.
+	unsent *state
+	voters []messaging.MemberID // the members whose statements are ranked
+	chosen *choice
+	config collector
+	status collector
+	held   []heldMessage
+	length int // total size of the held messages, in bytes
+}
+
+type heldMessage struct {
+	from messaging.MemberID
+	m    message
+}
+
+// collector reassembles the configuration or the status from its chunks.
+type collector struct {
+	next, total int
+	data        bytes.Buffer
+	done        bool
+}
+
+// beginSync starts a synchronization and sends this member's statement. sameGroup is set if the membership
+// has not changed and the members are only comparing their documents.
+func (c *Core) beginSync(tag string, sameGroup bool) {
+	// New members have not seen the writes that an unfinished synchronization was holding. All members
+	// therefore drop those writes, and their origins resend them.
+	again := []*op{}
+	for _, h := range c.sync.held {
+		if h.from == c.self {
+			if o := c.ops[h.m.Seq]; o != nil {
+				again = append(again, o)
+			}
+		}
+	}
+	st := c.statement(sameGroup)
+	c.mode, c.tag = ModeMeeting, tag
+	c.sync = syncState{states: statements{}, out: map[messaging.MemberID]protocol.Range{}, unsent: &st}
+	if c.resume == nil || st.Resumed {
+		c.sendStatement()
+	}
+	for _, o := range again {
+		c.sendOp(o)
+	}
+}
+
+func (c *Core) statement(sameGroup bool) state {
+	st := state{
+		Version: operation.VersionOf(c.root),
+		Digest:  c.digest(),
+		Lineage: c.lineage,
+		Running: c.lineage != "",
+		Quorate: c.claimsQuorum(sameGroup),
+		Min:     int(c.supported.Oldest),
+		Max:     int(c.supported.Newest),
+	}
+	if c.supported.Newest < sinceTerms {
+		return st
+	}
+	st.Record, st.Configured, st.Own = c.record, configured(c.root), c.ownAttrs()
+	st.InTerm = c.auth.established
+	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
+	if c.mayResume() {
+		st.Resumed, st.ResumedAt = true, c.resume.Version
+	}
+	return st
+}
+
+func (c *Core) sendStatement() {
+	c.send(message{Kind: kindState, Tag: c.tag, St: c.sync.unsent})
+	c.sync.unsent = nil
+}
+
+// hold queues a write until the synchronization ends. All members apply the same limits to the same
+// messages, so they drop the same writes when the queue is full.
+func (c *Core) hold(from messaging.MemberID, m message, length int) {
+	if len(c.sync.held) >= maxHeld || c.sync.length+length > maxHeldLen {
+		c.notice(1, "held write dropped", "node", from.Node, "held", len(c.sync.held), "bytes", c.sync.length)
+		if o := c.ops[m.Seq]; from == c.self && o != nil {
+			o.err = &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeLater, Msg: "Too many changes are waiting while the nodes synchronize their CIBs; try again"}
+			c.finish(o)
+		}
+		return
+	}
+	c.sync.length += length
+	c.sync.held = append(c.sync.held, heldMessage{from, m})
+}
+
+func (c *Core) handleStatement(from messaging.MemberID, m message) {
+	if c.mode != ModeMeeting || m.Tag != c.tag || c.sync.chosen != nil {
+		return
+	}
+	c.sync.states[from] = *m.St
+	c.tryChoose()
+}
+
+// tryChoose chooses the configuration and the status once every member has either sent its statement or
+// been declared unresponsive.
+func (c *Core) tryChoose() {
+	var voters []messaging.MemberID
+	supportedBy := map[messaging.MemberID]protocol.Range{}
+	for _, member := range c.members {
+		st, stated := c.sync.states[member]
+		r, hangs := c.sync.out[member]
+		switch {
+		case stated:
+			voters = append(voters, member)
+			r = st.supported()
+		case !hangs:
+			return
+		}
+		supportedBy[member] = r
+	}
+	if len(voters) == 0 || !c.accept(agree(c.members, supportedBy, c.sync.states)) {
+		return
+	}
+	voters = c.without(voters)
+	var ch choice
+	if c.hasTerms() {
+		ch = c.sync.states.only(voters).rank(voters)
+	} else {
+		ch = c.sync.states.only(voters).rankLegacy(voters)
+	}
+	c.sync.voters, c.sync.chosen, c.sync.ticks = voters, &ch, 0
+	if len(voters) == len(c.members) && c.agreed() {
+		c.adoptRecord(ch)
+		c.ready()
+		return
+	}
+	c.sendParts(ch)
+}
+
+// checkSyncProgress handles a stalled synchronization. It restarts a stalled transfer, or tells the group
+// to continue without the members that have sent no statement. That message has the same position for
+// everyone, so an unresponsive member reaches the same result when it resumes.
+//
+// Only a member that was in a group with all the unresponsive members may send the message, because it has
+// received every write that they can have acknowledged (virtual synchrony). Without this rule:
+//
+//  1. Nodes 1 and 2 change the configuration while node 3 is down.
+//  2. Both hang, and node 3 starts with its old document and joins them.
+//  3. Node 3 continues alone and rolls back their acknowledged writes.
+func (c *Core) checkSyncProgress() {
+	c.sync.ticks++
+	if c.sync.chosen != nil {
+		if c.sync.ticks%restartSyncAfter == 0 {
+			c.notice(1, "meeting begins anew", "config_from", c.sync.chosen.config.Node, "status_from", c.sync.chosen.status.Node)
+			c.send(message{Kind: kindResync, Tag: c.tag})
+		}
+		return
+	}
+	if c.sync.ticks < skipAfter {
+		return
+	}
+	if c.sync.unsent != nil {
+		c.sendStatement()
+		return
+	}
+	var out []messaging.MemberID
+	var supportedBy []protocol.Range
+	for _, m := range c.members {
+		if _, stated := c.sync.states[m]; !stated {
+			if c.lineage == "" || !slices.Contains(c.continuing, m) {
+				return
+			}
+			out, supportedBy = append(out, m), append(supportedBy, c.negotiated.supportedBy[m])
+		}
+	}
+	if len(out) > 0 {
+		c.notice(1, "meeting goes on without members that hang", "members", fmt.Sprint(out))
+		c.send(message{Kind: kindSkip, Tag: c.tag, Out: out, Speak: supportedBy})
+	}
+}
+
+func (c *Core) skipUnresponsive(m message) {
+	if c.mode != ModeMeeting || m.Tag != c.tag || c.sync.chosen != nil {
+		return
+	}
+	for i, out := range m.Out {
+		supportedBy := protocol.Range{Oldest: 1, Newest: 1} // the first release does not report protocol versions here
+		if i < len(m.Speak) && m.Speak[i].Valid() {
+			supportedBy = m.Speak[i]
+		}
+		if _, stated := c.sync.states[out]; !stated {
+			c.sync.out[out] = supportedBy
+		}
+	}
+	c.tryChoose()
+}
+
+// agreed reports whether all members have the same state already.
+func (c *Core) agreed() bool {
+	first := c.sync.states[c.members[0]]
+	for _, m := range c.members {
+		st := c.sync.states[m]
+		if st.Digest != first.Digest || c.hasTerms() && st.offersSnapshot() {
+			return false
+		}
+	}
+	return true
+}
+
+// offersSnapshot reports whether a member has state that its digest does not cover.
+func (s *state) offersSnapshot() bool {
+	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
+}
+
+// sendParts sends the configuration, the status or both, if this member was chosen as their source.
+func (c *Core) sendParts(ch choice) {
+	if ch.config == c.self {
+		bare := withoutStatus(c.root)
+		c.sendPart(false, document.Compact(bare))
+	}
+	if ch.status == c.self {
+		sp := statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Done: c.results.part(), Grants: c.grants}
+		if st := document.Child(c.root, "status"); st != nil {
+			sp.XML = document.Compact(st)
+		}
+		if c.hasTerms() {
+			sp.Config = configDigest(c.root)
+		}
+		if c.hasTerms() && c.sync.states[c.self].Resumed {
+			sp = c.resume.Status
+		}
+		c.sendPart(true, encode(&sp))
+	}
+}
+
+func withoutStatus(root *etree.Element) *etree.Element {
+	bare := document.Clone(root)
+	if st := document.Child(bare, "status"); st != nil {
+		bare.RemoveChildAt(st.Index())
+	}
+	return bare
+}
+
+func (c *Core) sendPart(status bool, data []byte) {
+	total := max(1, (len(data)+PartSize-1)/PartSize)
+	for i := range total {
+		piece := data[i*PartSize : min(len(data), (i+1)*PartSize)]
+		c.send(message{Kind: kindPart, Tag: c.tag, Part: &part{Status: status, Index: i, Total: total, Data: piece}})
+	}
+}
+
+func (c *Core) received(from messaging.MemberID, m message) {
+	ch := c.sync.chosen
+	if c.mode != ModeMeeting || m.Tag != c.tag || ch == nil {
+		return
+	}
+	into, sender := &c.sync.config, ch.config
+	if m.Part.Status {
+		into, sender = &c.sync.status, ch.status
+	}
+	if from != sender || into.done || m.Part.Index != into.next || (into.total != 0 && m.Part.Total != into.total) {
+		return
+	}
+	c.sync.ticks = 0
+	into.next, into.total = into.next+1, m.Part.Total
+	into.data.Write(m.Part.Data)
+	into.done = into.next == into.total
+	if c.sync.config.done && c.sync.status.done {
+		c.install(*ch)
+	}
+}
+
+// ready ends a synchronization and applies the held writes in order.
+func (c *Core) ready() {
+	held := c.sync.held
+	states := c.sync.states
+	c.sync = syncState{}
+	c.mode, c.syncedSize = ModeReady, len(c.members)
+	resumed := c.resume != nil
+	c.resume = nil
+	if c.record.mark() != c.mark {
+		c.persist()
+	}
+	c.newGroup(c.tag)
+	if c.negotiated.version < sinceRequestIDs {
+		c.results = answers{} // a member with an older release does not remember results
+	}
+	c.splitAt, c.minority = operation.VersionOf(c.root), false
+	c.notice(0, "replicas agree", "members", len(c.members), "version", c.splitAt.String(),
+		"statements", len(states), "protocol", c.negotiated.version)
+	for _, h := range held {
+		if !slices.Contains(c.negotiated.refused, h.from) {
+			c.apply(h.from, h.m)
+		}
+	}
+	if resumed && c.table.Pending() {
+		c.send(message{Kind: kindFlush}) // the dampening timers were lost with the previous process
+	}
+	c.settle()
+}
