@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/beevik/etree"
+	"golang.org/x/term"
 
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
@@ -56,10 +57,8 @@ func showAccess(io *cli.IO, root *etree.Element, user, mode string) error {
 	}
 	if mode == "auto" {
 		mode = "text"
-		if f, ok := io.Stdout.(*os.File); ok {
-			if st, err := f.Stat(); err == nil && st.Mode()&os.ModeCharDevice != 0 {
-				mode = "color"
-			}
+		if f, ok := io.Stdout.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+			mode = "color"
 		}
 	}
 	a := accessPrinter{mode: mode, access: acl.List(root, acl.User(ipc.CallerNamed(user))).On(root)}

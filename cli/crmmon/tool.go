@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"golang.org/x/term"
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
@@ -297,11 +298,7 @@ func (o *options) live(io *cli.IO) bool {
 		return false
 	}
 	f, ok := io.Stdout.(*os.File)
-	if !ok {
-		return false
-	}
-	fi, err := f.Stat()
-	return err == nil && fi.Mode()&os.ModeCharDevice != 0 && io.Env("TERM") != "" && io.Env("TERM") != "dumb"
+	return ok && term.IsTerminal(int(f.Fd())) && io.Env("TERM") != "" && io.Env("TERM") != "dumb"
 }
 
 func (o *options) oneShot(ctx context.Context, io *cli.IO) error {
