@@ -62,14 +62,25 @@ func (c *Core) report(root *etree.Element, ch choice, lost bool) {
 	case c.lineage != "" && !c.sync.states[ch.config].Running:
 		level, name = 1, "running configuration replaced by the newer one of a node that just started"
 	}
-	text := ""
-	if diff := patch.Make(chosen, own); diff != nil {
-		text = patch.Names(diff)
+	if lost {
+		fields = append(fields, "lost", describeChanges(chosen, own))
+	} else {
+		fields = append(fields, "changes", describeChanges(own, chosen))
 	}
+	c.notice(level, name, fields...)
+}
+
+// describeChanges summarizes for the log the changes that turn one configuration into another.
+func describeChanges(from, to *etree.Element) string {
+	diff := patch.Make(from, to)
+	if diff == nil {
+		return ""
+	}
+	text := patch.Names(diff)
 	if len(text) > maxPatch {
-		text = strings.ToValidUTF8(text[:maxPatch], "") + "…"
+		return strings.ToValidUTF8(text[:maxPatch], "") + "…"
 	}
-	c.notice(level, name, append(fields, "lost", text)...)
+	return text
 }
 
 // failWaiting fails the unacknowledged configuration writes when the configuration is replaced. The records

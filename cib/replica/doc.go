@@ -29,8 +29,8 @@
 //
 // The members chosen for the configuration and for the status then send those parts. Writes are held until
 // the transfer is complete. If the group changes before then, the synchronization restarts and each origin
-// resends its held writes. If a replaced configuration has content that the new one lacks, the difference
-// is logged, and a configuration that loses changes is saved.
+// resends its held writes. A member whose configuration is replaced logs the difference, and saves its
+// old document if that has changes that the new one lacks.
 //
 // An unresponsive member does not block the others. After a timeout, members that were in a group with it
 // tell the group to synchronize without it. Likewise, the origin of a stalled write asks all members for an

@@ -5,6 +5,8 @@ package replica
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,5 +73,30 @@ func TestSnapshotIsResumedOnlyInTheSameRingAndInTime(t *testing.T) {
 		if got := isGranted(r.cores[1]); got != tc.want {
 			t.Errorf("%s: granted is %t", name, got)
 		}
+	}
+}
+
+func TestLaggingNodeLogsWhatItGainsAndNoLoss(t *testing.T) {
+	r := three(t)
+	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
+	for _, c := range r.cores {
+		c.record.ID = createdPrefix + "test"
+	}
+	r.write(1, 1, "shared")
+	r.flow(all...)
+	r.group(smaller, nil, larger)
+	r.flow(smaller...)
+	r.group(larger, nil, smaller)
+	r.write(1, 2, "gained")
+	r.flow(larger...)
+	r.group(all, all, nil)
+	r.flow(all...)
+	i := slices.IndexFunc(r.notices, func(s string) bool { return strings.HasPrefix(s, "3: 0 configuration replaced") })
+	if i < 0 {
+		t.Fatalf("node 3 did not log the replacement: %v", r.notices)
+	}
+	const want = "changes create /configuration/resources/primitive[@id='gained']"
+	if got := r.notices[i]; !strings.Contains(got, want) || strings.Contains(got, "lost") {
+		t.Errorf("node 3 logged %q, want %q and no loss", got, want)
 	}
 }
