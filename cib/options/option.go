@@ -13,11 +13,11 @@ import (
 // A Type is the kind of value that an option takes.
 type Type string
 
-// The types, by the names that Pacemaker's tools use.
+// The option types, named as in Pacemaker's tools.
 const (
 	Boolean    Type = "boolean"
 	Duration   Type = "duration"
-	Timeout    Type = "timeout" // a duration; a negative number has a meaning of its own
+	Timeout    Type = "timeout" // a duration for which a negative value has a special meaning
 	Integer    Type = "integer"
 	Score      Type = "score"
 	Percentage Type = "percentage"
@@ -29,7 +29,7 @@ const (
 // A Kind is the place in the CIB where an option is set.
 type Kind int
 
-// The kinds.
+// The kinds of options.
 const (
 	OfCluster       Kind = iota // crm_config
 	OfPrimitive                 // meta_attributes of any resource
@@ -39,10 +39,10 @@ const (
 	OfConfiguration             // a whole section of the configuration
 )
 
-// A Daemon is one of Pacemaker's daemons; each documents some of the options.
+// A Daemon is a set of Pacemaker daemons. Each daemon's metadata documents some of the options.
 type Daemon int
 
-// The daemons; the values are flags.
+// The daemons, as bit flags.
 const (
 	Controld Daemon = 1 << iota
 	Schedulerd
@@ -50,41 +50,40 @@ const (
 	Fenced
 )
 
-// An Option is one row of the table.
+// An Option describes one setting.
 type Option struct {
-	Name  string // as Pacemaker 2.1 writes it, which most configurations have
-	Newer string // its name since Pacemaker 3, where that differs
-	Older string // its name in old configurations
+	Name  string // the name in Pacemaker 2.1, which most configurations use
+	Newer string // the name since Pacemaker 3, if it differs
+	Older string // the name in old configurations, if it differs
 	Kind  Kind
 	Type  Type
-	// Default is the value where none is set; "" is none, or one that Text explains.
+	// Default is the value that applies if none is set. It is "" if there is no default or if Text explains it.
 	Default string
-	Values  []string // of type Select: the words it takes
-	// Unit is what a number counts, such as actions; durations are in seconds.
+	Values  []string // the allowed values of a Select option
+	// Unit is the unit of a numeric option, such as "actions". Durations are in seconds.
 	Unit string
-	// Text is one sentence for people.
+	// Text is a one-sentence description.
 	Text string
-	// Since is the release of Pacemaker that introduced the option; "" is 1.1 or
-	// older.
+	// Since is the Pacemaker release that introduced the option; "" means 1.1 or older.
 	Since string
 	// UsedBy lists the packages that act on the option.
 	UsedBy []string
-	// Idle says why the option has no effect; "" where it works. Whoever sets it is
-	// told so.
+	// Idle explains why the option has no effect, and is shown in a warning if the option is set. It is ""
+	// for an option that works.
 	Idle string
 
-	Advanced  bool   // for people who know why
+	Advanced  bool   // intended for advanced users only
 	Generated bool   // set by the cluster itself
 	Documents Daemon // the daemons whose metadata list it
 
-	spelled  []string          // its spellings, once it is in the table
-	words    []string          // accepted beside numbers, or beside Values
-	same     map[string]string // what else some of the words mean
-	instead  string            // what a value that is not understood means; "" is Default
-	positive bool              // a number has to be above 0
+	spelled  []string          // the cached result of spellings
+	words    []string          // keywords that are accepted in addition to numbers or Values
+	same     map[string]string // maps aliases to their canonical values
+	instead  string            // the value used in place of an invalid one; "" means Default
+	positive bool              // the number must be greater than 0
 }
 
-// Names lists the names of an option; where several are set, the first counts.
+// Names returns the names of an option in order of precedence.
 func (o *Option) Names() []string {
 	var names []string
 	for _, n := range []string{o.Newer, o.Name, o.Older} {
@@ -95,8 +94,8 @@ func (o *Option) Names() []string {
 	return names
 }
 
-// spellings are the names of an option with those that only configurations of
-// Pacemaker 1 have, such as stonith_enabled: newer schemas forbid them.
+// spellings returns the names of an option, plus the Pacemaker 1 spelling with underscores, such as
+// stonith_enabled, which newer schemas forbid.
 func (o *Option) spellings() []string {
 	names := o.Names()
 	if o.Kind == OfCluster {
@@ -105,7 +104,7 @@ func (o *Option) spellings() []string {
 	return names
 }
 
-// Valid reports whether the option can have the value.
+// Valid reports whether text is a valid value for the option.
 func (o *Option) Valid(text string) bool {
 	if word(o.words, text) != "" {
 		return true
@@ -129,7 +128,7 @@ func (o *Option) Valid(text string) bool {
 	return true
 }
 
-// word finds a word in a list in any letter case; "" where it is not there.
+// word returns the item of list that equals text, ignoring case, or "" if there is none.
 func word(list []string, text string) string {
 	i := slices.IndexFunc(list, func(w string) bool { return strings.EqualFold(w, text) })
 	if i < 0 {

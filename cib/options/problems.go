@@ -18,35 +18,34 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A Problem is a setting that does not do what whoever wrote it expects.
+// A Problem describes a setting that does not have the effect that its author probably expects.
 type Problem struct {
-	Place string // the resource, operation or section that has it; "" for the cluster
-	Name  string // the option, as it is written
+	Place string // the resource, operation or section of the setting; "" for a cluster option
+	Name  string // the option name as written in the CIB
 	Value string
-	Text  string // a whole line for people
+	Text  string // a complete one-line description
 }
 
-// String returns the line for people.
+// String returns p.Text.
 func (p Problem) String() string { return p.Text }
 
-// maxProblems bounds what is listed of one CIB.
+// maxProblems is the maximum number of problems reported for one CIB.
 const maxProblems = 1000
 
-// Problems lists the cluster options whose values are not understood, by name.
+// Problems lists the cluster options that have invalid values, sorted by name.
 func (c Cluster) Problems() []Problem {
 	var out []Problem
 	for _, name := range slices.Sorted(maps.Keys(c.values)) {
 		if o, ok := Lookup(OfCluster, name); ok && !o.Valid(c.values[name]) {
-			out = append(out, misread(o, "", name, c.values[name]))
+			out = append(out, invalidValue(o, "", name, c.values[name]))
 		}
 	}
 	return out
 }
 
-// Problems lists the settings of a CIB that do not do what they seem to: values that
-// are not understood, names that are nearly those of options, and options without
-// effect. Names that are like no option are left alone: agents and tools keep data
-// of their own beside the options.
+// Problems lists the questionable settings of a CIB: invalid values, names that look like misspelled
+// options, and options that have no effect. It ignores names that resemble no option, because agents and
+// tools store their own data next to the options.
 func Problems(root *etree.Element, now time.Time) []Problem {
 	if root == nil {
 		return nil
@@ -68,7 +67,7 @@ func Problems(root *etree.Element, now time.Time) []Problem {
 	return f.list
 }
 
-// A finder gathers problems.
+// A finder collects problems.
 type finder struct {
 	cluster Cluster
 	list    []Problem
@@ -80,7 +79,7 @@ func (f *finder) add(p Problem) {
 	}
 }
 
-// resources looks at everything below an element of the resources section.
+// resources checks the resources below parent, recursively.
 func (f *finder) resources(parent *etree.Element) {
 	for e := range document.Children(parent, "") {
 		id := document.ID(e)
@@ -91,7 +90,7 @@ func (f *finder) resources(parent *etree.Element) {
 			place := id + " " + document.Get(op, "name")
 			for _, a := range op.Attr {
 				if _, ok := Lookup(OfOperation, a.Key); !ok {
-					continue // the schema knows which others there are
+					continue // the schema checks the other attributes
 				}
 				if p, bad := Check(place, a.Key, a.Value, OfOperation); bad {
 					f.add(p)
@@ -114,8 +113,8 @@ func (f *finder) resources(parent *etree.Element) {
 	}
 }
 
-// agent looks at what a primitive or template names as its agent. The schema allows
-// any text there, and so would the cluster: a name that is none is not installed.
+// agent checks the agent name of a primitive or template. The schema accepts any text, and the cluster
+// would merely report an invalid name as not installed.
 func (f *finder) agent(id string, e *etree.Element) {
 	class, classed := document.Lookup(e, "class")
 	if !classed {
@@ -128,20 +127,19 @@ func (f *finder) agent(id string, e *etree.Element) {
 		name, has := document.Lookup(e, key)
 		plain := name
 		if key == "type" && (class == "systemd" || class == "service") {
-			// systemd writes other characters with a backslash, and / as -.
+			// Unit names may contain backslash escapes, and systemd encodes '/' as '-'.
 			plain = strings.TrimLeft(strings.ReplaceAll(name, `\`, "_"), "-")
 		}
 		if key == "type" && class == "stonith" {
-			plain = strings.TrimPrefix(name, "external/") // a plugin of cluster-glue
+			plain = strings.TrimPrefix(name, "external/") // a cluster-glue plugin
 		}
 		if has && !value.PlainName(plain) {
-			f.add(Problem{id, key, name, fmt.Sprintf("%s: %s %q does not look like the name of an agent, which has letters, digits and ._-@:+ only", id, key, name)})
+			f.add(Problem{id, key, name, fmt.Sprintf("%s: %s %q is not a valid agent name: use only letters, digits and ._-@:+", id, key, name)})
 		}
 	}
 }
 
-// device looks at the names of the parameters of a fence device that the cluster reads
-// itself; crmd/fencing looks at their values.
+// device checks the names of a fence device's pcmk_* parameters. Package crmd/fencing checks their values.
 func (f *finder) device(id string, set *etree.Element) {
 	for nv := range document.Children(set, "nvpair") {
 		name, v := document.Get(nv, "name"), document.Get(nv, "value")
@@ -154,10 +152,10 @@ func (f *finder) device(id string, set *etree.Element) {
 	}
 }
 
-// pairs looks at a set of names and values, which may be of options of the kinds.
+// pairs checks a set of nvpairs against the options of the given kinds.
 func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
 	if list := document.Child(set, "attributes"); list != nil {
-		set = list // as Pacemaker 1.0 wrote them
+		set = list // Pacemaker 1.0 wrapped the nvpairs in this element
 	}
 	for nv := range document.Children(set, "nvpair") {
 		name := document.Get(nv, "name")
@@ -166,30 +164,30 @@ func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
 			continue
 		}
 		o := find(kinds, name)
-		if o != nil && o.Kind == OfCluster && !o.Valid(v) && f.cluster.values[name] != v { // in a set that does not count now
-			f.add(Problem{place, name, v, fmt.Sprintf("%s: %q is no %s", name, v, o.expects())})
+		// This value is not currently in effect.
+		if o != nil && o.Kind == OfCluster && !o.Valid(v) && f.cluster.values[name] != v {
+			f.add(Problem{place, name, v, fmt.Sprintf("%s: %q is not a %s", name, v, o.expects())})
 		} else if p, bad := Check(place, name, v, kinds...); bad {
 			f.add(p)
 		}
 	}
 }
 
-// Check looks at one setting, which may be of an option of any of the kinds, and
-// reports whether it has a problem.
+// Check checks one setting against the options of the given kinds, and reports whether it has a problem.
 func Check(place, name, v string, kinds ...Kind) (p Problem, bad bool) {
 	o := find(kinds, name)
 	if o == nil {
 		meant := nearest.Word(name, names(kinds))
-		return Problem{place, name, v, fmt.Sprintf("%s%q is no option: did you mean %q?", at(place), name, meant)}, meant != ""
+		return Problem{place, name, v, fmt.Sprintf("%s%q is not an option: did you mean %q?", at(place), name, meant)}, meant != ""
 	}
 	if !o.Valid(v) {
-		return misread(o, place, name, v), true
+		return invalidValue(o, place, name, v), true
 	}
 	idle := o.Idle != "" && !o.isDefault(v)
 	return Problem{place, name, v, fmt.Sprintf("%s%s=%s has no effect: %s", at(place), name, v, o.Idle)}, idle
 }
 
-// sections names what the configuration has whole sections for.
+// sections reports the content of configuration sections that have no effect.
 func (f *finder) sections(config *etree.Element) {
 	for _, o := range Of(OfConfiguration) {
 		for e := range document.Children(document.Child(config, o.Name), "") {
@@ -209,7 +207,7 @@ func find(kinds []Kind, name string) *Option {
 	return nil
 }
 
-// names lists all names of the options of some kinds.
+// names lists all names of the options of the given kinds.
 func names(kinds []Kind) []string {
 	var out []string
 	for _, k := range kinds {
@@ -220,7 +218,7 @@ func names(kinds []Kind) []string {
 	return out
 }
 
-// isDefault reports whether a value says what would hold without it.
+// isDefault reports whether v is equivalent to the option's default.
 func (o *Option) isDefault(v string) bool {
 	switch o.Type {
 	case Boolean:
@@ -238,7 +236,7 @@ func (o *Option) isDefault(v string) bool {
 	return strings.EqualFold(v, o.Default)
 }
 
-// at heads a line with the place of a setting.
+// at returns the "place: " prefix of a message, or "" if place is empty.
 func at(place string) string {
 	if place == "" {
 		return ""
@@ -246,20 +244,20 @@ func at(place string) string {
 	return place + ": "
 }
 
-// misread describes a value that an option cannot have, and what counts instead.
-func misread(o *Option, place, name, v string) Problem {
+// invalidValue returns the problem for an invalid value, including the value that is used instead.
+func invalidValue(o *Option, place, name, v string) Problem {
 	instead := cmp.Or(o.instead, o.Default)
 	if o.Type == Boolean && (o.Kind == OfPrimitive || o.Kind == OfCollection) {
-		instead = "false" // as Pacemaker does, whatever the default is
+		instead = "false" // Pacemaker uses false regardless of the default
 	}
 	using := "ignoring it"
 	if instead != "" {
 		using = "using " + instead
 	}
-	return Problem{place, name, v, fmt.Sprintf("%s%s: %q is no %s; %s", at(place), name, v, o.expects(), using)}
+	return Problem{place, name, v, fmt.Sprintf("%s%s: %q is not a %s; %s", at(place), name, v, o.expects(), using)}
 }
 
-// expects names what an option takes.
+// expects describes the valid values of an option, for use after "is not a".
 func (o *Option) expects() string {
 	switch o.Type {
 	case Boolean:
@@ -267,7 +265,7 @@ func (o *Option) expects() string {
 	case Duration, Timeout:
 		return "duration (such as 30s, 5min, PT2M)"
 	case Select:
-		return "value for it (" + strings.Join(o.Values, ", ") + ")"
+		return "valid value (" + strings.Join(o.Values, ", ") + ")"
 	case Percentage:
 		return "percentage (such as 80%)"
 	case Integer, Score, Port, String:

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestEverySettingThatIsNotUnderstoodIsNamed(t *testing.T) {
+func TestProblemsReportsEveryInvalidSetting(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration>
 		<crm_config>
 			<cluster_property_set id="cib-bootstrap-options">
@@ -48,19 +48,19 @@ func TestEverySettingThatIsNotUnderstoodIsNamed(t *testing.T) {
 		got = append(got, p.String())
 	}
 	want := []string{
-		`stonith-enabled: " false " is no boolean (true, false); using true`,
-		`"stonith-enbled" is no option: did you mean "stonith-enabled"?`,
-		`cluster-ipc-limit=2000 has no effect: the queues of clients have fixed bounds`,
-		`batch-limit: "few" is no number`,
-		`shop: "target-rule" is no option: did you mean "target-role"?`,
-		`db: is-managed: "flase" is no boolean (true, false); using false`,
-		`db monitor: interval: "10 days" is no duration (such as 30s, 5min, PT2M); using 0, so that it runs once`,
-		`db monitor: enabled: "maybe" is no boolean (true, false); using true`,
-		`ip: provider "../heartbeat" does not look like the name of an agent, which has letters, digits and ._-@:+ only`,
-		`ip: type "IPaddr2 " does not look like the name of an agent, which has letters, digits and ._-@:+ only`,
-		`power: "pcmk_hostlist" is no option: did you mean "pcmk_host_list"?`,
-		`rsc_defaults: "resource-stickyness" is no option: did you mean "resource-stickiness"?`,
-		`op_defaults: timeout: "long" is no duration (such as 30s, 5min, PT2M); using 20s`,
+		`stonith-enabled: " false " is not a boolean (true, false); using true`,
+		`"stonith-enbled" is not an option: did you mean "stonith-enabled"?`,
+		`cluster-ipc-limit=2000 has no effect: client queues have a fixed size`,
+		`batch-limit: "few" is not a number`,
+		`shop: "target-rule" is not an option: did you mean "target-role"?`,
+		`db: is-managed: "flase" is not a boolean (true, false); using false`,
+		`db monitor: interval: "10 days" is not a duration (such as 30s, 5min, PT2M); using 0, so that it runs once`,
+		`db monitor: enabled: "maybe" is not a boolean (true, false); using true`,
+		`ip: provider "../heartbeat" is not a valid agent name: use only letters, digits and ._-@:+`,
+		`ip: type "IPaddr2 " is not a valid agent name: use only letters, digits and ._-@:+`,
+		`power: "pcmk_hostlist" is not an option: did you mean "pcmk_host_list"?`,
+		`rsc_defaults: "resource-stickyness" is not an option: did you mean "resource-stickiness"?`,
+		`op_defaults: timeout: "long" is not a duration (such as 30s, 5min, PT2M); using 20s`,
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)

@@ -18,12 +18,12 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A Cluster has the cluster options of one CIB. The zero value has the defaults.
+// A Cluster holds the cluster options of one CIB. The zero value returns the defaults.
 type Cluster struct {
-	values map[string]string // by the name under which each is set
+	values map[string]string // keyed by the name used in the CIB
 }
 
-// Read returns the cluster options of a CIB, whose root may be nil, at a time.
+// Read returns the cluster options of a CIB, evaluating rules at the time now. root may be nil.
 func Read(root *etree.Element, now time.Time) Cluster {
 	if root == nil {
 		return Cluster{}
@@ -31,16 +31,16 @@ func Read(root *etree.Element, now time.Time) Cluster {
 	return Evaluate(document.Section(root, "crm_config"), &rule.Input{Now: now})
 }
 
-// Evaluate reads crm_config, which may be nil, with the input for its rules. The
-// set cib-bootstrap-options counts before all others.
+// Evaluate returns the options in a crm_config element, which may be nil, evaluating rules against in. The
+// set cib-bootstrap-options takes precedence over all others.
 func Evaluate(config *etree.Element, in *rule.Input) Cluster {
 	values := map[string]string{}
 	rule.Blocks(config, "cluster_property_set", "cib-bootstrap-options", in, values)
 	return Cluster{values: values}
 }
 
-// Mentions reports whether a pair anywhere in crm_config names a cluster option. Where
-// none does its default holds, which is found much faster so than by [Evaluate].
+// Mentions reports whether any nvpair in crm_config sets the named cluster option. If none does, the
+// default applies. This check is much faster than [Evaluate].
 func Mentions(config *etree.Element, name string) bool {
 	names := option(name).spelled
 	for nv := range document.All(config, "nvpair") {
@@ -51,22 +51,21 @@ func Mentions(config *etree.Element, name string) bool {
 	return false
 }
 
-// Lookup finds the row of an option by any of its names.
+// Lookup finds an option by any of its names.
 func Lookup(kind Kind, name string) (*Option, bool) {
-	o, ok := shelfOf(kind).byName[name]
+	o, ok := indexOf(kind).byName[name]
 	return o, ok
 }
 
-// option finds the row of a cluster option; an unknown name is a mistake in the
-// program, not in the CIB.
+// option returns a cluster option. An unknown name or a wrong type is a bug in the caller, so it panics.
 func option(name string, types ...Type) *Option {
 	o, ok := Lookup(OfCluster, name)
-	invariant.Check(ok, "%q is no cluster option of the table", name)
+	invariant.Check(ok, "%q is not a known cluster option", name)
 	invariant.Check(len(types) == 0 || slices.Contains(types, o.Type), "cluster option %q is a %s, not a %v", name, o.Type, types)
 	return o
 }
 
-// set returns the value of an option as it was written, where it can be used.
+// set returns the raw value of an option, and reports whether it is set and valid.
 func (c Cluster) set(o *Option) (string, bool) {
 	for _, n := range o.spelled {
 		if v, has := c.values[n]; has {
@@ -76,14 +75,14 @@ func (c Cluster) set(o *Option) (string, bool) {
 	return "", false
 }
 
-// Set reports whether an option is set to a value that it can have.
+// Set reports whether an option is set to a valid value.
 func (c Cluster) Set(name string) bool {
 	_, ok := c.set(option(name))
 	return ok
 }
 
-// Text returns an option as text: what is set, else the default. A word out of a
-// list is spelled as in the table.
+// Text returns the value of an option as text, or its default. The value of a Select option is returned in
+// its canonical spelling.
 func (c Cluster) Text(name string) string {
 	o := option(name)
 	v, ok := c.set(o)
@@ -97,15 +96,14 @@ func (c Cluster) Text(name string) string {
 	return cmp.Or(o.same[v], v)
 }
 
-// Bool returns an option of type boolean.
+// Bool returns the value of a boolean option.
 func (c Cluster) Bool(name string) bool {
 	option(name, Boolean)
 	v, _ := value.Bool(c.Text(name))
 	return v
 }
 
-// Duration returns an option of type duration or timeout. Only a timeout can be
-// negative.
+// Duration returns the value of a duration or timeout option. Only a timeout can be negative.
 func (c Cluster) Duration(name string) time.Duration {
 	o := option(name, Duration, Timeout)
 	text := strings.TrimSpace(c.Text(name))
@@ -117,7 +115,7 @@ func (c Cluster) Duration(name string) time.Duration {
 	return d
 }
 
-// Int returns an option that is a number; an infinity is ±[value.Infinity].
+// Int returns the value of a numeric option. INFINITY is returned as [value.Infinity].
 func (c Cluster) Int(name string) int {
 	option(name, Integer, Score, Percentage)
 	text := c.Text(name)
@@ -128,6 +126,5 @@ func (c Cluster) Int(name string) int {
 	return n
 }
 
-// Values returns all that is set, by the names used there. The map is the
-// caller's.
+// Values returns a copy of all settings, keyed by the names used in the CIB.
 func (c Cluster) Values() map[string]string { return maps.Clone(c.values) }

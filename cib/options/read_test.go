@@ -17,7 +17,7 @@ import (
 
 var noon = time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)
 
-// cib makes a CIB with the content of crm_config given.
+// cib returns a CIB whose crm_config has the given content.
 func cib(t *testing.T, config string) *etree.Element {
 	t.Helper()
 	root, err := document.Parse([]byte(`<cib><configuration><crm_config>` + config + `</crm_config></configuration></cib>`))
@@ -27,7 +27,7 @@ func cib(t *testing.T, config string) *etree.Element {
 	return root
 }
 
-// with makes a CIB with one set of names and values.
+// with returns a CIB with one property set. pairs holds alternating names and values.
 func with(t *testing.T, pairs ...string) *etree.Element {
 	t.Helper()
 	set := `<cluster_property_set id="s">`
@@ -51,7 +51,7 @@ func TestDefaultsComeFromTheTable(t *testing.T) {
 	}
 }
 
-func TestEveryNameOfAnOptionMeansTheSame(t *testing.T) {
+func TestAllNamesOfAnOptionAreEquivalent(t *testing.T) {
 	for _, set := range []string{"stonith-enabled", "fencing-enabled", "stonith_enabled"} {
 		for _, word := range []string{"False", "NO", "off", "0"} {
 			c := Read(with(t, set, word), noon)
@@ -69,7 +69,7 @@ func TestEveryNameOfAnOptionMeansTheSame(t *testing.T) {
 	}
 }
 
-func TestTheBootstrapSetCountsFirstAndRulesHold(t *testing.T) {
+func TestBootstrapSetTakesPrecedenceAndRulesApply(t *testing.T) {
 	c := Read(cib(t, `
 		<cluster_property_set id="night" score="9"><rule id="r" score="0"><date_expression id="d" operation="lt" end="2020-01-01"/></rule>
 			<nvpair id="a" name="batch-limit" value="1"/></cluster_property_set>
@@ -83,7 +83,7 @@ func TestTheBootstrapSetCountsFirstAndRulesHold(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotUnderstoodIsListedAndDefaults(t *testing.T) {
+func TestInvalidValuesAreReportedAndUseDefaults(t *testing.T) {
 	c := Read(with(t, "stonith-enabled", "flase", "stonith-timeout", "10 days", "no-quorum-policy", "Ignore", "stonith-max-attempts", "0",
 		"placement-strategy", "best", "stonith-action", "PowerOff", "stonith-watchdog-timeout", "-1"), noon)
 	if !c.Bool("stonith-enabled") || c.Set("stonith-enabled") || c.Duration("stonith-timeout") != time.Minute || c.Int("stonith-max-attempts") != 10 {
@@ -97,10 +97,10 @@ func TestWhatIsNotUnderstoodIsListedAndDefaults(t *testing.T) {
 		got = append(got, p.String())
 	}
 	want := []string{
-		`placement-strategy: "best" is no value for it (default, utilization, minimal, balanced); using default`,
-		`stonith-enabled: "flase" is no boolean (true, false); using true`,
-		`stonith-max-attempts: "0" is no number above 0; using 10`,
-		`stonith-timeout: "10 days" is no duration (such as 30s, 5min, PT2M); using 60s`,
+		`placement-strategy: "best" is not a valid value (default, utilization, minimal, balanced); using default`,
+		`stonith-enabled: "flase" is not a boolean (true, false); using true`,
+		`stonith-max-attempts: "0" is not a number above 0; using 10`,
+		`stonith-timeout: "10 days" is not a duration (such as 30s, 5min, PT2M); using 60s`,
 	}
 	if len(got) != len(want) {
 		t.Fatalf("got %q", got)
@@ -112,7 +112,7 @@ func TestWhatIsNotUnderstoodIsListedAndDefaults(t *testing.T) {
 	}
 }
 
-func TestUnknownNamesAndWrongTypesAreMistakesOfTheProgram(t *testing.T) {
+func TestUnknownNameOrWrongTypePanics(t *testing.T) {
 	for name, f := range map[string]func(){
 		"unknown": func() { Cluster{}.Text("stonith-enbled") },
 		"type":    func() { Cluster{}.Bool("stonith-timeout") },
@@ -146,9 +146,9 @@ func TestNamesAreUnique(t *testing.T) {
 	}
 }
 
-// table lists the rows of all kinds.
+// table returns the options of all kinds.
 func table() (rows []*Option) {
-	for kind := range shelves {
+	for kind := range indexes {
 		rows = append(rows, Of(Kind(kind))...)
 	}
 	return rows

@@ -8,26 +8,26 @@ import (
 	"sync"
 )
 
-// A shelf has the rows of one kind, and finds each by all its names.
-type shelf struct {
+// An optionIndex holds the options of one kind and finds them by any of their names.
+type optionIndex struct {
 	rows   []*Option
 	byName map[string]*Option
 }
 
-// shelves are filled when somebody asks: most calls of a tool need one or none.
-var shelves = [...]func() shelf{
-	OfCluster:       shelve(OfCluster, 0, func() []Option { return clusterOptions }),
-	OfPrimitive:     shelve(OfPrimitive, 0, func() []Option { return metaAttributes }),
-	OfCollection:    shelve(OfCollection, 0, func() []Option { return collectionAttributes }),
-	OfOperation:     shelve(OfOperation, 0, func() []Option { return operationAttributes }),
-	OfDevice:        shelve(OfDevice, Fenced, func() []Option { return slices.Concat(deviceParameters, actionParameters()) }),
-	OfConfiguration: shelve(OfConfiguration, 0, func() []Option { return sections }),
+// indexes are built lazily, because most tool invocations need at most one of them.
+var indexes = [...]func() optionIndex{
+	OfCluster:       lazyIndex(OfCluster, 0, func() []Option { return clusterOptions }),
+	OfPrimitive:     lazyIndex(OfPrimitive, 0, func() []Option { return metaAttributes }),
+	OfCollection:    lazyIndex(OfCollection, 0, func() []Option { return collectionAttributes }),
+	OfOperation:     lazyIndex(OfOperation, 0, func() []Option { return operationAttributes }),
+	OfDevice:        lazyIndex(OfDevice, Fenced, func() []Option { return slices.Concat(deviceParameters, actionParameters()) }),
+	OfConfiguration: lazyIndex(OfConfiguration, 0, func() []Option { return sections }),
 }
 
-func shelve(kind Kind, documents Daemon, table func() []Option) func() shelf {
-	return sync.OnceValue(func() shelf {
+func lazyIndex(kind Kind, documents Daemon, table func() []Option) func() optionIndex {
+	return sync.OnceValue(func() optionIndex {
 		rows := table()
-		s := shelf{make([]*Option, len(rows)), make(map[string]*Option, 2*len(rows))}
+		s := optionIndex{make([]*Option, len(rows)), make(map[string]*Option, 2*len(rows))}
 		for i := range rows {
 			o := &rows[i]
 			o.Kind = kind
@@ -42,15 +42,14 @@ func shelve(kind Kind, documents Daemon, table func() []Option) func() shelf {
 	})
 }
 
-func shelfOf(kind Kind) shelf {
-	if kind < 0 || int(kind) >= len(shelves) {
-		return shelf{}
+func indexOf(kind Kind) optionIndex {
+	if kind < 0 || int(kind) >= len(indexes) {
+		return optionIndex{}
 	}
-	return shelves[kind]()
+	return indexes[kind]()
 }
 
-// Of lists the options of one kind in the order of the table. The rows are shared;
-// they must not be changed.
+// Of returns the options of one kind in table order. The options are shared and must not be modified.
 func Of(kind Kind) []*Option {
-	return slices.Clone(shelfOf(kind).rows)
+	return slices.Clone(indexOf(kind).rows)
 }

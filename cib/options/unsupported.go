@@ -3,8 +3,8 @@
 
 package options
 
-// Unsupported returns why an agent that Pacemaker 2 runs cannot run here and what to use
-// instead, or "" for any other agent.
+// Unsupported explains why an agent that works in Pacemaker 2 cannot run in Quorate, and what to use
+// instead. It returns "" for any other agent.
 func Unsupported(class, provider, typ string) string {
 	switch {
 	case class == "nagios":

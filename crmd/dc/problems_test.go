@@ -36,7 +36,7 @@ func TestSettingsThatAreNotUnderstoodAreLoggedOnce(t *testing.T) {
 		return out
 	}
 	const flase = `<nvpair id="1" name="stonith-enabled" value="flase"/>`
-	const complaint = `stonith-enabled: "flase" is no boolean (true, false); using true`
+	const complaint = `stonith-enabled: "flase" is not a boolean (true, false); using true`
 	set(flase)
 	d := New(v)
 	for _, c := range []struct {
@@ -44,7 +44,7 @@ func TestSettingsThatAreNotUnderstoodAreLoggedOnce(t *testing.T) {
 		want        []string
 	}{
 		{"the node becomes the DC", flase, []string{complaint}},
-		{"another typo", flase + `<nvpair id="2" name="no-qorum-policy" value="stop"/>`, []string{`"no-qorum-policy" is no option: did you mean "no-quorum-policy"?`}},
+		{"another typo", flase + `<nvpair id="2" name="no-qorum-policy" value="stop"/>`, []string{`"no-qorum-policy" is not an option: did you mean "no-quorum-policy"?`}},
 		{"both are fixed", "", nil},
 		{"the first is back", flase, []string{complaint}},
 	} {

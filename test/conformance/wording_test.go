@@ -46,7 +46,7 @@ var wordings = []wording{
 		"reports the column number", 4,
 	},
 	{
-		"crm_attribute --list-options=cluster", "cluster-recheck-interval: How often to look at time-based rules when nothing happens",
+		"crm_attribute --list-options=cluster", "cluster-recheck-interval: How often to reevaluate time-based rules while the cluster is idle",
 		"different descriptions",
 		"options are described in our own words, also in the metadata", 16,
 	},
