@@ -239,6 +239,9 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if sameGroup {
 		return true // older members claim quorum too, so the version must decide
 	}
+	if c.auth.established && configured(c.root) {
+		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
+	}
 	// The remainder of a majority, such as the survivor of two nodes, has all writes of that majority.
 	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }
