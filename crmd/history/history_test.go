@@ -57,11 +57,11 @@ func TestRecordsHavePacemakersForm(t *testing.T) {
 	}{
 		{
 			"a start that went well", result(op("start", 0, "4:2:0:"+uuid), 7, 0, 0), meta,
-			`<lrm_rsc_op id="web_last_0" operation_key="web_start_0" operation="start" crm-debug-origin="do_update_resource" crm_feature_set="3.16.1" transition-key="4:2:0:` + uuid + `" transition-magic="0:0;4:2:0:` + uuid + `" exit-reason="" on_node="node1" call-id="7" rc-code="0" op-status="0" interval="0" last-rc-change="1600000000" exec-time="28" queue-time="1" op-digest="` + stateDigest + `" op-force-restart="  state  " op-restart-digest="` + stateDigest + `" op-secure-params="  passwd  " op-secure-digest="` + stateDigest + `" op-sequence="1"/>`,
+			`<lrm_rsc_op id="web_last_0" operation_key="web_start_0" operation="start" crm-debug-origin="do_update_resource" crm_feature_set="3.16.1" transition-key="4:2:0:` + uuid + `" transition-magic="0:0;4:2:0:` + uuid + `" exit-reason="" on_node="node1" call-id="7" rc-code="0" op-status="0" interval="0" last-rc-change="1600000000" exec-time="28" queue-time="1" op-digest="` + stateDigest + `" op-force-restart="  state  " op-restart-digest="` + stateDigest + `" op-secure-params="  passwd  " op-secure-digest="` + stateDigest + `" op-sequence="1" op-run="8c9d7104"/>`,
 		},
 		{
 			"a probe that found what was expected", result(op("monitor", 0, "1:2:7:"+uuid), 3, 7, 0), nil,
-			`<lrm_rsc_op id="web_last_0" operation_key="web_monitor_0" operation="monitor" crm-debug-origin="do_update_resource" crm_feature_set="3.16.1" transition-key="1:2:7:` + uuid + `" transition-magic="0:7;1:2:7:` + uuid + `" exit-reason="" on_node="node1" call-id="3" rc-code="7" op-status="0" interval="0" last-rc-change="1600000000" exec-time="28" queue-time="1" op-digest="` + stateDigest + `" op-sequence="2"/>`,
+			`<lrm_rsc_op id="web_last_0" operation_key="web_monitor_0" operation="monitor" crm-debug-origin="do_update_resource" crm_feature_set="3.16.1" transition-key="1:2:7:` + uuid + `" transition-magic="0:7;1:2:7:` + uuid + `" exit-reason="" on_node="node1" call-id="3" rc-code="7" op-status="0" interval="0" last-rc-change="1600000000" exec-time="28" queue-time="1" op-digest="` + stateDigest + `" op-sequence="2" op-run="d28911bd"/>`,
 		},
 	} {
 		if diff := cmp.Diff(tc.want, text(n, tc.res, tc.meta)); diff != "" {

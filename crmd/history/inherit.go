@@ -15,7 +15,7 @@ import (
 )
 
 // ContinueAfter makes the sequence numbers of new records exceed those in an <lrm_resource>
-// element, which may be nil. The CIB keeps the numbers that a former controller gave.
+// element, which may be nil. The CIB still holds the numbers that an earlier controller assigned.
 func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	for e := range document.Children(recorded, "lrm_rsc_op") {
 		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
@@ -34,6 +34,7 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	previous := r.Records[r.ID+"_last_0"]
 	for _, e := range records {
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
+		status.BindAnnotations(e)
 		// The CIB merges a record into the one that it replaces, so a value that no longer
 		// applies has to be overwritten.
 		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {
@@ -53,16 +54,15 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 // inheritDigests keeps in the record of a promotion or demotion the digests of the parameters
 // that the instance runs with. Without them a pending change of a parameter would be lost.
 func inheritDigests(e, previous *etree.Element) {
-	prefix := ""
+	var started *etree.Element
 	switch document.Get(previous, "operation") {
 	case "promote", "demote":
-		prefix = status.StartedPrefix
+		started = status.StartedWith(previous)
 	case "start", "monitor":
-	default:
-		previous = nil
+		started = previous
 	}
 	for _, name := range status.StartedAttrs {
-		document.Set(e, status.StartedPrefix+name, document.Get(previous, prefix+name))
+		document.Set(e, status.StartedPrefix+name, document.Get(started, name))
 	}
 }
 
@@ -70,5 +70,5 @@ func inheritDigests(e, previous *etree.Element) {
 func leftPromoted(e *etree.Element) bool {
 	return document.Get(e, "operation") == "promote" ||
 		document.Get(e, "rc-code") == strconv.Itoa(int(outcome.RunningPromoted)) ||
-		document.Get(e, status.RoleAttr) == status.RolePromoted.String()
+		status.Annotation(e, status.RoleAttr) == status.RolePromoted.String()
 }

@@ -265,7 +265,7 @@ func IsPending(record *etree.Element) bool { return document.Get(record, "op-sta
 // MayBePromoted reports whether the last operation that does not recur may have left its
 // resource promoted.
 func MayBePromoted(last *etree.Element) bool {
-	if document.Get(last, status.RoleAttr) == status.RolePromoted.String() {
+	if status.Annotation(last, status.RoleAttr) == status.RolePromoted.String() {
 		return true // a reload keeps the role
 	}
 	rc := document.Get(last, "rc-code")

@@ -445,7 +445,7 @@ func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFai
 		if r.Role < RoleStarted {
 			r.setActive()
 		}
-	case h.task == "start" && document.Get(h.xml, RoleAttr) == RolePromoted.String():
+	case h.task == "start" && Annotation(h.xml, RoleAttr) == RolePromoted.String():
 		r.Role, clear = RolePromoted, true // a reload, which is recorded as a start
 	case h.task == "start" || h.task == "migrate_from":
 		r.Role, clear = RoleStarted, true

@@ -5,6 +5,8 @@ package status
 
 import (
 	"cmp"
+	"hash/crc32"
+	"strconv"
 
 	"github.com/beevik/etree"
 
@@ -12,7 +14,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Attributes of history entries that Pacemaker does not write.
+// These attributes annotate history entries with facts that Pacemaker does not record. Read them
+// with [Annotation].
 const (
 	// SequenceAttr numbers the entries of one resource on one node in the order in which they were
 	// written.
@@ -22,7 +25,32 @@ const (
 	// StartedPrefix is the prefix of the attributes in which a promote or demote entry preserves
 	// the operation name and digests of the start entry that it replaced.
 	StartedPrefix = "started-"
+	// runAttr is a checksum of the transition key of the operation that the annotations describe.
+	runAttr = "op-run"
 )
+
+// BindAnnotations ties the annotations of a history entry to the operation that it now records.
+//
+// The CIB merges a new entry into the one that it replaces. A writer that does not know the
+// annotations, such as an older release, therefore leaves those of an earlier operation behind.
+func BindAnnotations(op *etree.Element) {
+	document.Set(op, runAttr, runChecksum(op))
+}
+
+// Annotation returns an annotation of a history entry. It returns "" if the annotation was left
+// behind by an earlier operation.
+func Annotation(op *etree.Element, name string) string {
+	value := document.Get(op, name)
+	if run := document.Get(op, runAttr); value != "" && run != "" && run != runChecksum(op) {
+		return ""
+	}
+	return value
+}
+
+func runChecksum(op *etree.Element) string {
+	sum := crc32.ChecksumIEEE([]byte(document.Get(op, "transition-key")))
+	return strconv.FormatUint(uint64(sum), 16)
+}
 
 // StartedAttrs are the attributes that are preserved with [StartedPrefix].
 var StartedAttrs = []string{
@@ -33,7 +61,7 @@ var StartedAttrs = []string{
 // set the instance's parameters. It returns nil if op does not have that information.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
-	if task != "promote" && task != "demote" || document.Get(op, StartedPrefix+"operation") == "" {
+	if task != "promote" && task != "demote" || Annotation(op, StartedPrefix+"operation") == "" {
 		return nil
 	}
 	start := document.Clone(op)
@@ -49,7 +77,8 @@ func StartedWith(op *etree.Element) *etree.Element {
 // compareSequence compares two entries of one node by their sequence numbers. The result is
 // positive if a is newer.
 func compareSequence(a, b *etree.Element) (order int, known bool) {
-	sa, sb := intAttr(a, SequenceAttr, 0), intAttr(b, SequenceAttr, 0)
+	sa, _ := strconv.Atoi(Annotation(a, SequenceAttr))
+	sb, _ := strconv.Atoi(Annotation(b, SequenceAttr))
 	return cmp.Compare(sa, sb), sa > 0 && sb > 0 && sa != sb
 }
 
