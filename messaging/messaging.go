@@ -57,6 +57,10 @@ type Event interface{ groupEvent() }
 type Message struct {
 	From MemberID
 	Body []byte
+	// Transitional is set if members have been lost and the [ConfigChange] that reports it is
+	// still to come. The lost members may have received messages that precede this one and
+	// that this node will never receive.
+	Transitional bool
 }
 
 // A ConfigChange tells the members of the group from here on. Every member that

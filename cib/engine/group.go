@@ -79,7 +79,7 @@ func (e *Engine) inGroup() error {
 		case *messaging.ConfigChange:
 			in = &replica.View{Change: ev}
 		case *messaging.Message:
-			in = &replica.Deliver{From: ev.From, Body: ev.Body}
+			in = &replica.Deliver{From: ev.From, Body: ev.Body, Transitional: ev.Transitional}
 		default:
 			continue
 		}

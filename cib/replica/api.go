@@ -49,6 +49,8 @@ type View struct{ Change *messaging.ConfigChange }
 type Deliver struct {
 	From messaging.MemberID
 	Body []byte
+	// Transitional is [messaging.Message.Transitional]: earlier messages may be missing.
+	Transitional bool
 }
 
 // Lost reports that this replica is no longer in the group.

@@ -199,6 +199,9 @@ func (c *Core) Step(ev Event) []Action {
 	case *View:
 		c.view(ev.Change)
 	case *Deliver:
+		if ev.Transitional {
+			c.leaveTerm()
+		}
 		c.deliver(ev.From, ev.Body)
 	case *Lost:
 		c.lost()

@@ -62,6 +62,13 @@ func (c *Core) resetAuthority() {
 	c.reportRing()
 }
 
+// leaveTerm stops stamping writes with the group's term, because this replica may have missed
+// some of the term's writes. If it kept counting, it could reach a higher index than the members
+// that left, and replace a write that they have acknowledged. A new group always follows.
+func (c *Core) leaveTerm() {
+	c.auth, c.promiseAt = authority{}, 0
+}
+
 // ringChanged handles a new quorum view.
 func (c *Core) ringChanged(view messaging.QuorumView) {
 	report := ringReport{Quorate: view.Quorate, Seed: c.seed}

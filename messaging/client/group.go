@@ -148,7 +148,7 @@ func (g *group) receive() {
 					continue
 				}
 				parts = nil
-				out.Event = &messaging.Message{From: d.From, Body: d.Body}
+				out.Event = &messaging.Message{From: d.From, Body: d.Body, Transitional: d.Transitional}
 				if whole && f != nil {
 					f.users.Add(1)
 					out.frame = f

@@ -335,9 +335,10 @@ func (c *Core) process(out []Action, from messaging.NodeID, m message) []Action 
 		c.remove(id, name)
 		return c.change(out, name, nil, []messaging.MemberChange{{Member: id, Reason: m.reason}})
 	}
-	var msg messaging.Event = &messaging.Message{From: id, Body: m.body}
+	plain := &messaging.Message{From: id, Body: m.body, Transitional: len(c.left[name]) > 0}
+	var msg messaging.Event = plain
 	if m.kind == kindPacked {
-		msg = &Packed{&messaging.Message{From: id, Body: m.body}}
+		msg = &Packed{plain}
 	}
 	for _, to := range c.sorted(name) {
 		if to.Node == c.self {

@@ -76,7 +76,7 @@ func (e *Engine) unpack(p *cpg.Packed) messaging.Event {
 	}
 	e.packing.unpacking.note(now - began)
 	e.packing.read.add(len(body), len(p.Body))
-	return &messaging.Message{From: p.From, Body: body}
+	return &messaging.Message{From: p.From, Body: body, Transitional: p.Transitional}
 }
 
 // Next waits for the next event of the group.

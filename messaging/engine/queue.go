@@ -92,14 +92,20 @@ func alone(ev messaging.Event) messaging.Event {
 	switch m := ev.(type) {
 	case *messaging.Message:
 		if len(m.Body) <= loneBody {
-			return &messaging.Message{From: m.From, Body: bytes.Clone(m.Body)}
+			return cloneMessage(m)
 		}
 	case *cpg.Packed:
 		if len(m.Body) <= loneBody {
-			return &cpg.Packed{Message: &messaging.Message{From: m.From, Body: bytes.Clone(m.Body)}}
+			return &cpg.Packed{Message: cloneMessage(m.Message)}
 		}
 	}
 	return ev
+}
+
+func cloneMessage(m *messaging.Message) *messaging.Message {
+	clone := *m
+	clone.Body = bytes.Clone(m.Body)
+	return &clone
 }
 
 // wake signals the reader that events were added.

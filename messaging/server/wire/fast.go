@@ -74,6 +74,8 @@ type Delivery struct {
 	From   messaging.MemberID
 	Body   []byte
 	More   bool // parts of the same message follow
+	// Transitional is [messaging.Message.Transitional].
+	Transitional bool
 }
 
 // Deliveries are the events of a pb.JoinResponse.
@@ -88,7 +90,7 @@ func FromEvents(evs []messaging.Event) Deliveries {
 			for body := ev.Body; ; {
 				part := body[:min(len(body), MaxPart)]
 				body = body[len(part):]
-				out = append(out, Delivery{From: ev.From, Body: part, More: len(body) > 0})
+				out = append(out, Delivery{From: ev.From, Body: part, More: len(body) > 0, Transitional: ev.Transitional})
 				if len(body) == 0 {
 					break
 				}
@@ -113,7 +115,8 @@ func (d *Delivery) proto() *pb.Event {
 	if d.Change != nil {
 		return &pb.Event{Kind: &pb.Event_ConfigChange{ConfigChange: fromConfigChange(d.Change)}}
 	}
-	return &pb.Event{Kind: &pb.Event_Message{Message: &pb.Message{From: FromMember(d.From), Body: d.Body, More: d.More}}}
+	m := &pb.Message{From: FromMember(d.From), Body: d.Body, More: d.More, Transitional: d.Transitional}
+	return &pb.Event{Kind: &pb.Event_Message{Message: m}}
 }
 
 // FromProto returns the events of a protobuf message.
@@ -124,7 +127,10 @@ func FromProto(r *pb.JoinResponse) Deliveries {
 		case *pb.Event_ConfigChange:
 			out = append(out, Delivery{Change: toConfigChange(k.ConfigChange)})
 		case *pb.Event_Message:
-			out = append(out, Delivery{From: ToMember(k.Message.GetFrom()), Body: k.Message.GetBody(), More: k.Message.GetMore()})
+			m := k.Message
+			out = append(out, Delivery{
+				From: ToMember(m.GetFrom()), Body: m.GetBody(), More: m.GetMore(), Transitional: m.GetTransitional(),
+			})
 		}
 	}
 	return out
@@ -135,7 +141,7 @@ func (ds *Deliveries) AppendFrame(b []byte) ([]byte, error) {
 	for i := range *ds {
 		d := &(*ds)[i]
 		b = protowire.AppendTag(b, 2, protowire.BytesType)
-		if d.Change != nil {
+		if d.Change != nil || d.Transitional {
 			ev, err := proto.Marshal(d.proto())
 			if err != nil {
 				return b, err
@@ -198,6 +204,8 @@ func parseMessage(b []byte) (d Delivery, err error) {
 			d.Body = v
 		case 3:
 			d.More = n != 0
+		case 4:
+			d.Transitional = n != 0
 		}
 		return nil
 	})

@@ -33,7 +33,11 @@ func TestDeliveriesAreEncodedAsProtobufDoes(t *testing.T) {
 				})
 				continue
 			}
-			evs = append(evs, &messaging.Message{From: member(t), Body: rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "body")})
+			evs = append(evs, &messaging.Message{
+				From:         member(t),
+				Body:         rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "body"),
+				Transitional: rapid.Bool().Draw(t, "transitional"),
+			})
 		}
 		ds := FromEvents(evs)
 		if n := len(ds); n > 0 && ds[n-1].Change == nil {

@@ -543,7 +543,10 @@ type Message struct {
 	// The part's bytes.
 	Body []byte `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
 	// More parts of the same message follow in the next events.
-	More          bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
+	More bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
+	// Members have been lost, and the change that reports it is still to come. They may have
+	// received messages that precede this one and that this node will never receive.
+	Transitional  bool `protobuf:"varint,4,opt,name=transitional,proto3" json:"transitional,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,6 +598,13 @@ func (x *Message) GetBody() []byte {
 func (x *Message) GetMore() bool {
 	if x != nil {
 		return x.More
+	}
+	return false
+}
+
+func (x *Message) GetTransitional() bool {
+	if x != nil {
+		return x.Transitional
 	}
 	return false
 }
@@ -2642,11 +2652,12 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\x05Event\x121\n" +
 	"\amessage\x18\x01 \x01(\v2\x15.messaging.v1.MessageH\x00R\amessage\x12A\n" +
 	"\rconfig_change\x18\x02 \x01(\v2\x1a.messaging.v1.ConfigChangeH\x00R\fconfigChangeB\x06\n" +
-	"\x04kind\"]\n" +
+	"\x04kind\"\x81\x01\n" +
 	"\aMessage\x12*\n" +
 	"\x04from\x18\x01 \x01(\v2\x16.messaging.v1.MemberIDR\x04from\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"\xce\x01\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\x12\"\n" +
+	"\ftransitional\x18\x04 \x01(\bR\ftransitional\"\xce\x01\n" +
 	"\fConfigChange\x12(\n" +
 	"\x04ring\x18\x01 \x01(\v2\x14.messaging.v1.RingIDR\x04ring\x120\n" +
 	"\amembers\x18\x02 \x03(\v2\x16.messaging.v1.MemberIDR\amembers\x122\n" +
