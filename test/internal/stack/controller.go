@@ -207,7 +207,7 @@ func (c *controller) act(a step.Action) {
 		c.leave(a, c.w.now+flushTimeout)
 	case step.Send:
 		if c.member != nil {
-			body, err := wire.Encode(a.Msg)
+			body, err := wire.Encode(c.asItsRelease(a.Msg))
 			must(err)
 			c.member.multicast(body)
 		}
@@ -240,6 +240,30 @@ func (c *controller) act(a step.Action) {
 	default:
 		c.delegate(a)
 	}
+}
+
+// asItsRelease returns a message as the node's release sends it. The first release announces only
+// version 1 of the protocol.
+func (c *controller) asItsRelease(m *wire.Message) *wire.Message {
+	if !c.m.oldRelease {
+		return m
+	}
+	old, first := *m, wire.Speaks{Min: 1, Max: 1}
+	switch {
+	case m.Vote != nil:
+		old.Vote = new(*m.Vote)
+		old.Vote.Speaks = first
+	case m.Offer != nil:
+		old.Offer = new(*m.Offer)
+		old.Offer.Speaks = first
+	case m.JoinRequest != nil:
+		old.JoinRequest = new(*m.JoinRequest)
+		old.JoinRequest.Speaks = first
+	case m.JoinAck != nil:
+		old.JoinAck = new(*m.JoinAck)
+		old.JoinAck.Speaks = first
+	}
+	return &old
 }
 
 // delegate runs the actions that need another daemon or a device.
