@@ -35,7 +35,10 @@ func (b *bus) join(m *member, lost func()) {
 	b.w.network.clients++
 	m.bus, m.id = b, messaging.MemberID{Node: b.m.id, Client: b.w.network.clients}
 	b.onExit(func() { m.client.post(groupStream, lost) })
-	m.client.onExit(func() { m.leave(messaging.ReasonProcDown) })
+	m.client.onExit(func() {
+		m.leave(messaging.ReasonProcDown)
+		lost, m.changed, m.deliver = nil, nil, nil // Do not keep the dead client in memory.
+	})
 	b.order(func() {
 		b.groups[m.group] = m
 		b.ring.announce(m.group, nil, nil)

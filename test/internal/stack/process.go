@@ -105,6 +105,7 @@ func (p *process) exit() {
 	for _, f := range p.atExit {
 		f()
 	}
+	p.serving, p.atExit, p.backlog = nil, nil, nil
 }
 
 func (p *process) resume() {

@@ -226,6 +226,7 @@ func (b *bus) watch(client *process, f func(messaging.QuorumView)) {
 	send := func(v messaging.QuorumView) {
 		client.post(quorumStream, func() { f(v) })
 	}
+	client.onExit(func() { f = nil }) // A crash loop would otherwise keep every dead client in memory.
 	b.watchers = append(b.watchers, send)
 	if b.ring != nil {
 		send(b.view())
