@@ -19,7 +19,7 @@ import (
 // fire executes one action of the graph.
 func (t *transitions) fire(r *run, a *graph.Action) {
 	if t.awaitsFencing(r, a) {
-		t.Log(step.Info, "an action waits for the fencing of its remote node", "key", a.OperationKey, "node", a.OnNode)
+		t.Log(step.Info, "an action waits for the fencing of its node", "key", a.OperationKey, "node", a.OnNode)
 		t.confirm(a.ID, true, false, true)
 		return
 	}
