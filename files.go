@@ -7,5 +7,5 @@ import "embed"
 
 // Files are the parts of the source tree that dist/install.sh reads, and that script.
 //
-//go:embed all:dist agents/scripts/ocf agents/scripts/fence_* docs/man/*.[1-8] LICENSE LICENSE.GPL-3
+//go:embed all:dist agents/scripts/ocf agents/scripts/fence_* docs README.md CHANGELOG.md LICENSE LICENSE.GPL-3
 var Files embed.FS

@@ -2,12 +2,12 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Puts a built tree in place, or takes it away again:
+# Installs or removes a built tree:
 #   DESTDIR=/tmp/image PREFIX=/usr dist/install.sh [remove|list]
 # Called by make install and quorate install.
-# With an empty DESTDIR it also makes the accounts and
-# folders, and lets systemd read its units. Files of Debian's packages that have the
-# same names are kept aside (dpkg-divert), are updated there, and come back with remove.
+# With an empty DESTDIR it also creates the accounts and directories, and reloads systemd.
+# Files of Debian's packages that have the same names are moved aside with dpkg-divert.
+# They still receive updates there, and remove restores them.
 set -eu
 umask 022
 cd "$(dirname "$0")/.."
@@ -19,14 +19,14 @@ libexec=$PREFIX/libexec/quorate
 share=$PREFIX/share
 units=/usr/lib/systemd/system
 daemons="messagingd cibd lrmd pengined transitiond crmd remoted qnetd consoled console-login"
-# Asked now, because remove may take this very program away.
+# List the tools now, because remove may delete this program.
 tools=$("$BIN/quorate" tools)
 
 put() { # put MODE FILE TARGET
 	case $mode in
 	list) echo "$3" ;;
 	install) [ "$2" -ef "$DESTDIR$3" ] || install -D -m "$1" "$2" "$DESTDIR$3" ;;
-	# A unit of that name may be another package's by now.
+	# Another package may have installed a unit with this name since.
 	remove) case $3 in
 		"$units"/*) if grep -qis quorate "$DESTDIR$3"; then rm -f "$DESTDIR$3"; fi ;;
 		*) rm -f "$DESTDIR$3" ;;
@@ -42,13 +42,13 @@ link() { # link TO TARGET
 	esac
 }
 
-# tool_links prints the link of each tool: its path from the root.
+# tool_links prints the absolute path of each tool's link.
 tool_links() {
 	echo "$tools" | while read -r dir name; do
 		case $dir in
 		sbin) echo "$sbin/$name" ;;
 		-) ;;
-		*) echo "/usr/$dir/$name" ;; # where clients look, whatever the prefix
+		*) echo "/usr/$dir/$name" ;; # clients look here regardless of the prefix
 		esac
 	done
 }
@@ -57,7 +57,7 @@ programs() {
 	put 755 "$BIN/quorate" "$sbin/quorate"
 	for d in $daemons; do
 		if [ -L "$BIN/$d" ] && [ "$mode" = install ]; then
-			# A hard link, because daemons look for each other beside their own file.
+			# Use a hard link, because a daemon looks for the others next to its own executable.
 			mkdir -p "$DESTDIR$libexec"
 			ln -f "$DESTDIR$sbin/quorate" "$DESTDIR$libexec/$d" 2>/dev/null || put 755 "$DESTDIR$sbin/quorate" "$libexec/$d"
 		elif [ -x "$BIN/$d" ]; then
@@ -71,7 +71,7 @@ programs() {
 	fi
 	link "$libexec/qnetd" "$PREFIX/bin/corosync-qnetd"
 	tool_links | while read -r link; do
-		# crmsh keeps its name; ours is "quorate crm" then.
+		# Do not replace crmsh. Our shell is still available as "quorate crm".
 		case $link in */crm) if [ -e "$DESTDIR$link" ] && [ ! -L "$DESTDIR$link" ]; then continue; fi ;; esac
 		case $quick in *" ${link##*/} "*) link "$libexec/quick" "$link" ;; *) link "$sbin/quorate" "$link" ;; esac
 	done
@@ -80,7 +80,7 @@ programs() {
 system() {
 	t=$(mktemp)
 	for u in dist/systemd/*; do
-		# The console is not in the one program: every tool would start later for it.
+		# The quorate program omits the console, which would slow the start of every tool.
 		case $u in *console*) [ -e "$BIN/consoled" ] || [ "$mode" = remove ] || continue ;; esac
 		sed "s|@LIBEXEC@|$libexec|g" "$u" >"$t"
 		put 644 "$t" "$units/$(basename "$u")"
@@ -89,13 +89,13 @@ system() {
 	put 755 dist/generators/quorate "${units%/system}/system-generators/quorate"
 	put 644 dist/sysusers.d/quorate.conf /usr/lib/sysusers.d/quorate.conf
 	put 644 dist/tmpfiles.d/quorate.conf /usr/lib/tmpfiles.d/quorate.conf
-	# It is the administrator's from then on.
+	# Never overwrite or remove this file, because the administrator edits it.
 	if [ "$mode" = install ] && [ ! -e "$DESTDIR/etc/default/quorate" ]; then put 644 dist/default/quorate /etc/default/quorate; fi
 }
 
-# Agents that ship. They are found under /usr/lib/quorate/ocf after those of
-# resource-agents, where these are installed; those of our own provider also
-# stand where clients list them.
+# agents installs the included agents in /usr/lib/quorate/ocf, which is searched after the
+# directory of resource-agents. Those of our own provider also go to the standard
+# directory, where other tools look for them.
 agents() {
 	(cd agents/scripts/ocf && find . -type f) | sed 's|^\./||' | while read -r f; do
 		put 755 "agents/scripts/ocf/$f" "/usr/lib/quorate/ocf/$f"
@@ -112,7 +112,14 @@ documents() {
 	done
 }
 
-# Shells look for a file of each command's name.
+# manual installs the pages of docs/ next to the README, in the layout of the source tree, so
+# that their relative links work. That includes the man pages, to which the pages link.
+manual() {
+	find docs -path docs/man/src -prune -o -type f \( -name '*.md' -o -name '*.png' -o -name '*.[1-8]' \) -print |
+		while read -r f; do put 644 "$f" "$share/doc/quorate/$f"; done
+}
+
+# bash looks for a completion file named after each command.
 completions() {
 	put 644 dist/completions/quorate "$share/bash-completion/completions/quorate"
 	for tool in $(sed -n '1s/^#compdef //p' dist/completions/_quorate); do
@@ -121,11 +128,11 @@ completions() {
 	put 644 dist/completions/_quorate "$share/zsh/vendor-completions/_quorate"
 }
 
-# Not joined by &&, which would hide their failures from set -e.
-everything() { programs; system; agents; documents; completions; }
+# The calls are not joined by &&, which would hide their failures from set -e.
+everything() { programs; system; agents; documents; manual; completions; }
 
-# theirs prints which of our files belong to other packages of this machine, by the
-# paths that dpkg knows: /lib and /usr/lib may be one folder.
+# theirs prints those of our paths that belong to other installed packages. It prints them
+# as dpkg knows them, because /lib and /usr/lib may be the same directory.
 theirs() {
 	ours=$(mktemp)
 	(mode=list && everything) | sed 'p; s|^/usr/|/|' >"$ours"
@@ -133,8 +140,8 @@ theirs() {
 	rm -f "$ours"
 }
 
-# classic prints the names of ours that Debian's stack has too. They are diverted even
-# where it is not installed, because crmsh and pcs bring it along.
+# classic prints those of our paths that Debian's cluster stack also uses. They are diverted
+# even if that stack is not installed, because installing crmsh or pcs pulls it in.
 classic() {
 	(mode=list && everything) | sed -nE '
 		/\/(quorate|crm|fence_quorate.*)$/d
@@ -142,22 +149,22 @@ classic() {
 		s,^/usr(/lib/systemd/system/(corosync|pacemaker|heartbeat)),\1,p'
 }
 
-# machine tells whether this is about the running machine itself.
+# machine succeeds if the target is the running machine and not an image.
 machine() { [ -z "$DESTDIR" ] && [ "$(id -u)" = 0 ]; }
 
 debian() { machine && [ -d /var/lib/dpkg/info ]; }
 
 if [ "$mode" != list ] && debian && dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; then
-	echo "Quorate is installed by packages on this machine: upgrade or remove it with apt" >&2
+	echo "Quorate is installed from packages on this machine: upgrade or remove it with apt" >&2
 	exit 1
 fi
-# Without its programs a node could not give its services away any more.
+# A running node needs its programs to move its services away.
 if [ "$mode" = remove ] && machine && systemctl --quiet is-active quorate-messagingd.service 2>/dev/null; then
-	echo "This node runs. Stop it first: systemctl stop pacemaker corosync" >&2
+	echo "This node is running. Stop it first: systemctl stop pacemaker corosync" >&2
 	exit 1
 fi
 if [ "$mode" = install ] && machine && [ "$(systemctl show -P MainPID corosync.service 2>/dev/null)" -gt 0 ] 2>/dev/null; then
-	echo "corosync runs on this machine. Stop it first, or keep its services running with: quorate adopt" >&2
+	echo "corosync is running on this machine. Stop it first, or keep its services running with: quorate adopt" >&2
 	exit 1
 fi
 

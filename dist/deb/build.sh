@@ -2,9 +2,9 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Makes Debian packages of a built tree, and the index that lets apt use their folder
-# as a source: dist/deb/build.sh FOLDER. Called by make deb. The same commit and the
-# same Go give the same packages, byte for byte. DEB_VERSION overrides their version.
+# Builds Debian packages from a built tree, and an index that lets apt use their directory
+# as a source: dist/deb/build.sh DIRECTORY. Called by make deb. The same commit and Go
+# release produce identical packages. DEB_VERSION overrides their version.
 set -eu
 umask 022
 export LC_ALL=C TZ=UTC
@@ -12,10 +12,11 @@ mkdir -p "$1"
 out=$(realpath "$1")
 cd "$(dirname "$0")/../.."
 
-# The clone may be another user's, and a source archive has no history.
+# history runs git quietly. Another user may own the clone, and a source archive has no history.
 history() { git -c safe.directory='*' "$@" 2>/dev/null; }
 
-# version sorts a commit before its release's tag, or after it once the tag exists.
+# version prints the package version. An untagged commit sorts before its release if the
+# release has no tag yet, and after it otherwise.
 version() {
 	release=$(bin/quorate version | cut -d' ' -f2 | tr -d ,)
 	commit=$(history log -1 --abbrev=7 --date=format-local:%Y%m%d%H%M%S --format=git%cd.%h) || true
@@ -26,8 +27,8 @@ version() {
 	esac
 }
 
-# owner sets package to the one that a file belongs to. Nothing in quorate-common has
-# a name of Debian's stack, so that it can be installed beside one that runs.
+# owner sets $package to the package that contains a file. quorate-common shares no path with
+# Debian's cluster stack, so it can be installed while that stack is running.
 owner() {
 	case $1 in
 	usr/sbin/quorate | etc/* | */sysusers.d/* | usr/share/doc/* | */man?/quorate*) package=quorate-common ;;
@@ -41,8 +42,8 @@ owner() {
 	esac
 }
 
-# control prints the fields of a package. Sizes are the files' own: blocks differ
-# between file systems.
+# control prints a package's control file. The installed size is computed from the file
+# sizes, because block counts differ between file systems.
 control() {
 	awk -v RS= -v name="$1" '$1 == "Package:" && $2 == name' dist/deb/control | sed "s/@VERSION@/$DEB_VERSION/g"
 	cat <<-END
@@ -56,7 +57,7 @@ control() {
 	END
 }
 
-# pack makes a package of the files that its list names, and prints its index entry.
+# pack builds a package from the files in its list, and prints its index entry.
 pack() {
 	tree=$stage/$1 deb=${1}_${DEB_VERSION}_$arch.deb
 	mkdir -p "$tree/DEBIAN"

@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"fmt"
+	"testing"
+)
+
+// The prerequisites, concepts and maintenance pages build on each other, so their commands run in
+// that order on one cluster. They need an ssh server, which is one of the optional packages.
+func TestGuidesWorkAsTyped(t *testing.T) {
+	needServers(t)
+	c := startedCluster(t, 3)
+	c.configure(c.Node(1), options{}, fenceDevice)
+	c.withSSH()
+	for i, n := range c.members() {
+		// The lab has only one network, so the second link is a second subnet on it.
+		c.run(n, "ip", "address", "add", fmt.Sprintf("203.0.113.%d/24", 11+i), "dev", "eth0")
+	}
+	for _, name := range []string{"prerequisites", "concepts", "maintenance"} {
+		c.typePage(name)
+	}
+	if fenced := c.Fence().Records(); len(fenced) > 0 {
+		t.Errorf("nodes were fenced although the pages cause no node failure: %v", fenced)
+	}
+}
