@@ -296,6 +296,9 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	case targetNewer || document.Get(there, "operation") == "start":
 		// a start on the target cannot be older than the resource's last run on the source
 		return true
+	case h.recordedByUs() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
+		// A probe from before the migration cannot have found the resource running on the target.
+		return true
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID
 	}
