@@ -124,6 +124,6 @@ func Digest(e *etree.Element) string {
 // and a trailing newline.
 func MD5(e *etree.Element) string {
 	b := append([]byte{' '}, Compact(e)...)
-	sum := md5.Sum(append(b, '\n')) //nolint:gosec // see the import
+	sum := md5.Sum(append(b, '\n')) //nolint:gosec // Pacemaker defines this digest as MD5
 	return hex.EncodeToString(sum[:])
 }

@@ -4,7 +4,7 @@
 package opdigest
 
 import (
-	"crypto/md5" //nolint:gosec // the format of the field; nothing secret depends on it
+	"crypto/md5" //nolint:gosec // MD5 is needed for compatibility, not for security
 	"encoding/hex"
 	"sort"
 	"strconv"
@@ -78,7 +78,7 @@ func sum(params map[string]string, escape func(*strings.Builder, string)) string
 		b.WriteByte('"')
 	}
 	b.WriteString("/>\n")
-	sum := md5.Sum([]byte(b.String())) //nolint:gosec // see the import
+	sum := md5.Sum([]byte(b.String())) //nolint:gosec // Pacemaker defines this digest as MD5
 	return hex.EncodeToString(sum[:])
 }
 

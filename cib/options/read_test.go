@@ -62,10 +62,10 @@ func TestAllNamesOfAnOptionAreEquivalent(t *testing.T) {
 	}
 	c := Read(with(t, "stonith-timeout", "10s", "fencing-timeout", "PT2M", "crmd-transition-delay", "3"), noon)
 	if d := c.Duration("stonith-timeout"); d != 2*time.Minute {
-		t.Errorf("of both names the newer does not count: %v", d)
+		t.Errorf("the newer name does not take precedence: %v", d)
 	}
 	if d := c.Duration("transition-delay"); d != 3*time.Second {
-		t.Errorf("the older name does not count: %v", d)
+		t.Errorf("the older name is ignored: %v", d)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestBootstrapSetTakesPrecedenceAndRulesApply(t *testing.T) {
 		t.Errorf("stonith-timeout is %v, not that of cib-bootstrap-options", d)
 	}
 	if n := c.Int("batch-limit"); n != 2 {
-		t.Errorf("batch-limit is %d: a set counts whose rule does not hold", n)
+		t.Errorf("batch-limit is %d: a set with a false rule was applied", n)
 	}
 }
 

@@ -65,7 +65,7 @@ func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 	if len(all) == 0 {
 		t.Skip("no test CIBs are available")
 	}
-	rnd := rand.New(rand.NewPCG(3, 10)) //nolint:gosec // a test
+	rnd := rand.New(rand.NewPCG(3, 10)) //nolint:gosec // acceptable in a test
 	tmp := t.TempDir()
 	keys := make([]string, 0, len(all))
 	for f := range all {
@@ -120,7 +120,7 @@ func lint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]v
 	for path := range docs {
 		args = append(args, path)
 	}
-	text, _ := exec.Command("xmllint", args...).CombinedOutput() //nolint:gosec // a test
+	text, _ := exec.Command("xmllint", args...).CombinedOutput() //nolint:gosec // acceptable in a test
 	why := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// realVariable gives the path of Pacemaker's crm_simulate, which can save the CIB that it has upgraded.
+// realVariable holds the path of Pacemaker's crm_simulate, which can save the CIB that it has upgraded.
 const realVariable = "QUORATE_REAL_SIMULATE"
 
 // This test upgrades real CIBs and random mutations of them to the newest schema, and compares the results
@@ -38,7 +38,7 @@ func TestUpgradeMatchesPacemaker(t *testing.T) {
 		keys = append(keys, f)
 	}
 	slices.Sort(keys)
-	rnd := rand.New(rand.NewPCG(4, 0)) //nolint:gosec // a test
+	rnd := rand.New(rand.NewPCG(4, 0)) //nolint:gosec // acceptable in a test
 	upgraded, refused := 0, 0
 	for _, f := range keys {
 		for k := range 1 + rounds {
