@@ -36,7 +36,8 @@ func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {
 		open[document.ID(p)] = n == 0
 	}
 	list := map[*etree.Element]bool{}
-	markSecretOps(list, document.Section(root, "status"), func(resource string) bool { return hidden != 0 || !open[resource] }, true)
+	markSecretOps(list, document.Section(root, "status"),
+		func(resource string) bool { return hidden != 0 || !open[resource] }, true)
 	return list
 }
 

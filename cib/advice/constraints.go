@@ -90,7 +90,9 @@ func (c *checker) locations() {
 		}
 		at := place{rsc, strings.ToLower(node)}
 		if slices.Contains(scores[at], -n) && (n == infinity || n == -infinity) {
-			c.hint(e, "another location constraint gives %s the opposite score on %s: -INFINITY wins, so %s never runs there: remove one of the constraints", rsc, node, rsc)
+			c.hint(e,
+				"another location constraint gives %s the opposite score on %s: -INFINITY wins, so %s never runs there: remove one of the constraints",
+				rsc, node, rsc)
 		}
 		scores[at] = append(scores[at], n)
 		if n != -infinity || !c.nodes.known[at.node] {
@@ -140,7 +142,8 @@ func (c *checker) allowed() {
 			found = found || named[document.ID(m)] || m.Tag == "primitive" && tagged(document.ID(m))
 		}
 		if !found {
-			c.hint(r, "symmetric-cluster is false and no location constraint allows this resource on any node, so it never runs: add one with a positive score")
+			c.hint(r,
+				"symmetric-cluster is false and no location constraint allows this resource on any node, so it never runs: add one with a positive score")
 		}
 	}
 }
@@ -165,7 +168,9 @@ func (c *checker) colocations() {
 		slices.Sort(pair)
 		key := strings.Join(append(pair, document.Get(e, "node-attribute")), "\x00")
 		if slices.Contains(scores[key], -n) {
-			c.hint(e, "another colocation constraint gives %s and %s the opposite score, so one of them never runs: remove one of the constraints", rsc, with)
+			c.hint(e,
+				"another colocation constraint gives %s and %s the opposite score, so one of them never runs: remove one of the constraints",
+				rsc, with)
 		}
 		scores[key] = append(scores[key], n)
 	}
@@ -214,7 +219,9 @@ func (c *checker) fencing() {
 	}
 	for n := range document.Children(document.Section(c.root, "nodes"), "node") {
 		if name := document.Get(n, "uname"); !covered[strings.ToLower(name)] && document.Get(n, "type") != "remote" {
-			c.hint(n, "no fence device lists %s, so its resources cannot be recovered if it fails: add it to a pcmk_host_list or pcmk_host_map", name)
+			c.hint(n,
+				"no fence device lists %s, so its resources cannot be recovered if it fails: add it to a pcmk_host_list or pcmk_host_map",
+				name)
 		}
 	}
 }
@@ -244,7 +251,8 @@ func (c *checker) fences(p *etree.Element) (names []string, ok bool) {
 					return nil, false
 				}
 			case "pcmk_host_list":
-				names, ok = append(names, strings.FieldsFunc(v, func(r rune) bool { return strings.ContainsRune(" ,;\t\n", r) })...), true
+				names, ok = append(names, strings.FieldsFunc(v,
+					func(r rune) bool { return strings.ContainsRune(" ,;\t\n", r) })...), true
 			case "pcmk_host_map":
 				for _, pair := range strings.FieldsFunc(v, func(r rune) bool { return strings.ContainsRune(" ;\t\n", r) }) {
 					name, _, _ := strings.Cut(pair, ":")

@@ -53,7 +53,9 @@ func (c *checker) orders() {
 		w.walk(m)
 	}
 	for _, cycle := range w.cycles {
-		c.hint(cycle[len(cycle)-1].by, "these order constraints form a cycle, so each action waits for the others: %s: remove one of them", words(cycle))
+		c.hint(cycle[len(cycle)-1].by,
+			"these order constraints form a cycle, so each action waits for the others: %s: remove one of them",
+			words(cycle))
 	}
 }
 

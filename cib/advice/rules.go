@@ -27,9 +27,12 @@ func (c *checker) rules() {
 	for e := range document.All(document.Child(c.root, "configuration"), "") {
 		switch {
 		case e.Tag == "rsc_expression" && document.Get(e, "class") == "ocf" && document.Get(e, "provider") == "":
-			c.hint(e, "without a provider, this expression matches all ocf agents in Quorate but none in Pacemaker 2.1.5: specify the provider")
+			c.hint(e,
+				"without a provider, this expression matches all ocf agents in Quorate but none in Pacemaker 2.1.5: specify the provider")
 		case e.Tag == "date_spec" && document.Get(e, "moon") != "":
-			c.hint(e, "moon=%q: moon phases are ignored (unlike in Pacemaker 2.1): remove the attribute", document.Get(e, "moon"))
+			c.hint(e,
+				"moon=%q: moon phases are ignored (unlike in Pacemaker 2.1): remove the attribute",
+				document.Get(e, "moon"))
 		}
 	}
 }

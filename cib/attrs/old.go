@@ -63,7 +63,14 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 	if had && e.Pending && e.Value == value && e.Deleted == deleted {
 		return nil
 	}
-	e = Entry{Key: key, NodeName: up.Node, Value: value, Deleted: deleted, Private: up.Private || (had && e.Private), Set: up.Set}
+	e = Entry{
+		Key:      key,
+		NodeName: up.Node,
+		Value:    value,
+		Deleted:  deleted,
+		Private:  up.Private || (had && e.Private),
+		Set:      up.Set,
+	}
 	switch wait := max(up.Dampen, t.dampen[name]); {
 	case e.Private:
 	case wait > 0:
@@ -101,7 +108,13 @@ func write(root *etree.Element, e Entry) []cib.Request {
 	p := Place{Scope: ScopeStatus, NodeID: e.NodeID, NodeName: e.NodeName, Set: e.Set, Name: e.Name}
 	if !e.Deleted {
 		section, data := p.Update(root, e.Value)
-		return []cib.Request{{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data), Client: "attrd"}}
+		return []cib.Request{{
+			Op:        cib.OpModify,
+			Section:   section,
+			CanCreate: true,
+			Data:      document.Compact(data),
+			Client:    "attrd",
+		}}
 	}
 	p.Set = ""
 	var writes []cib.Request

@@ -242,7 +242,12 @@ func (t *Table) Dampening() map[string]time.Duration {
 
 // Load creates a table from the results of another table's Entries and Dampening methods.
 func Load(entries []Entry, dampen map[string]time.Duration) Table {
-	t := Table{entries: map[Key]Entry{}, dampen: map[string]time.Duration{}, names: map[string]named{}, attrIndex: attrIndex{}}
+	t := Table{
+		entries:   map[Key]Entry{},
+		dampen:    map[string]time.Duration{},
+		names:     map[string]named{},
+		attrIndex: attrIndex{},
+	}
 	for _, e := range entries {
 		t.put(e)
 	}

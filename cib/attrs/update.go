@@ -241,10 +241,21 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	}
 	var reqs []cib.Request
 	if len(w.set.Child) > 0 {
-		reqs = append(reqs, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(w.set), Client: "attrd"})
+		reqs = append(reqs, cib.Request{
+			Op:        cib.OpModify,
+			Section:   "status",
+			CanCreate: true,
+			Data:      document.Compact(w.set),
+			Client:    "attrd",
+		})
 	}
 	if len(w.gone.Child) > 0 {
-		reqs = append(reqs, cib.Request{Op: cib.OpDelete, Section: "status", Data: document.Compact(w.gone), Client: "attrd"})
+		reqs = append(reqs, cib.Request{
+			Op:      cib.OpDelete,
+			Section: "status",
+			Data:    document.Compact(w.gone),
+			Client:  "attrd",
+		})
 	}
 	return reqs
 }
@@ -281,5 +292,6 @@ func (w *writeBuilder) value(e Entry, index *nodeIndex) {
 }
 
 func sortEntries(list []Entry) {
-	slices.SortFunc(list, func(a, b Entry) int { return cmp.Or(cmp.Compare(a.NodeID, b.NodeID), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(list,
+		func(a, b Entry) int { return cmp.Or(cmp.Compare(a.NodeID, b.NodeID), cmp.Compare(a.Name, b.Name)) })
 }

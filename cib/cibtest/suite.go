@@ -230,7 +230,7 @@ func dampened(ctx context.Context, t *testing.T, s cib.Store) {
 	for {
 		ch, err := w.Next(ctx)
 		if err != nil {
-			t.Fatalf("the value never came to the document: %v", err)
+			t.Fatalf("the value was never written to the document: %v", err)
 		}
 		if strings.Contains(string(ch.Patchset), "status-1-pingd") {
 			return
@@ -253,15 +253,25 @@ func dryRun(ctx context.Context, t *testing.T, s cib.Store) {
 // repetition checks that requests are applied only once when a client retries them.
 func repetition(ctx context.Context, t *testing.T, s cib.Store) {
 	for range 3 {
-		if err := s.SetAttr(ctx, cib.AttrUpdate{Node: "node1", Name: "fail-count-x", Value: "value++", ID: "failure-1"}); err != nil {
+		if err := s.SetAttr(ctx, cib.AttrUpdate{
+			Node:  "node1",
+			Name:  "fail-count-x",
+			Value: "value++",
+			ID:    "failure-1",
+		}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := s.SetAttr(ctx, cib.AttrUpdate{Node: "node1", Name: "fail-count-x", Value: "value++", ID: "failure-2"}); err != nil {
+	if err := s.SetAttr(ctx, cib.AttrUpdate{
+		Node:  "node1",
+		Name:  "fail-count-x",
+		Value: "value++",
+		ID:    "failure-2",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if list, err := s.Attrs(ctx, "fail-count-x", ""); err != nil || fmt.Sprint(list) != "[{node1 fail-count-x 2}]" {
-		t.Errorf("two failures count %v, %v", list, err)
+		t.Errorf("after two failures the count is %v, %v", list, err)
 	}
 	req := primitive("a")
 	req.ID = "create-a"

@@ -54,7 +54,7 @@ func TestUserWithoutACLsHasNoAccess(t *testing.T) {
 	c := guarded(t)
 	stranger := c.As("stranger")
 	if !strings.Contains(text(t, stranger), "CANARY") {
-		t.Error("lists count while they are off")
+		t.Error("ACLs apply although they are disabled")
 	}
 	switchACLs(t, c, true)
 	if _, err := stranger.Do(t.Context(), cib.Request{Op: cib.OpQuery}); !errors.Is(err, cib.ErrDenied) {
@@ -97,7 +97,7 @@ func TestWatchShowsOnlyReadableContent(t *testing.T) {
 				t.Fatal(err)
 			}
 			if on && bytes.Contains(append(ch.Patchset, ch.Snapshot...), []byte("CANARY")) {
-				t.Fatalf("the watch tells a password: %s%s", ch.Patchset, ch.Snapshot)
+				t.Fatalf("the watch reveals a password: %s%s", ch.Patchset, ch.Snapshot)
 			}
 			mine = next(t, mine, ch)
 		}
@@ -164,11 +164,11 @@ func TestACLsFilterPrivateAndDampenedAttributes(t *testing.T) {
 		return strings.Join(names, " ")
 	}
 	if got := names(c.As("watcher")); got != "hidden=1 late=1 open=1 secret=1" {
-		t.Errorf("without lists: %s", got)
+		t.Errorf("without ACLs: %s", got)
 	}
 	switchACLs(t, c, true)
 	if got := names(c.As("watcher")); got != "hidden=1 late=1 open=1" {
-		t.Errorf("with lists: %s", got)
+		t.Errorf("with ACLs: %s", got)
 	}
 	put(t, c, "acls", `<acl_role id="r"><acl_permission id="p2" kind="deny" xpath="//transient_attributes//nvpair[@name='late' or @name='hidden']"/></acl_role>`)
 	if got := names(c.As("watcher")); got != "open=1" {

@@ -39,7 +39,13 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}
-	return &Client{conn: conn, api: cibv1.NewStoreClient(conn), errs: wire.Errors(), more: &gatherer{}, reads: newQueries()}, nil
+	return &Client{
+		conn:  conn,
+		api:   cibv1.NewStoreClient(conn),
+		errs:  wire.Errors(),
+		more:  &gatherer{},
+		reads: newQueries(),
+	}, nil
 }
 
 // As returns a client that acts as another user and shares c's connection. Only root and the daemons' user
@@ -144,7 +150,11 @@ func (c *Client) Watch(ctx context.Context) (cib.Watch, error) {
 // WatchAfter implements [cib.Resumer].
 func (c *Client) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch, error) {
 	lifetime, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stream, err := c.api.Watch(lifetime, &cibv1.WatchRequest{User: c.user, Version: wire.FromVersion(last.Version), Line: last.Line})
+	stream, err := c.api.Watch(lifetime, &cibv1.WatchRequest{
+		User:    c.user,
+		Version: wire.FromVersion(last.Version),
+		Line:    last.Line,
+	})
 	if err != nil {
 		cancel()
 		return nil, c.errs.FromStatus(err)

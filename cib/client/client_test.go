@@ -83,7 +83,7 @@ func TestStoppedDaemonIsReportedAsUnavailable(t *testing.T) {
 	}
 	stop()
 	if _, err := w.Next(t.Context()); err == nil {
-		t.Error("a watch of a daemon that is gone goes on")
+		t.Error("the watch continues after the daemon has stopped")
 	}
 	if err := w.Close(); err != nil {
 		t.Error(err)

@@ -231,7 +231,7 @@ func usable(t *testing.T, c *Client, id int) {
 		t.Errorf("a write is refused: %.200v", err)
 	}
 	if ch, err = w.Next(t.Context()); err != nil || len(ch.Patchset) == 0 {
-		t.Errorf("the watch does not tell the write: %v", err)
+		t.Errorf("the watch did not deliver the write: %v", err)
 	}
 	if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpQuery, XPath: "//*"}); err == nil || !strings.Contains(err.Error(), "more than 67108864 bytes") {
 		t.Errorf("all elements with all that is in them: %.200v", err)

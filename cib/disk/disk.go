@@ -129,7 +129,8 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	for i, ch := range list {
 		next, err := patch.Apply(root, ch.Forward)
 		if err != nil { // the failed patch may have modified root, so start over
-			notes = append(notes, Note{s.dir, fmt.Sprintf("%d logged changes do not apply to the document and were skipped", len(list)-i), err})
+			notes = append(notes, Note{s.dir, fmt.Sprintf("%d logged changes do not apply to the document and were skipped",
+				len(list)-i), err})
 			list = list[:i]
 			root = f.again()
 			for _, ch := range list {
@@ -359,7 +360,8 @@ func Decode(data []byte) (*etree.Element, error) {
 	if i := bytes.LastIndex(data, []byte(digestBegin)); i >= 0 {
 		sum := sha256.Sum256(data[:i])
 		if storedDigest(data) != hex.EncodeToString(sum[:]) {
-			return nil, fmt.Errorf("%w: the digest does not match, so the file was edited by hand or corrupted on disk", ErrDamaged)
+			return nil, fmt.Errorf("%w: the digest does not match, so the file was edited by hand or corrupted on disk",
+				ErrDamaged)
 		}
 	}
 	root, err := document.Parse(data)

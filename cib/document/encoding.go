@@ -42,7 +42,11 @@ func text(data []byte, lim Limits) ([]byte, error) {
 			return undeclared(data), nil // the byte order mark overrides the declaration
 		}
 		if enc = encodingOf(name); enc == nil {
-			return nil, &SyntaxError{Line: 1, Col: 1, Msg: fmt.Sprintf("encoding %q is not known: save the file as UTF-8", name)}
+			return nil, &SyntaxError{
+				Line: 1,
+				Col:  1,
+				Msg:  fmt.Sprintf("encoding %q is not known: save the file as UTF-8", name),
+			}
 		}
 		if isWide(name) {
 			return undeclared(data), nil // the declaration was readable as single bytes, so it is wrong
@@ -58,7 +62,11 @@ func unpack(data []byte, lim Limits) ([]byte, error) {
 	case err != nil:
 		return nil, &SyntaxError{Line: 1, Col: 1, Msg: "damaged bzip2 file: " + err.Error()}
 	case len(out) > lim.Size:
-		return nil, &SyntaxError{Line: 1, Col: 1, Msg: fmt.Sprintf("unpacked document exceeds the limit of %d bytes", lim.Size)}
+		return nil, &SyntaxError{
+			Line: 1,
+			Col:  1,
+			Msg:  fmt.Sprintf("unpacked document exceeds the limit of %d bytes", lim.Size),
+		}
 	}
 	return out, nil
 }

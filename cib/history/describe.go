@@ -46,7 +46,9 @@ func Words(ch disk.Change) []string {
 		switch document.Get(c, "operation") {
 		case "create":
 			if e := document.Child(c, ""); e != nil {
-				eachPair(e, owner(steps), func(of, name, value string) { say(of, name, "=", value, " (new)") }, func(e *etree.Element) { say("added ", name(e)) })
+				eachPair(e, owner(steps),
+					func(of, name, value string) { say(of, name, "=", value, " (new)") },
+					func(e *etree.Element) { say("added ", name(e)) })
 			}
 		case "delete":
 			eachPair(was.gone(steps), owner(steps[:len(steps)-1]), func(of, name, value string) { say(of, name, " removed (was ", value, ")") },

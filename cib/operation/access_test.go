@@ -221,7 +221,7 @@ func TestRequestsRevealNothingHidden(t *testing.T) {
 			one, a = execute(one, req)
 			other, b = execute(other, req)
 			if diff := cmp.Diff(a, b); diff != "" {
-				t.Fatalf("%s: the answer tells what is hidden: %s", req.Op, diff)
+				t.Fatalf("%s: the answer reveals hidden values: %s", req.Op, diff)
 			}
 			if diff := cmp.Diff(seen(one), seen(other)); diff != "" {
 				t.Fatalf("%s: the document shows what was hidden: %s", req.Op, diff)

@@ -41,7 +41,11 @@ func CheckAgents(root *etree.Element, req cib.Request) error {
 	slices.Sort(had)
 	for _, name := range brought {
 		if _, old := slices.BinarySearch(had, name); !old {
-			return &cib.Error{Code: cib.CodeConfig, Op: req.Op, Msg: msgSchema + "\n  " + name + " is not a valid agent name; run 'crm ra list CLASS' to see the available agents"}
+			return &cib.Error{
+				Code: cib.CodeConfig,
+				Op:   req.Op,
+				Msg:  msgSchema + "\n  " + name + " is not a valid agent name; run 'crm ra list CLASS' to see the available agents",
+			}
 		}
 	}
 	return nil

@@ -28,7 +28,12 @@ func (w *writer) create() error {
 	parent := w.draft.Edit(w.section())
 	for _, item := range w.items(in) {
 		if find(parent, item) != nil {
-			return &cib.Error{Code: cib.CodeExists, Op: w.req.Op, Msg: msgExists, Output: failedBlock(w.req.Op, item, msgExists)}
+			return &cib.Error{
+				Code:   cib.CodeExists,
+				Op:     w.req.Op,
+				Msg:    msgExists,
+				Output: failedBlock(w.req.Op, item, msgExists),
+			}
 		}
 		add(parent, item)
 	}

@@ -9,13 +9,54 @@ var fencing = []string{"agents/fence"}
 // deviceParameters are the fence device parameters that the cluster itself interprets. The per-action
 // parameters are generated from deviceActions.
 var deviceParameters = []Option{
-	{Name: "pcmk_host_argument", Type: String, Advanced: true, UsedBy: fencing, Text: "Agent parameter that receives the target node; the default is port or plug if the agent has one, otherwise none"},
-	{Name: "pcmk_host_map", Type: String, UsedBy: fencing, Text: "Mapping from node names to the device's port names, such as node1:1;node2:2,3"},
-	{Name: "pcmk_host_list", Type: String, UsedBy: fencing, Text: "The nodes that the device can fence"},
-	{Name: "pcmk_host_check", Type: Select, Values: []string{"dynamic-list", "static-list", "status", "none"}, UsedBy: fencing, Text: "How to determine which nodes the device can fence; the default is static-list if pcmk_host_list or pcmk_host_map is set, and otherwise depends on the agent"},
-	{Name: "pcmk_delay_max", Type: Duration, Default: "0s", UsedBy: fencing, Text: "Upper bound of a random delay before fencing"},
-	{Name: "pcmk_delay_base", Type: String, Default: "0s", UsedBy: fencing, Text: "Fixed delay before fencing, optionally per node, such as node1:5s;node2:0s"},
-	{Name: "pcmk_action_limit", Type: Integer, Default: "1", Unit: "actions", UsedBy: fencing, Text: "How many actions the device may run at once; -1 means no limit"},
+	{
+		Name:     "pcmk_host_argument",
+		Type:     String,
+		Advanced: true,
+		UsedBy:   fencing,
+		Text:     "Agent parameter that receives the target node; the default is port or plug if the agent has one, otherwise none",
+	},
+	{
+		Name:   "pcmk_host_map",
+		Type:   String,
+		UsedBy: fencing,
+		Text:   "Mapping from node names to the device's port names, such as node1:1;node2:2,3",
+	},
+	{
+		Name:   "pcmk_host_list",
+		Type:   String,
+		UsedBy: fencing,
+		Text:   "The nodes that the device can fence",
+	},
+	{
+		Name:   "pcmk_host_check",
+		Type:   Select,
+		Values: []string{"dynamic-list", "static-list", "status", "none"},
+		UsedBy: fencing,
+		Text:   "How to determine which nodes the device can fence; the default is static-list if pcmk_host_list or pcmk_host_map is set, and otherwise depends on the agent",
+	},
+	{
+		Name:    "pcmk_delay_max",
+		Type:    Duration,
+		Default: "0s",
+		UsedBy:  fencing,
+		Text:    "Upper bound of a random delay before fencing",
+	},
+	{
+		Name:    "pcmk_delay_base",
+		Type:    String,
+		Default: "0s",
+		UsedBy:  fencing,
+		Text:    "Fixed delay before fencing, optionally per node, such as node1:5s;node2:0s",
+	},
+	{
+		Name:    "pcmk_action_limit",
+		Type:    Integer,
+		Default: "1",
+		Unit:    "actions",
+		UsedBy:  fencing,
+		Text:    "How many actions the device may run at once; -1 means no limit",
+	},
 }
 
 // deviceActions lists the actions of fence agents, each with a phrase for use in descriptions.
@@ -30,9 +71,31 @@ func actionParameters() []Option {
 		p := "pcmk_" + a.name
 		out = append(
 			out,
-			Option{Name: p + "_action", Type: String, Default: a.name, Advanced: true, UsedBy: fencing, Text: "The agent action to run instead of " + a.name},
-			Option{Name: p + "_timeout", Type: Timeout, Default: "60s", Advanced: true, UsedBy: fencing, Text: "How long " + a.noun + " may take"},
-			Option{Name: p + "_retries", Type: Integer, Default: "2", Unit: "attempts", Advanced: true, UsedBy: fencing, Text: "How many times " + a.noun + " is tried"},
+			Option{
+				Name:     p + "_action",
+				Type:     String,
+				Default:  a.name,
+				Advanced: true,
+				UsedBy:   fencing,
+				Text:     "The agent action to run instead of " + a.name,
+			},
+			Option{
+				Name:     p + "_timeout",
+				Type:     Timeout,
+				Default:  "60s",
+				Advanced: true,
+				UsedBy:   fencing,
+				Text:     "How long " + a.noun + " may take",
+			},
+			Option{
+				Name:     p + "_retries",
+				Type:     Integer,
+				Default:  "2",
+				Unit:     "attempts",
+				Advanced: true,
+				UsedBy:   fencing,
+				Text:     "How many times " + a.noun + " is tried",
+			},
 		)
 	}
 	return out

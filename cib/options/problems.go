@@ -134,7 +134,8 @@ func (f *finder) agent(id string, e *etree.Element) {
 			plain = strings.TrimPrefix(name, "external/") // a cluster-glue plugin
 		}
 		if has && !value.PlainName(plain) {
-			f.add(Problem{id, key, name, fmt.Sprintf("%s: %s %q is not a valid agent name: use only letters, digits and ._-@:+", id, key, name)})
+			f.add(Problem{id, key, name, fmt.Sprintf("%s: %s %q is not a valid agent name: use only letters, digits and ._-@:+",
+				id, key, name)})
 		}
 	}
 }

@@ -16,11 +16,12 @@ type optionIndex struct {
 
 // indexes are built lazily, because most tool invocations need at most one of them.
 var indexes = [...]func() optionIndex{
-	OfCluster:       lazyIndex(OfCluster, 0, func() []Option { return clusterOptions }),
-	OfPrimitive:     lazyIndex(OfPrimitive, 0, func() []Option { return metaAttributes }),
-	OfCollection:    lazyIndex(OfCollection, 0, func() []Option { return collectionAttributes }),
-	OfOperation:     lazyIndex(OfOperation, 0, func() []Option { return operationAttributes }),
-	OfDevice:        lazyIndex(OfDevice, Fenced, func() []Option { return slices.Concat(deviceParameters, actionParameters()) }),
+	OfCluster:    lazyIndex(OfCluster, 0, func() []Option { return clusterOptions }),
+	OfPrimitive:  lazyIndex(OfPrimitive, 0, func() []Option { return metaAttributes }),
+	OfCollection: lazyIndex(OfCollection, 0, func() []Option { return collectionAttributes }),
+	OfOperation:  lazyIndex(OfOperation, 0, func() []Option { return operationAttributes }),
+	OfDevice: lazyIndex(OfDevice, Fenced,
+		func() []Option { return slices.Concat(deviceParameters, actionParameters()) }),
 	OfConfiguration: lazyIndex(OfConfiguration, 0, func() []Option { return sections }),
 }
 

@@ -50,7 +50,7 @@ func TestUpgradeStepsMatchPacemakerSuite(t *testing.T) {
 					t.Errorf("-classic +ours\n%s", d)
 				}
 				if d := cmp.Diff(messagesIn(t, filepath.Join(dir, s.directory, "ref.err", name+".ref.err-*")), notes); d != "" {
-					t.Logf("what is told: -classic +ours\n%s", d)
+					t.Logf("notes: -classic +ours\n%s", d)
 				}
 			})
 		}

@@ -259,7 +259,8 @@ func (u *upgrader310) dropped() {
 			}
 			for _, p := range set.ChildElements() {
 				if name := document.Get(p, "name"); p.Tag == "nvpair" && slices.Contains(g.names, name) {
-					u.warn("Dropping %s meta-attribute from %s because it is no longer supported. %s", name, document.ID(set), g.hint)
+					u.warn("Dropping %s meta-attribute from %s because it is no longer supported. %s",
+						name, document.ID(set), g.hint)
 					drop(p)
 				}
 			}

@@ -85,7 +85,12 @@ type reference struct {
 
 func (v *validator) fault(e *etree.Element, msg string) {
 	if !v.full() {
-		v.faults = append(v.faults, Fault{Line: v.lines[e], Element: e.FullTag(), Path: document.To(v.root, e).Path(), Msg: msg})
+		v.faults = append(v.faults, Fault{
+			Line:    v.lines[e],
+			Element: e.FullTag(),
+			Path:    document.To(v.root, e).Path(),
+			Msg:     msg,
+		})
 	}
 }
 

@@ -68,7 +68,8 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 		return nil, ErrPending
 	}
 	if span < Shortest || span > Longest {
-		return nil, fmt.Errorf("trial: the confirmation timeout is %v, but must be between %v and %v", span, Shortest, Longest)
+		return nil, fmt.Errorf("trial: the confirmation timeout is %v, but must be between %v and %v",
+			span, Shortest, Longest)
 	}
 	next := document.Clone(Without(after))
 	properties := document.Section(next, "crm_config")

@@ -24,7 +24,8 @@ func (c *call) discarded(ctx context.Context, command string, args []string) err
 	}
 	if len(args) == 0 {
 		if command != "discarded" {
-			return exit.Errorf(exit.Usage, "quorate cib: %s needs a number; run 'quorate cib discarded' to list the saved configurations", command)
+			return exit.Errorf(exit.Usage,
+				"quorate cib: %s needs a number; run 'quorate cib discarded' to list the saved configurations", command)
 		}
 		for _, d := range list {
 			state := "open"
@@ -37,7 +38,9 @@ func (c *call) discarded(ctx context.Context, command string, args []string) err
 	}
 	i := slices.IndexFunc(list, func(d disk.Discarded) bool { return strconv.Itoa(d.Number) == args[0] })
 	if i < 0 {
-		return exit.Errorf(exit.NoSuch, "quorate cib: this node has no discarded configuration %q; run 'quorate cib discarded' to list the saved ones", args[0])
+		return exit.Errorf(exit.NoSuch,
+			"quorate cib: this node has no discarded configuration %q; run 'quorate cib discarded' to list the saved ones",
+			args[0])
 	}
 	if command != "dismiss" {
 		root, err := disk.Read(list[i].Path)

@@ -42,8 +42,10 @@ type call struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := call{io: io}
 	cmd := &cobra.Command{
-		Use: "cib {log|show|undo} [VERSION] | {discarded|restore|dismiss} [NUMBER]", Short: short, Args: cobra.RangeArgs(1, 2),
-		RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
+		Use:   "cib {log|show|undo} [VERSION] | {discarded|restore|dismiss} [NUMBER]",
+		Short: short,
+		Args:  cobra.RangeArgs(1, 2),
+		RunE:  func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
 	fs := cmd.Flags()
 	fs.IntVarP(&c.number, "number", "n", 20, "With log, the maximum number of changes to show; 0 shows all")
@@ -67,9 +69,11 @@ func (c *call) run(ctx context.Context, args []string) error {
 	case args[0] == "log":
 		return c.log(version)
 	case args[0] != "show" && args[0] != "undo":
-		return exit.Errorf(exit.Usage, "quorate cib: unknown command %q: use log, show, undo, discarded, restore or dismiss", args[0])
+		return exit.Errorf(exit.Usage,
+			"quorate cib: unknown command %q: use log, show, undo, discarded, restore or dismiss", args[0])
 	case len(args) < 2:
-		return exit.Errorf(exit.Usage, "quorate cib: %s needs a version; run 'quorate cib log' to list the versions", args[0])
+		return exit.Errorf(exit.Usage,
+			"quorate cib: %s needs a version; run 'quorate cib log' to list the versions", args[0])
 	}
 	store, err := cibsource.Open(c.io)
 	if err != nil {
@@ -101,7 +105,9 @@ func (c *call) log(only cib.Version) error {
 		}
 	}
 	if n == 0 {
-		return exit.Errorf(exit.NoSuch, "quorate cib: no such change was found in %s on this node; only root and hacluster can read the change log", c.io.Paths.CIBDir())
+		return exit.Errorf(exit.NoSuch,
+			"quorate cib: no such change was found in %s on this node; only root and hacluster can read the change log",
+			c.io.Paths.CIBDir())
 	}
 	return nil
 }

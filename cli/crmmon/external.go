@@ -150,7 +150,12 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 	if e.Tag != "lrm_rsc_op" || node < 0 {
 		return n, false
 	}
-	n = notice{node: document.Get(above[node], "uname"), resource: document.ID(above[len(above)-1]), task: document.Get(e, "operation"), targetRC: status.TargetRC(e)}
+	n = notice{
+		node:     document.Get(above[node], "uname"),
+		resource: document.ID(above[len(above)-1]),
+		task:     document.Get(e, "operation"),
+		targetRC: status.TargetRC(e),
+	}
 	n.rc, _ = strconv.Atoi(document.Get(e, "rc-code"))
 	n.status, _ = strconv.Atoi(document.Get(e, "op-status"))
 	switch ended, code := outcome.Status(n.status), outcome.ExitCode(n.rc); {
@@ -181,7 +186,11 @@ func watchFencing(ctx context.Context, control crmd.Controller, notify func(noti
 			if known == nil || known[e.ID] || !ended[e.ID] {
 				continue
 			}
-			n := notice{node: e.Target, task: "st_notify_fence", text: fmt.Sprintf("Operation %s of %s for %s@%s: %s", e.Action, e.Target, e.Client, e.Origin, e.State)}
+			n := notice{
+				node: e.Target,
+				task: "st_notify_fence",
+				text: fmt.Sprintf("Operation %s of %s for %s@%s: %s", e.Action, e.Target, e.Client, e.Origin, e.State),
+			}
 			if e.State == fencing.StateFailed {
 				n.rc, n.text = int(outcome.GenericError), n.text+" ("+e.Reason+")"
 			}

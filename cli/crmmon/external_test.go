@@ -37,7 +37,7 @@ func TestExternalAgentIsNotifiedOfEachResultOnce(t *testing.T) {
 			change = cib.Change{Patchset: document.Compact(diff)}
 		}
 		if err := r.take(change); err != nil || notified != step.want {
-			t.Errorf("%s: told %q, want %q; %v", step.what, notified, step.want, err)
+			t.Errorf("%s: notified %q, want %q; %v", step.what, notified, step.want, err)
 		}
 	}
 }

@@ -106,7 +106,8 @@ func (s *source) advice(ctx context.Context, io *cli.IO, v *statusview.View, err
 	switch {
 	case !s.cluster:
 	case errors.Is(err, ipc.ErrUnavailable):
-		return cmp.Or(corosync.Obstacle(ctx, io), "systemctl start quorate.target starts this node; only root and members of haclient can see its status")
+		return cmp.Or(corosync.Obstacle(ctx, io),
+			"systemctl start quorate.target starts this node; only root and members of haclient can see its status")
 	case err == nil && v.Cluster.DC == nil:
 		return corosync.Obstacle(ctx, io)
 	}

@@ -92,9 +92,11 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	o.sectionFlag(fs, "operations", "o", statusview.SecOperations, "show the operation history")
 	fs.BoolVarP(&o.show.Timing, "timing-details", "t", false, "show the operation history with timing details")
 	o.sectionFlag(fs, "tickets", "c", statusview.SecTickets, "show cluster tickets")
-	fs.StringVarP(&o.fencing, "fence-history", "m", "1", "fencing history to show: 0 none, 1 failed and pending, 2 also successful, 3 all without omitting repeats")
+	fs.StringVarP(&o.fencing, "fence-history", "m", "1",
+		"fencing history to show: 0 none, 1 failed and pending, 2 also successful, 3 all without omitting repeats")
 	fs.Lookup("fence-history").NoOptDefVal = "2"
-	fs.StringVarP(&o.bans, "neg-locations", "L", "", "show negative location constraints, optionally only those whose ID starts with `prefix`")
+	fs.StringVarP(&o.bans, "neg-locations", "L", "",
+		"show negative location constraints, optionally only those whose ID starts with `prefix`")
 	fs.Lookup("neg-locations").NoOptDefVal = anyBan
 	o.sectionFlag(fs, "show-node-attributes", "A", statusview.SecAttributes, "show node attributes")
 	fs.BoolVarP(&o.hideHeaders, "hide-headers", "D", false, "hide the summary")
@@ -107,7 +109,8 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (with --output-to or --external-agent)")
 	fs.StringVarP(&o.pidFile, "pid-file", "p", "/tmp/ClusterMon.pid", "`file` for the process id (with --daemonize)")
 	fs.StringVarP(&o.agent, "external-agent", "E", "", "`program` to run for each operation result and fencing event")
-	fs.StringVarP(&o.recipient, "external-recipient", "e", "", "`text` to pass to the external agent in CRM_notify_recipient")
+	fs.StringVarP(&o.recipient, "external-recipient", "e", "",
+		"`text` to pass to the external agent in CRM_notify_recipient")
 	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "not supported: use alerts")
 	fs.StringVarP(&o.asHTML, "as-html", "h", "", "write the state to an HTML `file`; deprecated")
 	fs.BoolVarP(&o.legacyXML, "as-xml", "X", false, "write the legacy XML format; deprecated")

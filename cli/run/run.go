@@ -31,7 +31,12 @@ var order = []struct {
 
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "run", Short: "run the six daemons of a node in the foreground", Dir: cli.NoLink, Run: runTool}}
+	return []cli.Tool{{
+		Name:  "run",
+		Short: "run the six daemons of a node in the foreground",
+		Dir:   cli.NoLink,
+		Run:   runTool,
+	}}
 }
 
 type options struct {
@@ -48,8 +53,10 @@ func runTool(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&o.root, "root", io.Paths.Root, "`directory` under which all of the node's paths are placed")
-	fs.StringVar(&o.libexec, "libexec", "", "`directory` that contains the daemons (default: this program's directory, or else ../libexec/quorate)")
-	fs.StringVar(&o.metrics, "metrics", "", "`host:port` of the controller's metrics; the other daemons use the following ports")
+	fs.StringVar(&o.libexec, "libexec", "",
+		"`directory` that contains the daemons (default: this program's directory, or else ../libexec/quorate)")
+	fs.StringVar(&o.metrics, "metrics", "",
+		"`host:port` of the controller's metrics; the other daemons use the following ports")
 	fs.StringVar(&o.level, "log-level", "info", "lowest `level` that is logged")
 	fs.StringSliceVar(&o.only, "only", nil, "start only these `daemons`")
 	fs.DurationVar(&o.stopTimeout, "stop-timeout", 5*time.Minute, "how long the node may take to drain and stop")

@@ -40,7 +40,8 @@ func (v *View) missingEverywhere() []*status.FailedOp {
 		}
 	}
 	return v.chosen(slices.DeleteFunc(probes, func(f *status.FailedOp) bool {
-		return slices.ContainsFunc(v.Cluster.Nodes, func(n *status.Node) bool { return n.Online && !missing[place{opResource(f), n}] })
+		return slices.ContainsFunc(v.Cluster.Nodes,
+			func(n *status.Node) bool { return n.Online && !missing[place{opResource(f), n}] })
 	}))
 }
 
@@ -249,7 +250,13 @@ func Bans(c *status.Cluster) []Ban {
 	var out []Ban
 	for _, l := range sched.ReadRelations(c).Locations(nil) {
 		if l.Score < 0 {
-			out = append(out, Ban{ID: l.ID, Resource: l.Resource.ID, Node: l.Node, Score: l.Score, Promoted: l.Role == status.RolePromoted})
+			out = append(out, Ban{
+				ID:       l.ID,
+				Resource: l.Resource.ID,
+				Node:     l.Node,
+				Score:    l.Score,
+				Promoted: l.Role == status.RolePromoted,
+			})
 		}
 	}
 	return out

@@ -64,7 +64,8 @@ func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 			if why == "" {
 				why = f.Exit.Word()
 			}
-			return fmt.Sprintf("%s, whose stop failed (%s): fix the cause, then run crm_resource --cleanup -r %s", r.ID, why, r.XMLID())
+			return fmt.Sprintf("%s, whose stop failed (%s): fix the cause, then run crm_resource --cleanup -r %s",
+				r.ID, why, r.XMLID())
 		}
 	}
 	if !r.Is(status.Managed) {

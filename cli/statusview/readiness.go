@@ -15,7 +15,8 @@ func (v *View) readiness(s sink) {
 		return
 	}
 	chosen := v.shown().Nodes
-	list := slices.DeleteFunc(fencing.Ready(v.Cluster), func(r fencing.Readiness) bool { return !chosen.Has(r.Node) || r.Fault == "" && !v.Options.Detail })
+	list := slices.DeleteFunc(fencing.Ready(v.Cluster),
+		func(r fencing.Readiness) bool { return !chosen.Has(r.Node) || r.Fault == "" && !v.Options.Detail })
 	if len(list) == 0 {
 		return
 	}

@@ -63,7 +63,9 @@ func (v *View) Text(w io.Writer) {
 
 // HTML writes the status as an HTML page.
 func (v *View) HTML(w io.Writer, title, stylesheet string) {
-	fmt.Fprintf(w, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>%s</title>\n<meta charset=\"utf-8\">\n", html.EscapeString(title))
+	fmt.Fprintf(w,
+		"<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>%s</title>\n<meta charset=\"utf-8\">\n",
+		html.EscapeString(title))
 	if stylesheet != "" {
 		fmt.Fprintf(w, "<link rel=\"stylesheet\" href=\"%s\">\n", html.EscapeString(stylesheet))
 	}

@@ -42,7 +42,8 @@ func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) e
 		return cibsource.Failed("stonith_admin: Could not read the CIB", err)
 	}
 	if document.Section(root, "resources") == nil {
-		return exit.Errorf(exit.InsufficientPriv, "stonith_admin: this user is not allowed to read the resources section of the CIB")
+		return exit.Errorf(exit.InsufficientPriv,
+			"stonith_admin: this user is not allowed to read the resources section of the CIB")
 	}
 	next := document.Clone(root)
 	if err := edit(next); err != nil {
@@ -53,7 +54,11 @@ func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) e
 		return nil
 	}
 	patch.WithoutVersions(diff)
-	if _, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: "stonith_admin"}); err != nil {
+	if _, err := store.Do(ctx, cib.Request{
+		Op:     cib.OpApplyPatch,
+		Data:   document.Compact(diff),
+		Client: "stonith_admin",
+	}); err != nil {
 		return cibsource.Failed("stonith_admin: Could not change the CIB", err)
 	}
 	return nil
@@ -87,7 +92,8 @@ func (o *options) deregister(root *etree.Element) error {
 	case device == nil:
 		return nil
 	case document.Get(device, "description") != registered:
-		return exit.Errorf(exit.Exists, "stonith_admin: %s was not registered by stonith_admin: change or delete it with crm configure", o.arg)
+		return exit.Errorf(exit.Exists,
+			"stonith_admin: %s was not registered by stonith_admin: change or delete it with crm configure", o.arg)
 	}
 	device.Parent().RemoveChildAt(device.Index())
 	return nil
@@ -96,7 +102,8 @@ func (o *options) deregister(root *etree.Element) error {
 // registerLevel adds devices to one fencing level of a target.
 func (o *options) registerLevel(root *etree.Element) error {
 	if o.index < 1 || o.index > lastLevel || len(o.members) == 0 {
-		return exit.Errorf(exit.Usage, "stonith_admin: a level needs an --index from 1 to %d and at least one --device", lastLevel)
+		return exit.Errorf(exit.Usage,
+			"stonith_admin: a level needs an --index from 1 to %d and at least one --device", lastLevel)
 	}
 	var level *etree.Element
 	if found := o.levels(root); len(found) > 0 {

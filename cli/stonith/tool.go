@@ -119,7 +119,8 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 func (o *options) do(ctx context.Context, io *cli.IO) error {
 	switch o.verb {
 	case "":
-		return exit.Errorf(exit.Usage, "stonith_admin: give a command, such as --history or --reboot; run stonith_admin --help for a list")
+		return exit.Errorf(exit.Usage,
+			"stonith_admin: give a command, such as --history or --reboot; run stonith_admin --help for a list")
 	case "readiness":
 		return o.readiness(ctx, io)
 	case "list-installed":
@@ -149,7 +150,11 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	err = o.ask(ctx, io, c)
 	switch {
 	case errors.Is(err, ipc.ErrUnavailable):
-		return &exit.ErrorCode{Code: exit.Disconnect, Err: err, Msg: "Could not connect to fencer: Transport endpoint is not connected"}
+		return &exit.ErrorCode{
+			Code: exit.Disconnect,
+			Err:  err,
+			Msg:  "Could not connect to fencer: Transport endpoint is not connected",
+		}
 	case errors.Is(err, ipc.ErrDenied):
 		return &exit.ErrorCode{Code: exit.InsufficientPriv, Err: err, Msg: "Could not connect to fencer: Permission denied"}
 	case errors.Is(err, crmd.ErrDenied):
