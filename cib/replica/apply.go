@@ -194,6 +194,10 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.record.count(c.group)
 		c.stampWrite()
+		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
+		if raised && req.Op != cib.OpErase && req.Op != cib.OpUpgrade {
+			c.record.AdminEpoch = out.Result.Version.AdminEpoch
+		}
 	}
 	if out.Config || revoked {
 		c.persist()

@@ -146,6 +146,9 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 		c.sendEcho()
 		return
 	}
+	if m.Pos > c.applied {
+		return // an echo follows its write, so this one is from an earlier group with the same tag
+	}
 	if !c.matches(m) {
 		c.diverged(from, m.Pos)
 		return // the sender does not hold the same writes, so its echo is ignored

@@ -91,7 +91,7 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	source := c.sync.states[ch.status]
 	// Members that had quorum after the source lost it may have revoked tickets and then lost power.
 	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
-		source.Record.Term.Major < c.record.Term.Major
+		source.Record.Term.compare(c.record.Term) < 0
 	revoked := c.revokeEnded(root, outdated)
 	restored := c.restoreAttrs(root, source)
 	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest

@@ -30,9 +30,8 @@ type statements map[messaging.MemberID]state
 // rank decides whose configuration and whose status the group continues with.
 // docs/design/cib.md explains why the chosen configuration has every acknowledged write.
 func (s statements) rank(members []messaging.MemberID) choice {
-	adminEpoch := func(st state) uint64 { return st.Version.AdminEpoch }
 	byIdentity := map[string][]messaging.MemberID{}
-	for _, m := range s.highest(members, adminEpoch) {
+	for _, m := range members {
 		id := s[m].Record.ID
 		byIdentity[id] = append(byIdentity[id], m)
 	}
@@ -40,6 +39,7 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	for _, id := range slices.Sorted(maps.Keys(byIdentity)) {
 		best = append(best, s.bestOfIdentity(byIdentity[id]))
 	}
+	best = s.highest(best, func(st state) uint64 { return st.Version.AdminEpoch })
 	if slices.ContainsFunc(best, s.succeedsOlderRelease) {
 		best = slices.DeleteFunc(best, func(m messaging.MemberID) bool {
 			rec := s[m].Record
@@ -80,6 +80,12 @@ func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 
 // bestOfIdentity chooses among documents that have the same identity, or that all have none.
 func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.MemberID {
+	members = s.highest(members, func(st state) uint64 {
+		if st.Record.ID == "" {
+			return st.Version.AdminEpoch
+		}
+		return st.Record.AdminEpoch
+	})
 	members = s.highest(members, func(st state) uint64 {
 		if st.Configured || st.Record.Written != (stamp{}) {
 			return 1

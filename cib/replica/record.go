@@ -72,6 +72,9 @@ type record struct {
 	// Voter is set if this replica's disk has taken part in a majority term of the document.
 	// It is the only field that differs between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
+	// AdminEpoch is the admin_epoch that an administrator last set in this document, or 0. Erasing and
+	// upgrading the CIB raise admin_epoch too, but not in order to override other replicas.
+	AdminEpoch uint64 `codec:"ae,omitempty" json:"admin_epoch,omitempty"`
 	// Past lists the segments before Last, oldest first.
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.

@@ -294,7 +294,6 @@ func (c *Core) ready() {
 	states := c.sync.states
 	c.sync = syncState{}
 	c.mode, c.syncedSize = ModeReady, len(c.members)
-	resumed := c.resume != nil
 	c.resume = nil
 	if c.record.mark() != c.mark {
 		c.persist()
@@ -311,8 +310,10 @@ func (c *Core) ready() {
 			c.apply(h.from, h.m)
 		}
 	}
-	if resumed && c.table.Pending() {
-		c.send(message{Kind: kindFlush}) // the dampening timers were lost with the previous process
+	if c.table.Pending() {
+		// A dampening timer may have been lost with its process, or may have fired while
+		// there was no group to deliver the flush.
+		c.send(message{Kind: kindFlush})
 	}
 	c.settle()
 }

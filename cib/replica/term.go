@@ -144,7 +144,12 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	witnesses := slices.DeleteFunc(slices.Clone(present), func(id messaging.NodeID) bool {
 		return !slices.Contains(c.witnesses, id)
 	})
-	return n == len(nodes) || len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters)
+	if len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters) {
+		return true
+	}
+	// Most voters have lost their disks or have been removed from the node list. Removed voters may
+	// still have a newer document, so this one must not outrank theirs until somebody writes to it.
+	return n == len(nodes) && (2*countIn(present, voters) > len(voters) || c.record.Written.Term.Minor > 0)
 }
 
 // propose stores a term. No write is stamped with it before enough members have stored it;

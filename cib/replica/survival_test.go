@@ -1,0 +1,229 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/messaging"
+)
+
+func (w *world) request(n *node, req cib.Request) {
+	n.next++
+	w.handle(n, &Write{ID: n.next, Req: req})
+}
+
+func (w *world) wantNothingLost() {
+	w.t.Helper()
+	if lost := w.lost(); len(lost) > 0 {
+		w.t.Errorf("acknowledged with quorum and lost: %v", lost)
+	}
+}
+
+// A stale node runs for a while with a node list that contains only itself. Nobody writes to it.
+func TestShortNodeListWithoutWritesKeepsAcknowledgedWrites(t *testing.T) {
+	w := running(t, 3, nil)
+	first, second, stale := w.nodes[0], w.nodes[1], w.nodes[2]
+	w.crash(stale)
+	w.drain()
+	w.commit(first, 3)
+	w.powerOff()
+
+	first.absent, second.absent = true, true
+	for range 2 {
+		w.start(stale)
+		w.drain()
+		w.powerOff()
+	}
+	first.absent, second.absent = false, false
+	w.settle()
+	w.wantNothingLost()
+}
+
+// The node that runs "cibadmin --upgrade" loses power before the others have the request.
+func TestUnacknowledgedUpgradeKeepsLaterWrites(t *testing.T) {
+	w := running(t, 3, nil)
+	origin := w.nodes[2]
+	w.request(origin, cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="pacemaker-3.5"/>`)})
+	w.drain()
+	w.request(origin, cib.Request{Op: cib.OpUpgrade})
+	w.handle(origin, &Deliver{From: origin.member, Body: w.sent[origin.id][0]})
+	w.save(origin)
+	w.crash(origin)
+	w.drain()
+	w.commit(w.nodes[0], 3)
+	w.settle()
+	w.wantNothingLost()
+}
+
+// "cibadmin --erase" clears a node that has no quorum before it joins again.
+func TestEraseWithoutQuorumKeepsWritesOfTheMajority(t *testing.T) {
+	w := running(t, 3, nil)
+	w.isolate(w.nodes[2])
+	w.drain()
+	w.request(w.nodes[2], cib.Request{Op: cib.OpErase})
+	w.drain()
+	w.commit(w.nodes[0], 3)
+	w.settle()
+	w.wantNothingLost()
+}
+
+// A replica joins and leaves during one synchronization, so the next group gets the tag of the previous one.
+func TestEchoOfAnEarlierGroupDoesNotAcknowledge(t *testing.T) {
+	w := running(t, 3, nil)
+	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
+	run := func() { // like drain, but without the paused node
+		for range 200 {
+			for _, n := range w.nodes {
+				if n.core != nil && !n.paused {
+					w.run(n, -1)
+					w.order(n)
+					w.save(n)
+				}
+			}
+		}
+	}
+	w.kill(third)
+	w.kill(slow)
+	w.start(slow)
+	w.drain()
+	w.commit(origin, 10)
+
+	slow.paused = true
+	w.request(origin, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(`<node_state id="1"/>`)})
+	run()
+	w.start(third)
+	run()
+	w.kill(third)
+	run()
+	for range skipAfter {
+		w.handle(origin, &Tick{})
+		run()
+	}
+	slow.paused = false
+	w.drain(slow)
+	// The second node stores the promise. The next write is ordered before its answer.
+	w.create(origin)
+	id := origin.asked[origin.next]
+	w.save(slow)
+	w.order(origin)
+	w.drain(slow)
+	if w.safe[id] && !has(slow.disk, id) && !has(third.disk, id) {
+		t.Error("a write was acknowledged while it was on only one of three disks")
+	}
+}
+
+func pingd(w *world, n *node, value string) {
+	n.next++
+	up := cib.AttrUpdate{Node: "node1", Name: "pingd", Value: value, Dampen: 5 * time.Second}
+	w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: "1", AttrUpdate: up}})
+	w.drain()
+}
+
+func (w *world) fireTimers(n *node) {
+	timers := n.timers
+	n.timers = nil
+	for _, name := range timers {
+		w.handle(n, &TimerFired{Name: name})
+	}
+}
+
+func pingdInDocument(n *node) string {
+	for nv := range document.All(document.Child(n.core.Root(), "status"), "nvpair") {
+		if document.Get(nv, "name") == "pingd" {
+			return document.Get(nv, "value")
+		}
+	}
+	return ""
+}
+
+// The ping agent reports that connectivity is lost, and the dampening timer fires during a fault.
+func TestDampenedValueIsWritten(t *testing.T) {
+	for name, fault := range map[string]func(w *world, n *node){
+		"no fault": func(w *world, n *node) { w.fireTimers(n) },
+		"two nodes join one after the other": func(w *world, n *node) {
+			w.start(w.nodes[3])
+			w.run(n, -1)
+			w.fireTimers(n)
+			for len(w.sent[n.id]) > 0 {
+				w.order(n)
+			}
+			w.start(w.nodes[4])
+		},
+		"messagingd restarts": func(w *world, n *node) {
+			core := n.core
+			w.handle(n, &Lost{})
+			w.fireTimers(n)
+			w.crash(n)
+			w.drain()
+			w.boot(n)
+			before := w.snapshot()
+			w.conns++
+			n.core, n.member = core, messaging.MemberID{Node: n.id, Client: w.conns}
+			n.inbox = []Event{&Joined{Self: n.member}}
+			w.change(0, before)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := running(t, 5, nil)
+			w.quiet = true
+			n := w.nodes[0]
+			w.crash(w.nodes[3])
+			w.crash(w.nodes[4])
+			w.drain()
+			pingd(w, n, "1000")
+			w.fireTimers(n)
+			w.drain()
+			if pingdInDocument(n) != "1000" {
+				t.Fatal("the first value was not written")
+			}
+			pingd(w, n, "0")
+			fault(w, n)
+			w.drain()
+			for range 10 { // later monitors of the agent
+				pingd(w, n, "0")
+				for _, n := range w.nodes {
+					if n.core != nil {
+						w.fireTimers(n)
+						w.handle(n, &Tick{})
+					}
+				}
+				w.drain()
+			}
+			if got := pingdInDocument(n); got != "0" {
+				t.Errorf("the scheduler still sees pingd=%s, while queries answer %v", got, n.core.Attrs("pingd", ""))
+			}
+		})
+	}
+}
+
+// The node with quorum acknowledges a revocation and loses power before its disk has it.
+func TestTicketRevokedInAMinorTermStaysRevoked(t *testing.T) {
+	w := running(t, 2, nil)
+	first, second := w.nodes[0], w.nodes[1]
+	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }
+	ticket := func(granted string) {
+		data := []byte(`<tickets><ticket_state id="main" granted="` + granted + `"/></tickets>`)
+		w.request(first, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
+	}
+	ticket("true")
+	w.drain()
+	w.isolate(second)
+	w.drain()
+	ticket("false")
+	first.asked[first.next] = "revocation"
+	w.drain(first)
+	if !w.safe["revocation"] {
+		t.Fatal("the revocation was not acknowledged")
+	}
+	w.crash(first)
+	w.settle()
+	if isGranted(first.core) {
+		t.Error("the ticket is granted again")
+	}
+}
