@@ -103,11 +103,21 @@ func (c *Core) observeDaemons(ev step.Event) {
 		}
 	case step.Computed:
 		c.daemons.observeRun(now, ev.Err)
+	case step.TimerFired:
+		if c.dc == nil || !c.dc.EndsSchedulerRun(ev.Name) {
+			return
+		}
+		// The run has blocked the cluster for long enough, so the outage is reported at once.
+		of[step.SchedulerDaemon].Down(now-reportAfter, outage.Failing)
+		of[step.SchedulerDaemon].Up(now, outage.Failing)
 	case step.TransitionLost:
 		of[step.TransitionDaemon].Failed(now)
 	case step.Message:
 		if ev.Msg.Outage != nil {
 			c.daemons.peers[ev.From.Node] = peerOutage{ev.Msg.Outage.Daemons, now}
+			if n := c.view.Peers.ByMember(ev.From); n != nil {
+				c.view.Record(n).VitalOutage = hasVitalOutage(ev.Msg.Outage.Daemons)
+			}
 		}
 		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.shownDaemons() == "" {
 			return

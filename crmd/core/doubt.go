@@ -27,8 +27,9 @@ func (c *Core) ringLimit() time.Duration {
 }
 
 // applyFencing updates the target's record for the result of an operation. It returns the result with Back set
-// if the result turns out to be about an earlier incarnation.
-func (c *Core) applyFencing(e fencing.Event) fencing.Event {
+// if the result turns out to be about an earlier incarnation. The argument ordered is when the first device was
+// ordered to act.
+func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
 	if n == nil {
@@ -46,17 +47,38 @@ func (c *Core) applyFencing(e fencing.Event) fencing.Event {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
 	case e.Back || r.Outlived(e.BootID):
-		e.Back = true
+		if ordered.Set {
+			r.FenceLate(c.reportOf(e), ordered.At, v.Now.Mono)
+		}
+		e.Back = !c.confirmLate(n)
 	default:
-		r.Fence(nodes.Report{
-			Event:    e,
-			CutsOff:  v.CutsOff(e.Device),
-			LeaveBy:  v.Now.Mono + c.ringLimit(),
-			Deadline: v.Now.Mono + local.FencedLimit + c.ringLimit(),
-		}, v.Now.Mono)
+		r.Fence(c.reportOf(e), v.Now.Mono)
 		c.reviewReports()
 	}
 	return e
+}
+
+// reportOf adds the limits for confirming a successful result that has just arrived.
+func (c *Core) reportOf(e fencing.Event) nodes.Report {
+	v := c.view
+	return nodes.Report{
+		Event:    e,
+		CutsOff:  v.CutsOff(e.Device),
+		LeaveBy:  v.Now.Mono + c.ringLimit(),
+		Deadline: v.Now.Mono + local.FencedLimit + c.ringLimit(),
+	}
+}
+
+// confirmLate reports whether a result that arrived after a node had rebooted has just been found to cover it.
+func (c *Core) confirmLate(n *peer.Node) bool {
+	v := c.view
+	r := v.Record(n)
+	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
+	if confirmed {
+		v.Log(step.Warn, "a node was lost as its fence device answered, and ran nothing since its reboot; it counts as fenced",
+			"node", n.Name)
+	}
+	return confirmed
 }
 
 // tellIfDown notifies the DC if the fencing of a node, which was unconfirmed until now, has been confirmed.

@@ -177,6 +177,7 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 			name = n.Name
 		}
 		v.Log(step.Info, "dc changed", "dc", name, "cause", cause)
+		c.mayHaveMissedOrders()
 	}
 	v.DC = member
 	if c.dc != nil && (member != v.Member || member == (messaging.MemberID{})) {

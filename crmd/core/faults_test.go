@@ -213,6 +213,7 @@ func TestAFencedNodeThatWasNotProbedDoesNotVouchForItself(t *testing.T) {
 	c.spares, c.fenceLate = true, 5*time.Second
 	c.killCRM(n.i, time.Hour)
 	c.waitFor("a device that misses", time.Minute, func() bool { return c.lied > 0 })
+	c.slow["r0 monitor"] = 8 * time.Second // The device answers before the probe does.
 	c.stackRestarts(n.i)
 	if c.runFor(30 * time.Second); c.resets != 1 || !c.allRunning() {
 		c.fatalf("%d resets", c.resets)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -25,7 +26,7 @@ func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire
 		r := m.FenceRun
 		v.Fences.Began(v.Now.Mono, fencing.Attempt{
 			ID: r.ID, Op: r.Op, Node: v.Peers.Get(r.To).Name, Device: r.Device, Target: r.Target, Action: r.Action,
-			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent,
+			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent, IfUnusable: r.IfUnusable,
 		})
 	case m.FenceRan != nil:
 		v.Log(step.Debug, "a fence device answered", "run", m.FenceRan.ID, "on", sender.Name, "ok", m.FenceRan.OK, "why", m.FenceRan.Why)
@@ -40,6 +41,7 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 // onFenceEvent records what became of a fencing operation, on every node.
 func (c *Core) onFenceEvent(e fencing.Event) {
 	v := c.view
+	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	news := v.Fences.Record(v.Now.Mono, e)
 	if e.State == fencing.StatePending {
 		return
@@ -60,7 +62,7 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 		rc = outcome.GenericError
 	}
 	v.Tell(alerts.FencingEvent(e.Target, text, int(rc)))
-	e = c.applyFencing(e)
+	e = c.applyFencing(e, nodes.Mark{At: orderedAt, Set: ordered})
 	if c.dc != nil {
 		c.dc.OnFenced(e)
 	}

@@ -4,10 +4,15 @@
 package core
 
 import (
+	"cmp"
+	"strings"
+
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -62,6 +67,41 @@ func (c *Core) noteContact(a *graph.Action) {
 	}
 }
 
+// noteMissedJoins records that all members have joined once the DC is idle. This controller has not seen the
+// joins that were completed while it was cut off. If it became the DC, it would take those nodes for
+// absent and delete their transient attributes.
+func (c *Core) noteMissedJoins() {
+	if !c.dcSays.Idle {
+		return
+	}
+	for _, n := range c.view.Peers.All() {
+		if r := c.view.Record(n); r.Away() && r.Working() {
+			r.Joined(c.view.Now.Mono)
+		}
+	}
+}
+
+// noteUse records which nodes an action may leave with an active resource. Only a probe cannot.
+func (c *Core) noteUse(inv *wire.Invoke) {
+	v, a := c.view, &inv.Action
+	if a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0" {
+		return
+	}
+	for _, n := range v.Peers.All() {
+		if n.ID == inv.To || strings.EqualFold(n.Name, a.Attr("CRM_meta_migrate_target")) {
+			v.Record(n).MayGetResources(v.Now.Mono)
+		}
+	}
+}
+
+// mayHaveMissedOrders records that another DC may have started resources without this node's knowledge.
+func (c *Core) mayHaveMissedOrders() {
+	v := c.view
+	for _, n := range v.Peers.All() {
+		v.Record(n).MayHaveMissedOrders(v.Now.Mono)
+	}
+}
+
 // reconcile compares the records with the status section. The argument is set if the document was replaced.
 func (c *Core) reconcile(replaced bool) {
 	v := c.view
@@ -104,4 +144,24 @@ func (c *Core) showsIdle(uuid string) bool {
 		return document.Get(v.NodeState(uuid), "expected") == "down"
 	}
 	return !v.Runs(uuid)
+}
+
+// showsProbedAndEmpty reports whether the CIB shows that nothing is active on a node, and that the node has a result
+// for every resource in the history of a member.
+func (c *Core) showsProbedAndEmpty(uuid string) bool {
+	v := c.view
+	compared := false
+	for _, n := range v.Peers.All() {
+		if !n.Online() {
+			continue
+		}
+		for r := range document.All(v.NodeState(n.UUID()), "lrm_resource") {
+			last := history.Last(v.HistoryOf(uuid, document.ID(r)))
+			if last == nil || history.IsPending(last) {
+				return false
+			}
+			compared = true
+		}
+	}
+	return compared && !v.Runs(uuid)
 }

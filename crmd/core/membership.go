@@ -67,6 +67,7 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 		}
 	}
 	if len(cc.Joined) > 0 {
+		v.Fences.Outdate("") // The newcomers may have been in a partition with the target of a fencing.
 		c.beginRound(roundName(cc))
 	} else {
 		v.Election.Shrink(cc.Members)
@@ -110,7 +111,7 @@ func (c *Core) memberLeft(l messaging.MemberChange) {
 	if c.dc != nil {
 		c.dc.MemberLeft(l.Member, n, l.Reason)
 	}
-	if wasUnconfirmed {
+	if c.confirmLate(n) || wasUnconfirmed {
 		c.tellIfDown(n)
 	}
 }
@@ -170,7 +171,7 @@ func (c *Core) quorum(q messaging.QuorumView) {
 		if c.dc != nil {
 			c.dc.NodeGone(n, messaging.ReasonNodeDown)
 		}
-		if wasUnconfirmed {
+		if c.confirmLate(n) || wasUnconfirmed {
 			c.tellIfDown(n)
 			c.reviewReports()
 		}
@@ -179,6 +180,8 @@ func (c *Core) quorum(q messaging.QuorumView) {
 		v.Nodes.Distrust()
 	}
 	if q.Quorate && !had {
+		c.mayHaveMissedOrders()
+		v.Fences.Outdate("")
 		// Those who are not here may have had the quorum until now, and be stopping
 		// what they run.
 		for _, n := range v.Peers.All() {

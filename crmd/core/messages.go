@@ -19,6 +19,8 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	if n == nil {
 		return // sent by a controller that has left since
 	}
+	c.view.Record(n).Heard()
+	c.view.Fences.Outdate(n.Name)
 	c.hears(from, n, m)
 	switch {
 	case m.Vote != nil:
@@ -30,6 +32,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	case m.DCState != nil:
 		if from == c.view.DC {
 			c.dcSays = *m.DCState
+			c.noteMissedJoins()
 		}
 	case m.FenceEvent != nil:
 		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // nobody would end what a deposed DC begins
@@ -65,7 +68,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 			c.messageToDC(from, n, m)
 		}
 		if m.JoinConfirm != nil {
-			c.view.Record(n).Joined()
+			c.view.Record(n).Joined(c.view.Now.Mono)
 		}
 	}
 }
@@ -99,6 +102,7 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 		c.node.OnJoinAck(from, m.JoinAck)
 	case m.Invoke != nil:
 		c.noteContact(&m.Invoke.Action)
+		c.noteUse(m.Invoke)
 		c.node.OnInvoke(from, m.Invoke)
 	case m.Shutdown != nil:
 		if from == c.view.DC {

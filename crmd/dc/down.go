@@ -9,8 +9,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
 
@@ -26,6 +28,31 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.eraseAttributes(n, nil)
 	s.migrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
+}
+
+// dropFenceDevices reports whether a node has shut down with nothing active but fence devices, as happens in
+// maintenance mode, and deletes their history if so. A fence device has no process, so it needs no recovery.
+func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
+	state := s.NodeState(n.UUID())
+	if n.Online() || document.Get(state, "expected") != "down" {
+		return false
+	}
+	var devices []string
+	for r := range document.All(state, "lrm_resource") {
+		if !history.Runs(history.Last(r)) {
+			continue
+		}
+		if document.Get(r, "class") != "stonith" {
+			return false
+		}
+		devices = append(devices, document.ID(r))
+	}
+	for _, id := range devices {
+		s.Log(step.Info, "a node that has shut down held only fence devices; recording the device as stopped",
+			"node", n.Name, "device", id)
+		s.writer.deleteStatus(n.UUID(), view.HistoryPath(n.UUID(), id), nil)
+	}
+	return len(devices) > 0
 }
 
 // clearCutOff records in the CIB that a node which was cut off has been unfenced.

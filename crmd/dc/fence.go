@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
@@ -54,7 +55,8 @@ func (f *fencer) observe(target string) fencing.Target {
 	}
 	r := f.Record(n)
 	return fencing.Target{
-		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Quorate: r.Working() && f.Quorum.Quorate,
+		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Recovered: f.Recovered(n),
+		Quorate: r.Working() && f.Quorum.Quorate, UpSince: r.UpSince().At, HasUpSince: r.UpSince().Set,
 	}
 }
 
@@ -110,6 +112,11 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		f.joins.phase(n.Member) != join.Nacked && !f.joins.isWaived(n.Member) {
 		// No plan is computed while a node joins, so this plan predates the node's return.
 		f.transitions.invalidate(target + " is joining")
+		f.transitions.skip(a)
+		return
+	}
+	if action != "on" && n != nil && f.states.dropFenceDevices(n) {
+		f.transitions.invalidate("the fence devices of " + target + " stopped with it")
 		f.transitions.skip(a)
 		return
 	}
@@ -191,8 +198,12 @@ func (f *fencer) startFencing(req fencing.Request) {
 	f.send(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levels(req.Action, req.Target), f.runners()))
 }
 
-// send turns the coordinator's outputs into messages.
+// send turns the coordinator's outputs into messages. Results come first, because a result can make a run unnecessary.
 func (f *fencer) send(out fencing.Output) {
+	for _, e := range out.Events {
+		we := wire.FenceEvent(e)
+		f.Send(&wire.Message{FenceEvent: &we})
+	}
 	for _, r := range out.Runs {
 		n := f.Peers.ByName(r.Node)
 		if n == nil {
@@ -205,11 +216,8 @@ func (f *fencer) send(out fencing.Output) {
 		f.Send(&wire.Message{FenceRun: &wire.FenceRun{
 			To: n.ID, ID: r.ID, Op: r.Op, Device: r.Device.ID, Target: r.Target, Action: r.Action, Timeout: r.Timeout, Delay: delay,
 			AdminEpoch: f.Version.AdminEpoch, Epoch: f.Version.Epoch, BootID: r.BootID, IfAbsent: r.IfAbsent,
+			IfUnusable: r.IfUnusable,
 		}})
-	}
-	for _, e := range out.Events {
-		we := wire.FenceEvent(e)
-		f.Send(&wire.Message{FenceEvent: &we})
 	}
 }
 
@@ -320,10 +328,16 @@ func (f *fencer) onFenceManual(msg *wire.FenceManual) {
 		ID: f.Cfg.NewID(), Target: msg.Target, Action: "off", Device: "manual_ack", Client: msg.Client, Origin: msg.Origin,
 		Delegate: "a human", State: fencing.StateSuccess, Completed: f.Now.Wall,
 	}
-	if n := f.Peers.ByName(msg.Target); n != nil && n.Online() {
+	if n := f.Peers.ByName(msg.Target); n != nil && n.Online() || f.isConnected(msg.Target) {
 		e.State, e.Why = fencing.StateFailed, "the node is a member of the cluster: it is not down"
 	}
 	f.Send(&wire.Message{FenceEvent: &e})
+}
+
+// isConnected reports whether a target is a remote or guest node to which a member has a working connection.
+func (f *fencer) isConnected(target string) bool {
+	name := f.Remote(target)
+	return name != "" && document.Get(f.NodeState(name), "in_ccm") == "true" && len(f.Holders(name)) > 0
 }
 
 // tick handles the coordinator's deadlines.

@@ -80,24 +80,28 @@ func (t *transitions) noteUnfenced(target string) {
 	}
 }
 
-// awaitsFencing reports whether an action would connect a remote node that is being fenced, or start a
-// resource on that node. The scheduler does not order these actions after the fencing. If the device
+// awaitsFencing reports whether an action would start a resource on a node that is being fenced, or connect
+// such a remote node. The scheduler does not order these actions after the fencing. If the device
 // answered late, the machine could boot and start a resource first. The answer would then erase the
 // node's history, and the resource would start on a second node.
 func (t *transitions) awaitsFencing(r *run, a *graph.Action) bool {
-	name := a.OnNode
-	if a.OfConnection() {
-		name = a.Primitive.ID
-	} else if a.RouterNode == "" {
-		return false
+	if a.Operation == "migrate_to" {
+		return t.fencer.takesDown(a.Attr("CRM_meta_migrate_target"))
 	}
 	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {
 		return false
 	}
+	if t.fencer.takesDown(a.OnNode) {
+		return true
+	}
+	if !a.OfConnection() {
+		return false
+	}
+	name := a.Primitive.ID
 	if t.fencer.takesDown(name) {
 		return true
 	}
-	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 || !a.OfConnection() {
+	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 {
 		return false // a machine that cannot be fenced may come back by itself
 	}
 	for id, f := range r.actions {

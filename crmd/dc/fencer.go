@@ -37,6 +37,7 @@ type fenceJoins interface {
 type fenceStates interface {
 	markDown(n *peer.Node, then func(error))
 	clearCutOff(n *peer.Node)
+	dropFenceDevices(n *peer.Node) bool
 	remoteDown(name string, then func(error))
 	syncNodeStates()
 }
@@ -58,8 +59,14 @@ type fenceWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 
-// takesDown reports whether an operation in progress will take a target down.
-func (f *fencer) takesDown(target string) bool { return f.coordinator.TakesDown(target) }
+// takesDown reports whether an operation in progress may take a target down and erase its history. For a cluster
+// node, that is a concern only after a reboot; see [nodes.Record.ConfirmLate].
+func (f *fencer) takesDown(target string) bool {
+	if f.Peers.ByName(target) != nil {
+		return f.coordinator.Endangers(target)
+	}
+	return f.coordinator.TakesDown(target)
+}
 
 // armFenceTimer sets the timer for the coordinator's next deadline.
 func (f *fencer) armFenceTimer() {

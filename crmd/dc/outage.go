@@ -17,3 +17,8 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 	}
 	d.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
 }
+
+// EndsSchedulerRun reports whether the expiry of a timer means that the scheduler has not answered in time.
+func (d *Controller) EndsSchedulerRun(timer string) bool {
+	return timer == timerCompute && d.transitions.computing != 0
+}

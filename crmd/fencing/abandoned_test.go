@@ -14,15 +14,21 @@ func TestAbandonedOperationCountsOnlyIfItsRunEndsTheKnownBoot(t *testing.T) {
 		name                 string
 		level                []Device
 		aimedAt, boot        string
+		upSince              time.Duration
 		answeredEarly, fails bool
-		counts               bool
+		heard, counts        bool
 	}{
 		{name: "whole level", level: []Device{a}, aimedAt: "1", boot: "1", counts: true},
 		{name: "part of a level", level: []Device{a, b}, aimedAt: "1", boot: "1"},
 		{name: "fabric device", level: []Device{{ID: "a", Unfences: true}}, aimedAt: "1", boot: "1"},
 		{name: "later boot", level: []Device{a}, aimedAt: "1", boot: "2"},
+		{name: "boot that predates the run", level: []Device{a}, aimedAt: "1", boot: "2", upSince: -time.Second, counts: true},
+		{name: "boot after the run began", level: []Device{a}, aimedAt: "1", boot: "2", upSince: time.Millisecond},
 		{name: "unknown boot", level: []Device{a}},
-		{name: "earlier answer", level: []Device{a}, aimedAt: "1", boot: "1", answeredEarly: true},
+		{name: "earlier answer", level: []Device{a}, aimedAt: "1", boot: "1", answeredEarly: true, counts: true},
+		{name: "earlier failure", level: []Device{a}, aimedAt: "1", boot: "1", answeredEarly: true, fails: true},
+		{name: "heard since the answer", level: []Device{a}, aimedAt: "1", boot: "1", answeredEarly: true, heard: true},
+		{name: "heard before the answer", level: []Device{a}, aimedAt: "1", boot: "1", heard: true, counts: true},
 		{name: "failure", level: []Device{a}, aimedAt: "1", boot: "1", fails: true},
 	}
 	for _, tt := range tests {
@@ -36,17 +42,25 @@ func TestAbandonedOperationCountsOnlyIfItsRunEndsTheKnownBoot(t *testing.T) {
 			if tt.answeredEarly {
 				log.Ended(answer)
 			}
+			if tt.heard {
+				log.Outdate("n1")
+			}
 			c := log.Coordinator(func() string { return "next" })
-			c.Observe = func(string) Target { return Target{BootID: tt.boot} }
+			c.Observe = func(string) Target {
+				return Target{BootID: tt.boot, UpSince: tt.upSince, HasUpSince: tt.upSince != 0}
+			}
 			levels := func(string, string) [][]Device { return [][]Device{tt.level} }
 			runners := []Runner{{Name: "n2"}, {Name: "n3"}}
-			if out := c.Adopt(time.Second, time.Time{}, levels, time.Minute, runners); len(out.Runs)+len(out.Events) > 0 {
-				t.Fatalf("Adopt returned %+v, want nothing", out)
+			out := c.Adopt(time.Second, time.Time{}, levels, time.Minute, runners)
+			if !tt.answeredEarly {
+				if len(out.Runs)+len(out.Events) > 0 {
+					t.Fatalf("Adopt returned %+v, want nothing", out)
+				}
+				out = c.Answered(2*time.Second, time.Time{}, answer, runners)
 			}
-			out := c.Answered(2*time.Second, time.Time{}, answer, runners)
 			counts := len(out.Events) > 0 && out.Events[0].State == StateSuccess
 			if counts != tt.counts || len(out.Runs) > 0 || c.Busy("n1") {
-				t.Errorf("Answered returned %+v, want success %t and an end without another run", out, tt.counts)
+				t.Errorf("the coordinator returned %+v, want success %t and an end without another run", out, tt.counts)
 			}
 		})
 	}

@@ -35,6 +35,8 @@ func (c *Coordinator) Adopt(
 			Timeout: timeout, BootID: e.BootID,
 		}
 		if o := c.same(m, req); o != nil {
+			// If the DC's request had another reason too, the next plan asks again.
+			req.IfAbsent = req.own() && !req.ifUnusable() && o.condition() != always
 			o.joined = append(o.joined, req)
 			continue
 		}
@@ -55,8 +57,8 @@ func (c *Coordinator) Adopt(
 // await waits for a device that is still running for an abandoned operation, so that its success counts and
 // the target is not fenced twice. An operation is abandoned when its partition merges with one that has another DC.
 //
-// Only an answer that is still to come counts, because the target may have shown signs of life since an earlier
-// one. The device must be a whole level, and it must end a known boot: the other DC may have undone the effect of
+// A success that arrived before this DC took over counts too, unless the target may have been alive since.
+// The device must be a whole level, and it must end a known boot: the other DC may have undone the effect of
 // a device that only cuts the target off. Requests of clients are left out, because clients repeat them.
 func (c *Coordinator) await(m moment, e Event, levels func(action, target string) [][]Device) {
 	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
@@ -65,10 +67,12 @@ func (c *Coordinator) await(m moment, e Event, levels func(action, target string
 		return
 	}
 	run := tries[len(tries)-1]
-	running := run.answer == nil && m.now < run.overdue &&
+	succeeded := run.answer != nil && run.answer.OK && !run.outdated
+	running := run.answer == nil &&
 		slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, run.Node) })
-	sameBoot := req.BootID != "" && req.BootID == c.target(m, req.Target).BootID
-	if !running || !sameBoot || run.Action != req.Action {
+	target := c.target(m, req.Target)
+	sameBoot := req.BootID != "" && req.BootID == target.BootID || target.wasUpAt(run.began)
+	if !running && !succeeded || m.now >= run.overdue || !sameBoot || run.Action != req.Action {
 		return
 	}
 	for _, level := range levels(req.Action, req.Target) {
@@ -87,7 +91,7 @@ func (c *Coordinator) resume(m moment, o *op, tries []attempt) {
 	for _, t := range tries {
 		o.seek(t.Device, t.Action)
 		o.try(t.Node, t.ID, t.overdue)
-		o.conditional = t.IfAbsent
+		o.runCondition = conditionOf(t.IfAbsent, t.IfUnusable)
 		if t.answer != nil {
 			o.take(*t.answer)
 		}

@@ -40,6 +40,12 @@ type Request struct {
 // own reports whether the cluster itself asks.
 func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
 
+// ifUnusable reports whether a node asks for its own fencing, which it does only because of a daemon outage.
+// The requests of a DC have the DC's node ID after the client's name.
+func (r Request) ifUnusable() bool {
+	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
+}
+
 // A Runner is a node that may run devices, best first.
 type Runner struct {
 	Name string
@@ -58,6 +64,8 @@ type Run struct {
 	// BootID and IfAbsent are the conditions that must still hold when the device acts; see [Request].
 	BootID   string
 	IfAbsent bool
+	// IfUnusable is set if the device must not act once the target has recovered from a daemon outage.
+	IfUnusable bool
 }
 
 // Output is what a step asks for.
@@ -341,7 +349,7 @@ func (c *Coordinator) finish(m moment, o *op, why string) {
 	}
 	for i, req := range append([]Request{o.req}, o.joined...) {
 		e := failure(req, why, m.wall)
-		e.Delegate, e.Joined, e.BootID = o.node, i > 0, o.bootID()
+		e.Delegate, e.Joined, e.BootID = o.node, i > 0, c.bootID(m, o)
 		if why == "" {
 			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.rebooted(m, o)
 		} else {
@@ -370,6 +378,17 @@ func (c *Coordinator) TakesDown(target string) bool {
 		open = append(open, eventOf(o.req, StatePending))
 	}
 	return slices.ContainsFunc(open, func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })
+}
+
+// Endangers reports whether a device is still running against a target that has rebooted since the request.
+// The device may yet end the new boot.
+func (c *Coordinator) Endangers(target string) bool {
+	for _, o := range c.ops {
+		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.rebooted(moment{}, o) {
+			return true
+		}
+	}
+	return false
 }
 
 func joinWhy(why, hint string) string {

@@ -52,7 +52,7 @@ type Attempt struct {
 	ID, Op                       string // of the run, and of the operation that it is part of
 	Node, Device, Target, Action string
 	Timeout, Delay               time.Duration
-	IfAbsent                     bool // see [Request]
+	IfAbsent, IfUnusable         bool // see [Run]
 }
 
 // An Answer is what became of an attempt.
@@ -70,6 +70,8 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // when nobody waits for its answer any more
 	answer  *Answer
+	// outdated is set if the target may have been alive since the answer.
+	outdated bool
 }
 
 // A goal is to fence a target or to let it in. Failures to let it in must not hold its
@@ -129,6 +131,25 @@ func (l *Log) Ended(a Answer) {
 			l.attempts[i].answer = &a
 		}
 	}
+}
+
+// Outdate notes that a target ("" means any node) may be alive now, whatever devices have answered so far.
+func (l *Log) Outdate(target string) {
+	for i := range l.attempts {
+		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
+			a.outdated = true
+		}
+	}
+}
+
+// OrderedAt returns the time at which a device was first ordered to take the target of an unfinished operation
+// down. It reports false if this node has not seen such an order.
+func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
+	tries := l.tries(op)
+	if len(tries) == 0 || tries[0].Action == "on" {
+		return 0, false
+	}
+	return tries[0].began, true
 }
 
 // Lost notes that a node's controller is gone, and with it the answers of the

@@ -36,8 +36,8 @@ type op struct {
 	number  int // in the order of their beginning
 	began   time.Duration
 	aimedAt time.Duration // when req.BootID was last set
-	// conditional is set if the run under way may be withdrawn when the target returns.
-	conditional bool
+	// runCondition is the condition that the current run was ordered with.
+	runCondition condition
 	// abandoned is set if the operation only waits for the run under way, and starts no other.
 	abandoned bool
 	req       Request
@@ -174,8 +174,8 @@ func (o *op) take(a Answer) {
 	case OnTargetOnly:
 		st.onTarget = true
 	case Withdrawn:
-		if o.conditional && !o.ifAbsent() {
-			delete(l.tried, o.node) // An unconditional request has joined since the run was ordered.
+		if o.condition() < o.runCondition {
+			delete(l.tried, o.node) // A request with a more lasting reason has joined since the run was ordered.
 		}
 	}
 	o.blame(a)

@@ -15,11 +15,19 @@ type Target struct {
 	BootID string
 	// BootedAt is when the node was last seen to have rebooted, or 0. It is used if a boot ID is missing.
 	BootedAt time.Duration
+	// UpSince is a time at which the node's latest boot had already begun. It is valid if HasUpSince is set.
+	UpSince    time.Duration
+	HasUpSince bool
 	// Excused says why the node's absence is no longer a reason to fence it, or is "".
 	Excused string
+	// Recovered says why a daemon outage is no longer a reason to fence the node, or is "".
+	Recovered string
 	// Quorate is set if the node is a member of a partition that has quorum.
 	Quorate bool
 }
+
+// wasUpAt reports whether the node's latest boot is known to have begun before the given time.
+func (t Target) wasUpAt(at time.Duration) bool { return t.HasUpSince && t.UpSince < at }
 
 // Withdrawn reports whether the operation ended because the reason for it no longer held.
 func (e Event) Withdrawn() bool { return e.Cause == string(Withdrawn) }
@@ -45,22 +53,57 @@ func (o *op) spansBoots() bool {
 	return len(o.levels) > 0 && !slices.ContainsFunc(o.levels[0].steps, func(s step) bool { return !s.device.Unfences })
 }
 
-// bootID returns the incarnation that the result of the operation is about.
-func (o *op) bootID() string {
+// bootID returns the incarnation that the result of an operation is about.
+func (c *Coordinator) bootID(m moment, o *op) string {
 	if o.spansBoots() {
 		return ""
+	}
+	if t := c.target(m, o.req.Target); t.wasUpAt(o.aimedAt) {
+		return t.BootID
 	}
 	return o.req.BootID
 }
 
-// ifAbsent reports whether the absence of the target is the only reason for the operation.
-func (o *op) ifAbsent() bool {
-	return o.req.IfAbsent && !slices.ContainsFunc(o.joined, func(r Request) bool { return !r.IfAbsent })
+// A condition tells the node that runs a device when to withdraw the run. Whatever ends one condition also ends
+// the greater ones: a node that has recovered from an outage is not absent either.
+type condition int
+
+const (
+	always condition = iota
+	whileUnusable
+	whileAbsent
+)
+
+func conditionOf(ifAbsent, ifUnusable bool) condition {
+	switch {
+	case ifAbsent:
+		return whileAbsent
+	case ifUnusable:
+		return whileUnusable
+	}
+	return always
 }
 
-// ifNoQuorum reports whether all requests of the operation end when quorum returns.
-func (o *op) ifNoQuorum() bool {
-	return o.req.IfNoQuorum && !slices.ContainsFunc(o.joined, func(r Request) bool { return !r.IfNoQuorum })
+// condition returns the condition under which at least one request of the operation still holds.
+func (o *op) condition() condition {
+	least := conditionOf(o.req.IfAbsent, o.req.ifUnusable())
+	for _, r := range o.joined {
+		least = min(least, conditionOf(r.IfAbsent, r.ifUnusable()))
+	}
+	return least
+}
+
+// lapsed returns why the reason for the request no longer holds, or "" if it still does.
+func (r Request) lapsed(t Target) string {
+	switch {
+	case r.IfNoQuorum && t.Quorate:
+		return "the partition of " + r.Target + " has quorum again"
+	case r.IfAbsent:
+		return t.Excused
+	case r.ifUnusable():
+		return t.Recovered
+	}
+	return ""
 }
 
 // keepsOff reports whether somebody wants the machine switched off, whichever boot it is in.
@@ -75,6 +118,9 @@ func (c *Coordinator) rebooted(m moment, o *op) bool {
 		return false
 	}
 	t := c.target(m, o.req.Target)
+	if t.wasUpAt(o.aimedAt) {
+		return false // The boot ID of the request may be older, if this DC had not heard from that boot yet.
+	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID
 	}
@@ -91,12 +137,14 @@ func (c *Coordinator) obsolete(m moment, o *op) string {
 		return "" // The step only restores power.
 	case c.rebooted(m, o) && !o.keepsOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
-	case o.ifNoQuorum() && l.at == 0 && c.target(m, o.req.Target).Quorate:
-		return "the partition of " + o.req.Target + " has quorum again"
-	case o.ifAbsent() && l.at == 0:
-		return c.target(m, o.req.Target).Excused
+	case l.at > 0:
+		return "" // A level that has begun is completed.
 	}
-	return ""
+	t := c.target(m, o.req.Target)
+	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.lapsed(t) == "" }) {
+		return ""
+	}
+	return o.req.lapsed(t)
 }
 
 // withdraw ends an obsolete operation. It fails, because no device has confirmed it.
@@ -115,9 +163,13 @@ func (c *Coordinator) setConditions(m moment, o *op, r *Run) {
 		// Only a request to switch the machine off gets here. It now applies to the new incarnation.
 		o.req.BootID, o.aimedAt = c.target(m, o.req.Target).BootID, m.now
 	}
-	o.conditional = first && o.ifAbsent()
-	r.IfAbsent = o.conditional
+	o.runCondition = always
+	if first {
+		o.runCondition = o.condition()
+	}
+	r.IfAbsent = o.runCondition == whileAbsent
+	r.IfUnusable = o.runCondition == whileUnusable
 	if first && !o.keepsOff() {
-		r.BootID = o.bootID()
+		r.BootID = c.bootID(m, o)
 	}
 }

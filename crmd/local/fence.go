@@ -89,6 +89,8 @@ func (l *Node) obsolete(run *wire.FenceRun) string {
 		return run.Target + " has rebooted since the request"
 	case run.IfAbsent:
 		return l.Excused(n)
+	case run.IfUnusable:
+		return l.Recovered(n)
 	}
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 )
 
 // Record returns the lifecycle record of a cluster node.
@@ -23,8 +24,19 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	switch {
 	case c.Record(n).Working():
 		return n.Name + " is a member of the cluster again"
+	case c.Record(n).IsFenced():
+		return n.Name + " has been fenced since the request"
 	case !n.Ring && !c.Quorum.Quorate && c.Options.Text("no-quorum-policy") != "ignore":
 		return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
+	}
+	return ""
+}
+
+// Recovered returns why a daemon outage is no longer a reason to fence a node, or "" if it still is. Outages are
+// not reported while a member runs an older release, so the reason then remains.
+func (c *Cluster) Recovered(n *peer.Node) string {
+	if c.Speakers.Version() >= wire.OutageSince && c.Record(n).Recovered(c.Now.Mono) {
+		return "the daemons of " + n.Name + " work again"
 	}
 	return ""
 }

@@ -141,6 +141,8 @@ type FenceRun struct {
 	// the target is a member again. Earlier releases ignore both fields.
 	BootID   string `codec:",omitempty"`
 	IfAbsent bool   `codec:",omitempty"`
+	// IfUnusable withdraws the run when the target's daemons work again. Earlier releases ignore it.
+	IfUnusable bool `codec:",omitempty"`
 }
 
 // A FenceRan is the result of a FenceRun.

@@ -208,6 +208,10 @@ func (n *next) waits(a *graph.Action) bool {
 	case fencing(a):
 		// Whatever else happens to the node, fencing need not wait for it.
 		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
+	case isProbe(a) && n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) }):
+		// The node has returned while it is being fenced. The DC has to learn what it runs, or it must fence
+		// the node again if the device ends the new boot.
+		return n.isBlocked(a)
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)
 	case a.Operation == "stop" && a.Primitive != nil && n.migrating[a.Primitive.ID]:

@@ -12,6 +12,7 @@ type identity struct {
 	bootInDoubt bool
 	run         string // the run of the controller that reported last
 	voted       bool   // the current controller has reported its identity
+	upSince     Mark   // see [Record.UpSince]
 
 	// away is set from the time the node leaves the cluster until a controller completes a join.
 	away bool
@@ -19,6 +20,8 @@ type identity struct {
 	runBefore string
 
 	enteredAt time.Duration // when the node last entered the ring
+	leftAt    time.Duration // when the node last left the ring
+	joinedAt  time.Duration // when a controller of the node last completed a join
 	bootedAt  time.Duration // see [Record.BootedAt]
 }
 
@@ -49,6 +52,9 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
 	}
 	id.boot, id.bootInDoubt, id.voted = in.Boot, false, true
+	if in.Uptime > 0 {
+		id.upSince = MarkAt(now - in.Uptime)
+	}
 	if in.Run != "" {
 		id.run = in.Run
 	}
@@ -62,7 +68,8 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 }
 
 // Joined notes that the node's controller has completed its join.
-func (r *Record) Joined() {
+func (r *Record) Joined(now time.Duration) {
+	r.identity.joinedAt = now
 	r.identity.away, r.identity.runBefore = false, r.identity.run
 	r.crashes.joined()
 }
@@ -76,6 +83,14 @@ func (r *Record) SameController(run string) bool { return run != "" && run == r.
 // Working reports whether the node is in the ring with a controller that has introduced itself and is not
 // under suspicion.
 func (r *Record) Working() bool { return r.Is(Member, Stopping) && r.inRing && r.identity.voted }
+
+// recoveredAfter is how long a new controller needs to notice and report that a daemon keeps crashing.
+const recoveredAfter = 12 * time.Second
+
+// Recovered reports whether the node has joined, and its controller has found the executor and the CIB daemon usable.
+func (r *Record) Recovered(now time.Duration) bool {
+	return r.Working() && !r.Away() && !r.VitalOutage && now >= r.crashes.startedAt+recoveredAfter
+}
 
 // LastBoot returns the boot ID that the node reported last, or "" if it reported none.
 func (r *Record) LastBoot() string { return r.identity.boot }
@@ -100,6 +115,9 @@ func (r *Record) BootedAt() time.Duration {
 	}
 	return id.bootedAt
 }
+
+// UpSince returns a time at which the controller that the node had last was already running, if that is known.
+func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to be in a different boot than the given one.
 func (r *Record) Outlived(boot string) bool {

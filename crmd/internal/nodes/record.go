@@ -33,6 +33,8 @@ type Record struct {
 	Attributes Attributes
 	// AwaitsUnfencing is set from the time a device cuts the node off until the node is unfenced.
 	AwaitsUnfencing bool
+	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
+	VitalOutage bool
 
 	state      State
 	inRing     bool
@@ -40,6 +42,9 @@ type Record struct {
 	identity   identity
 	crashes    crashes
 	report     Report // valid in the states Unconfirmed, CutOff and Fenced
+	late       lateReport
+	usedAt     time.Duration // see [Record.MayGetResources]
+	missedAt   time.Duration // see [Record.MayHaveMissedOrders]
 	// unverified is set if the node may have joined another partition since the record reached its state.
 	unverified bool
 	// recorded is set if the CIB has shown the node as down since the record reached its state.
@@ -106,15 +111,21 @@ func (r *Record) observe(in Input, now time.Duration) {
 		r.inRing = true
 		r.Isolated = Mark{}
 		r.identity.enteredAt = now
+		if r.Is(Lost) {
+			r.crashes.beginGrace(now) // The controller of a node that boots starts a moment after its ring has formed.
+		}
 	case RingLeft:
 		if !r.ExpectedDown() && !r.Is(Stopping) {
 			r.Isolated = MarkAt(now)
 		}
 		r.inRing = false
+		r.identity.leftAt = now
 		r.identity.departed()
 		r.crashes = crashes{}
 	case ControllerJoined:
 		r.identity.voted = false
+		r.identity.upSince = Mark{}
+		r.VitalOutage = false
 		r.crashes.startedAt = now
 	case ControllerDied:
 		r.controller = messaging.MemberID{}

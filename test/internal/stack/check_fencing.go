@@ -19,13 +19,15 @@ const forgiveAfter = 15 * time.Second
 
 // A standing is the truth about whether the cluster may fence a machine.
 type standing struct {
-	cause     string        // the trouble that the machine is in; "" if it is a healthy member
-	lost      bool          // the trouble has separated it from other machines
-	wellSince time.Duration // since when it has been healthy; 0 if it is not
-	guilt     string        // a cause that lasts until the machine is reset, such as a failed stop
-	requests  int           // the administrator's requests to fence it that are not answered
-	liedAbout bool          // a device has falsely reported that it fenced this boot
-	unplugged bool          // a fence device cannot turn it on
+	cause       string        // the trouble that the machine is in; "" if it is a healthy member
+	lost        bool          // the trouble has separated it from other machines
+	wellSince   time.Duration // since when it has been healthy; 0 if it is not
+	guilt       string        // a cause that lasts until the machine is reset, such as a failed stop
+	requests    int           // the administrator's requests to fence it that are not answered
+	recoveredAt time.Duration // when it last became healthy
+	probedAt    time.Duration // when the latest probe of this boot ended, or 0
+	liedAbout   bool          // a device has falsely reported that it fenced this boot
+	unplugged   bool          // a fence device cannot turn it on
 	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
 	needsTicket bool
 	resets      int // how often a device has really fenced it
@@ -33,6 +35,7 @@ type standing struct {
 	// witnesses are the controllers that know that the machine is safely down, and why it is.
 	witnesses []*controller
 	downBy    string
+	claims    int // how often a cluster node has connected to the remote machine
 	// ghosts are the services that it ran when it was lost, until it is fenced or is back.
 	ghosts map[string]*service
 }
@@ -45,6 +48,7 @@ func (w *world) suspect(m *machine, cause string) {
 func (w *world) booted(m *machine) {
 	st := &m.standing
 	st.ghosts, st.guilt, st.liedAbout, st.needsTicket = nil, "", false, false
+	st.probedAt = 0
 	w.activeAt = w.now
 }
 
@@ -133,13 +137,29 @@ func (w *world) remoteLeftInOrder(m, holder *machine) {
 }
 
 // claimed records that a cluster node has connected to a remote machine.
-func (w *world) claimed(m *machine) { m.standing.witnesses = nil }
+func (w *world) claimed(m *machine) {
+	m.standing.witnesses = nil
+	m.standing.claims++
+}
 
-// fenced records that a device has reported success.
-func (w *world) fenced(by *controller, target *machine, lie bool) {
+// hidesOutcome reports whether the cluster cannot conclude from the success of a fence agent that a machine runs
+// nothing. If the machine has booted and joined since the agent began, the success may be about the former boot.
+// The new boot then has to be fenced too, unless the cluster is still in touch with it and has probed it.
+func (w *world) hidesOutcome(m *machine, began time.Duration) bool {
+	const bootToJoin = 10 * time.Second
+	st := &m.standing
+	returned := st.recoveredAt > began || st.wellSince == 0 && m.healthy()
+	rebooted := m.remote == nil && returned && m.bootedAt > began-bootToJoin
+	probed := st.probedAt > 0 && w.now > st.probedAt+time.Second
+	return rebooted && !(m.healthy() && probed)
+}
+
+// fenced records that a device has reported success. The argument conclusive reports whether that success
+// tells the cluster that the machine is down.
+func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	target.standing.ghosts = nil
 	target.standing.resets++
-	if !lie && by.running() {
+	if conclusive && by.running() {
 		w.witness(target, by.m.bus, "it has been fenced already")
 	}
 }
@@ -148,8 +168,9 @@ func (w *world) fenced(by *controller, target *machine, lie bool) {
 // ring holds together for long enough to pass the news on.
 func (w *world) witness(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
+	claims := m.standing.claims
 	w.after(time.Second, func() {
-		if m.boots != boots || m.bus != plans {
+		if m.boots != boots || m.bus != plans || m.standing.claims != claims {
 			return
 		}
 		for _, c := range present {
@@ -167,6 +188,9 @@ func (w *world) reported(m *machine, res lrmd.Result) {
 	w.activeAt = w.now
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
+	if actionName(op) == "probe" {
+		m.standing.probedAt = w.now
+	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {
 		m.standing.needsTicket = true
@@ -214,7 +238,7 @@ func (w *world) updateStandings() {
 			}
 			st.lost = true
 		case st.wellSince == 0:
-			st.wellSince = w.now
+			st.wellSince, st.recoveredAt = w.now, w.now
 		case w.now >= st.wellSince+forgiveAfter && !st.liedAbout:
 			st.cause = ""
 		case w.now >= st.wellSince+2*time.Second:

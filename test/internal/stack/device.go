@@ -45,7 +45,7 @@ func (c *controller) runFence(a step.RunFence) {
 			answer(nil)
 			return
 		}
-		fault := w.device.faultAt(w.now)
+		began, fault := w.now, w.device.faultAt(w.now)
 		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
 		w.checkFencing(c.m, target)
 		w.trigger(moment{kind: "fence", node: target, peer: c.m})
@@ -61,13 +61,15 @@ func (c *controller) runFence(a step.RunFence) {
 				answer(errDevice)
 				return
 			}
-			w.switchOff(c, target, a.Run.Action, fault == "lies")
+			conclusive := fault != "lies" && !w.hidesOutcome(target, began)
+			w.switchOff(target, a.Run.Action, fault == "lies")
+			w.fenced(c, target, conclusive)
 			answer(nil)
 		}))
 	})
 }
 
-func (w *world) switchOff(by *controller, target *machine, action string, lie bool) {
+func (w *world) switchOff(target *machine, action string, lie bool) {
 	w.disturb()
 	switch {
 	case lie:
@@ -78,5 +80,4 @@ func (w *world) switchOff(by *controller, target *machine, action string, lie bo
 	default:
 		target.reset("it was fenced")
 	}
-	w.fenced(by, target, lie)
 }

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import "time"
+
+// A node can reboot and return while a fence agent is still running against it. A late success then has two
+// explanations that look alike: the device ended the former boot and was slow to answer, or it has just ended the
+// new boot. Fencing the node again is safe in both cases, but with an agent that takes longer than a boot, every
+// fencing would hit the next boot and cause another one.
+//
+// The DC therefore probes such a node, but starts nothing on it until the device has answered. If the probes find
+// nothing and the node is lost at about the time of the answer, it runs nothing under either explanation. In all
+// other cases the node is fenced again.
+
+// lateAnswerWithin is how long after the loss of a node a device may answer and still explain that loss.
+const lateAnswerWithin = 5 * time.Second
+
+// A lateReport is a successful result that arrived after its target had rebooted.
+type lateReport struct {
+	Report
+	orderedAt time.Duration // when the first device of the operation was ordered to act
+	arrived   Mark          // not set if there is no such result
+}
+
+// MayGetResources notes that the node has been ordered to act on a resource other than by probing it.
+func (r *Record) MayGetResources(now time.Duration) { r.usedAt = now }
+
+// MayHaveMissedOrders notes that another DC may have given the node resources without the observer's knowledge.
+// The node's next join ends that doubt, because the node then reports what it runs.
+func (r *Record) MayHaveMissedOrders(now time.Duration) { r.missedAt = now }
+
+// FenceLate records a successful result that arrived after the node had rebooted. See [Record.ConfirmLate].
+func (r *Record) FenceLate(report Report, orderedAt, now time.Duration) {
+	r.late = lateReport{Report: report, orderedAt: orderedAt, arrived: MarkAt(now)}
+}
+
+// Heard notes a message from the node's controller, which shows that the node has survived any earlier result.
+func (r *Record) Heard() { r.late = lateReport{} }
+
+// HasLate reports whether [Record.ConfirmLate] has a result to consider.
+func (r *Record) HasLate() bool { return r.late.arrived.Set }
+
+// ConfirmLate marks the node as fenced if a late result explains its loss and it has been given no resources since
+// the device was ordered to act. The argument empty reports whether the CIB shows that the node has been probed and
+// runs nothing. That counts only after a join, because the history is that of the former boot until then.
+func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
+	late := r.late
+	if !late.arrived.Set || r.present() {
+		return false
+	}
+	r.late = lateReport{}
+	explained := late.arrived.At <= r.identity.leftAt+lateAnswerWithin && r.identity.leftAt < late.LeaveBy
+	joined := r.identity.joinedAt > late.orderedAt && r.identity.joinedAt > r.missedAt && r.identity.joinedAt > r.identity.enteredAt
+	if !r.Is(Lost) || !explained || !joined || !empty || r.usedAt >= late.orderedAt {
+		return false
+	}
+	r.Fence(late.Report, now)
+	return true
+}

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+func TestLateResultCoversOnlyAnUnusedBootWhoseLossItExplains(t *testing.T) {
+	const ordered, joined, answered = 10, 20, 30 // seconds
+	tests := []struct {
+		name                string
+		used, missed, left  time.Duration
+		active, heard, want bool
+	}{
+		{name: "lost before the answer", used: 5, left: 29, want: true},
+		{name: "lost after the answer", used: 5, left: 31, want: true},
+		{name: "lost long before the answer", used: 5, left: 22},
+		{name: "lost long after the answer", used: 5, left: 41},
+		{name: "heard after the answer", used: 5, left: 31, heard: true},
+		{name: "given a resource", used: 25, left: 29},
+		{name: "given a resource after the answer", used: 31, left: 32},
+		{name: "orders missed before the join", used: 5, missed: 15, left: 29, want: true},
+		{name: "orders missed after the join", used: 5, missed: 25, left: 29},
+		{name: "not known to be empty", used: 5, left: 29, active: true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			r := (&Registry{}).Get("1")
+			r.Apply(RingEntered, 0)
+			r.SetController(messaging.MemberID{Node: 1, Client: 1}, 0)
+			r.Joined(joined * time.Second)
+			r.FenceLate(Report{LeaveBy: (answered + 10) * time.Second}, ordered*time.Second, answered*time.Second)
+			if r.ConfirmLate(!tt.active, answered*time.Second) {
+				t.Fatal("a node that is present counts as fenced")
+			}
+			r.MayGetResources(tt.used * time.Second)
+			r.MayHaveMissedOrders(tt.missed * time.Second)
+			if tt.heard {
+				r.Heard()
+			}
+			r.Depart(ControllerUnreachable, tt.left*time.Second)
+			r.Depart(RingLeft, tt.left*time.Second)
+			got := r.ConfirmLate(!tt.active, max(tt.left, answered)*time.Second)
+			if got != tt.want || r.IsFenced() != tt.want {
+				t.Errorf("ConfirmLate returned %t in state %s, want %t", got, r.State(), tt.want)
+			}
+		})
+	}
+}
+
+func TestLostNodeGetsAGracePeriodWhenItReentersTheRing(t *testing.T) {
+	r := (&Registry{}).Get("1")
+	r.Apply(RingEntered, 0)
+	r.SetController(messaging.MemberID{Node: 1, Client: 1}, 0)
+	r.Depart(ControllerUnreachable, time.Second)
+	r.Depart(RingLeft, time.Second)
+	r.Apply(RingEntered, time.Minute)
+	if left := r.GraceLeft(time.Minute+time.Second, 3*time.Second); left != 2*time.Second {
+		t.Errorf("GraceLeft = %v, want 2s", left)
+	}
+}
