@@ -3,16 +3,13 @@
 
 // Package election decides which controller is the DC.
 //
-// It is deterministic by virtual synchrony. All controllers see the same
-// configuration changes and votes in the same order. A round begins with a
-// configuration change that somebody joined (or with a call for a new round);
-// every member then multicasts one vote that carries the round's name. When the
-// votes of all members are in, every member decides at the same point of the
-// order by the same votes: a DC that is in office stays; of two that meet, or
-// where there is none, the better one wins. Where members only leave, the votes
-// of the round are still valid, so the successor of a lost DC is known to all at
-// once, without a message.
+// The election is deterministic because of virtual synchrony: all controllers see the same configuration changes
+// and votes in the same order. A round begins when a member joins or a controller calls for a new round. Every
+// member then multicasts one vote that names the round. Once all votes have arrived, every member decides from the
+// same votes at the same point of the message order. An existing DC keeps its role. If there are two DCs or none,
+// the best candidate wins. When members only leave, the votes of the round remain valid, so all members know the
+// successor of a lost DC without exchanging a message.
 //
-// Better is, in this order: the lower feature set, the longer uptime, the name
-// that sorts first without regard to case, the lower node id.
+// Candidates are ranked by the lowest feature set, then the longest uptime, then the name that sorts first
+// (ignoring case), and finally the lowest node ID.
 package election

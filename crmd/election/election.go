@@ -13,28 +13,28 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Vote is what one controller says of itself in a round.
+// A Vote describes one controller as a candidate in a round.
 type Vote struct {
 	Name       string
 	FeatureSet string
 	Uptime     time.Duration
-	// DC tells that the voter was the DC when the round began.
+	// DC is set if the voter was the DC when the round began.
 	DC bool
 }
 
-// An Election is one controller's view of the rounds.
+// An Election holds one controller's state of the current round.
 type Election struct {
 	round   string
 	members []messaging.MemberID
 	votes   map[messaging.MemberID]Vote
-	dc      messaging.MemberID // of the last decision, zero for none
+	dc      messaging.MemberID // the winner of the last decision, or zero
 	decided bool
 }
 
-// New makes an election without members.
+// New returns an election without members.
 func New() *Election { return &Election{votes: map[messaging.MemberID]Vote{}} }
 
-// Begin starts a round among members; votes of earlier rounds are void.
+// Begin starts a round among the given members and discards the votes of earlier rounds.
 func (e *Election) Begin(round string, members []messaging.MemberID) {
 	e.round = round
 	e.members = slices.Clone(members)
@@ -42,8 +42,8 @@ func (e *Election) Begin(round string, members []messaging.MemberID) {
 	e.decided = false
 }
 
-// Shrink keeps the round and drops members that left. If the DC is among them
-// the next [Election.Decide] names its successor.
+// Shrink removes the members that have left, without starting a new round. If the DC has left, the next call of
+// [Election.Decide] chooses its successor.
 func (e *Election) Shrink(members []messaging.MemberID) {
 	e.members = slices.Clone(members)
 	for m := range e.votes {
@@ -56,23 +56,23 @@ func (e *Election) Shrink(members []messaging.MemberID) {
 	}
 }
 
-// Add notes a vote. Votes of other rounds and of strangers count for nothing.
+// Add records a vote. It ignores votes for other rounds and votes from non-members.
 func (e *Election) Add(from messaging.MemberID, round string, v Vote) {
 	if round == e.round && slices.Contains(e.members, from) && !e.decided {
 		e.votes[from] = v
 	}
 }
 
-// Round names the present round.
+// Round returns the name of the current round.
 func (e *Election) Round() string { return e.round }
 
-// Decided tells whether the present round has a winner.
+// Decided reports whether the current round has a winner.
 func (e *Election) Decided() bool { return e.decided }
 
-// DC is the last decision, zero before the first.
+// DC returns the winner of the last decision, or zero if there has been none.
 func (e *Election) DC() messaging.MemberID { return e.dc }
 
-// Missing lists the members whose vote is not in.
+// Missing returns the members that have not voted yet.
 func (e *Election) Missing() []messaging.MemberID {
 	var list []messaging.MemberID
 	for _, m := range e.members {
@@ -83,8 +83,8 @@ func (e *Election) Missing() []messaging.MemberID {
 	return list
 }
 
-// Decide names the DC once all votes are in. changed tells whether this call
-// made the decision.
+// Decide chooses the DC once all votes have arrived. The result changed reports whether this call made the
+// decision.
 func (e *Election) Decide() (dc messaging.MemberID, changed bool) {
 	if e.decided || len(e.members) == 0 || len(e.Missing()) > 0 {
 		return e.dc, false
@@ -92,8 +92,8 @@ func (e *Election) Decide() (dc messaging.MemberID, changed bool) {
 	return e.settle(), true
 }
 
-// Force decides by the votes that are in, for a round in which a member stays
-// silent. All members must call it at the same point of the order.
+// Force chooses the DC from the votes received so far, for use when a member fails to vote. All members must call
+// it at the same point of the message order.
 func (e *Election) Force() (dc messaging.MemberID, changed bool) {
 	if e.decided || len(e.votes) == 0 {
 		return e.dc, false
@@ -117,7 +117,7 @@ func (e *Election) settle() messaging.MemberID {
 	}
 	e.dc = slices.MinFunc(voters, e.compare)
 	e.decided = true
-	// From here on the winner is the one in office, whatever its vote said.
+	// From now on only the winner counts as the DC, whatever the votes said.
 	for m, v := range e.votes {
 		v.DC = m == e.dc
 		e.votes[m] = v
@@ -125,7 +125,7 @@ func (e *Election) settle() messaging.MemberID {
 	return e.dc
 }
 
-// compare orders the better candidate first.
+// compare sorts the better candidate first.
 func (e *Election) compare(a, b messaging.MemberID) int {
 	va, vb := e.votes[a], e.votes[b]
 	return cmp.Or(
@@ -137,8 +137,7 @@ func (e *Election) compare(a, b messaging.MemberID) int {
 	)
 }
 
-// CompareFeatureSets orders versions with points by their numbers: 3.9.1 is
-// before 3.16.
+// CompareFeatureSets compares dotted version numbers numerically, so that 3.9.1 sorts before 3.16.
 func CompareFeatureSets(a, b string) int {
 	as, bs := strings.Split(a, "."), strings.Split(b, ".")
 	for i := range max(len(as), len(bs)) {

@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/calls"
 )
 
-// As returns the controller as a user has it: access control lists decide what he may
-// ask of it.
+// As returns a controller that checks each call against the CIB's access control lists for the given user.
 func (e *Engine) As(u acl.User) crmd.Controller {
 	if u.Privileged() {
 		return e
@@ -21,15 +20,15 @@ func (e *Engine) As(u acl.User) crmd.Controller {
 	return &userController{Engine: e, user: u}
 }
 
-// userController is what a user who is neither root nor the daemons' has. Membership,
-// the controllers' states and what agents say of themselves are not the CIB's, and open
-// to all who may use the socket; ending the controller is not (see package server).
+// A userController serves an unprivileged user. The membership, the controllers' states and agent metadata are not
+// part of the CIB, so anyone who can use the socket may read them. Package server restricts who may shut the
+// controller down.
 type userController struct {
 	*Engine
 	user acl.User
 }
 
-// may has the owner of the document decide.
+// may runs an access check on the core's goroutine, which owns the document.
 func (c *userController) may(ctx context.Context, decide func(calls.Rights) error) error {
 	denied, err := ask(ctx, c.Engine, func() error { return decide(calls.RightsOf(c.core.Document(), c.user)) })
 	if err != nil {

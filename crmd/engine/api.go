@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// firstToken is where the tokens of API calls begin, away from the core's own.
+// firstToken is the first token for API calls. It is large enough never to collide with the core's tokens.
 const firstToken step.Token = 1 << 40
 
-// call runs one call of the API and waits for its reply.
+// call passes an API call to the core and waits for the reply.
 func (e *Engine) call(ctx context.Context, f func(step.Token) step.Event) error {
 	_, err := e.callValue(ctx, f)
 	return err
@@ -55,7 +55,7 @@ func (e *Engine) callValue(ctx context.Context, f func(step.Token) step.Event) (
 	}
 }
 
-// in runs f in the loop as [Engine.postLater] does, and reports why it cannot.
+// in queues f like [Engine.postLater], but returns an error if ctx is done or the engine has stopped.
 func (e *Engine) in(ctx context.Context, f func() step.Event) error {
 	select {
 	case e.events <- f:
@@ -67,7 +67,7 @@ func (e *Engine) in(ctx context.Context, f func() step.Event) error {
 	}
 }
 
-// ask runs f in the core's goroutine and gives its answer.
+// ask runs f on the core's goroutine and returns its result.
 func ask[T any](ctx context.Context, e *Engine, f func() T) (T, error) {
 	ch := make(chan T, 1)
 	var none T
@@ -153,8 +153,8 @@ func (e *Engine) AgentMetadata(ctx context.Context, class, provider, typ string)
 	return e.cfg.Exec.Metadata(ctx, lrmd.Agent{Class: class, Provider: provider, Type: typ})
 }
 
-// Snapshot gives a copy of the document and the ring's view, for exporters. The
-// document is nil until the CIB was seen.
+// Snapshot returns a copy of the CIB and the quorum view, for metrics exporters. The document is nil until the
+// first CIB has been received.
 func (e *Engine) Snapshot(ctx context.Context) (*etree.Element, messaging.QuorumView, error) {
 	type pair struct {
 		root *etree.Element
@@ -170,8 +170,7 @@ func (e *Engine) Snapshot(ctx context.Context) (*etree.Element, messaging.Quorum
 	return p.root, p.view, err
 }
 
-// Close implements [crmd.Controller]: it ends the controller without draining
-// the node, as a crash does.
+// Close implements [crmd.Controller]. Like a crash, it ends the controller without stopping the node's resources.
 func (e *Engine) Close() error {
 	e.cancel(crmd.ErrClosed)
 	<-e.done

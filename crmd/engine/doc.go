@@ -1,11 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package engine is the shell around crmd/core: one goroutine owns the core, one
-// bounded channel feeds it, and for each thing below (group, CIB, executor,
-// policy engine, transition engine, fence agents) a goroutine carries the
-// effects out in the order given. Whatever is below may go away and come back at
-// any time: connections are made anew with a bounded back-off.
+// Package engine is the shell around crmd/core. One goroutine owns the core and reads events from a bounded
+// channel. Worker goroutines execute the core's actions in order, one for each of the group, the CIB, the
+// executor, the scheduler, the transition engine and the fence agents. Any of the other daemons may restart at any
+// time, and the engine then reconnects with a bounded backoff.
 //
-// It implements [crmd.Controller] in process.
+// [Engine] is the in-process implementation of [crmd.Controller].
 package engine

@@ -27,26 +27,26 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// Bounds of the shell.
+// The limits and timeouts of the engine.
 const (
-	maxEvents   = 4096    // events that wait for the core
-	maxQueued   = 1 << 16 // effects of one kind that wait to be done
+	maxEvents   = 4096    // events queued for the core
+	maxQueued   = 1 << 16 // actions queued for one worker
 	firstRetry  = 50 * time.Millisecond
 	longRetry   = 2 * time.Second
 	stopTimeout = 5 * time.Second
 )
 
-// errOverflow ends the controller: something below has not answered for so long
-// that its queue is full. A supervisor starts it anew.
+// errOverflow ends the controller when a daemon has been unresponsive for so long that its queue is full. The
+// supervisor then restarts the controller.
 var errOverflow = errors.New("crmd: too much waits for a daemon that does not answer")
 
-// A Fencer runs a fence device. The action status only checks that it could fence the target.
+// A Fencer runs fence devices. The action "status" only checks that the device could fence the target.
 type Fencer interface {
 	Describe(ctx context.Context, agent string) (fence.Info, error)
 	Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error
 }
 
-// An Observer is told what happens, for metrics. It must not block.
+// An Observer receives the events that the metrics count. Its methods must not block.
 type Observer interface {
 	State(from, to string)
 	Election()
@@ -55,7 +55,7 @@ type Observer interface {
 	Fencing(state string)
 }
 
-// Config is what a controller works with.
+// Config holds the dependencies of an [Engine].
 type Config struct {
 	Core   view.Config
 	Bus    messaging.Bus
@@ -64,23 +64,23 @@ type Config struct {
 	Policy pengine.Engine
 	Engine transition.Engine
 	Fencer Fencer
-	// Vouch tells the executor how the node stands, and returns what watches its SBD disks.
+	// Vouch tells the executor whether the node may keep running without its SBD disks. It returns the name of the
+	// program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
 	// Feed feeds the watchdog and returns its name; a timeout of 0 disarms it.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)
 	// Ping returns nil if a local daemon answers. If Ping is nil, hung daemons go unnoticed.
 	Ping func(context.Context, step.Daemon) error
-	// Remotes reaches remote nodes.
+	// Remotes connects to remote nodes.
 	Remotes Remotes
-	// Alert starts an alert agent; nil starts none.
+	// Alert starts an alert agent. If it is nil, no alerts are sent.
 	Alert func(context.Context, lrmd.Alert) error
-	// Panic resets the machine; it returns only where that fails. It may be nil.
+	// Panic resets the machine, and returns only if that fails. It may be nil.
 	Panic    func() error
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Observer Observer // may be nil
-	// Draining is told each second what keeps the node from stopping; nil where
-	// nobody asks.
+	// Draining is called once a second with what a shutdown of the node is waiting for. It may be nil.
 	Draining func(waitsFor string)
 }
 
@@ -88,7 +88,7 @@ type Config struct {
 type Engine struct {
 	cfg    Config
 	core   *core.Core
-	events chan func() step.Event // run in the loop; what they return is the core's
+	events chan func() step.Event // functions that the main loop runs to get the core's next event
 	ctx    context.Context        //nolint:containedctx // of the run, for goroutines that effects start
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
@@ -96,7 +96,7 @@ type Engine struct {
 	// flushed is closed when the writes that precede LeaveGroup are done.
 	flushed chan struct{}
 
-	// The workers, each with its queue.
+	// The queues and state of the workers.
 	sends    *queue[*wire.Message]
 	writes   *queue[step.Action]
 	vouching vouching
@@ -110,10 +110,10 @@ type Engine struct {
 	timers   map[string]*timer // owned by the loop
 	runs     int               // transitions begun, owned by the loop
 	endRun   context.CancelFunc
-	// endCompute ends the computation under way, owned by the loop.
+	// endCompute cancels the current scheduler run. It is owned by the main loop.
 	endCompute context.CancelFunc
 
-	// Calls of the API that wait for a Reply, owned by the loop.
+	// The API calls that are waiting for a reply. The main loop owns these fields.
 	replies map[step.Token]chan step.Reply
 	tokens  step.Token
 }
@@ -123,7 +123,7 @@ type timer struct {
 	gen int
 }
 
-// New makes a controller; [Engine.Run] runs it.
+// New creates an engine. Call [Engine.Run] to start it.
 func New(cfg Config) *Engine {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	return &Engine{
@@ -135,8 +135,8 @@ func New(cfg Config) *Engine {
 	}
 }
 
-// Run runs the controller until it has left the cluster (nil), was fenced
-// (core.ErrFenced), or ctx ends.
+// Run runs the controller until the node leaves the cluster or parent is done. It returns nil after a clean
+// shutdown, and local.ErrFenced if the node was fenced.
 func (e *Engine) Run(parent context.Context) error {
 	ctx := e.ctx
 	defer context.AfterFunc(parent, func() { e.cancel(context.Cause(parent)) })()
@@ -169,18 +169,17 @@ func (e *Engine) Run(parent context.Context) error {
 	}
 }
 
-// errLeft is the cause of an orderly end.
+// errLeft is the cancellation cause after a clean shutdown.
 var errLeft = errors.New("crmd: left the cluster")
 
 func (e *Engine) now() step.Time {
 	return step.Time{Mono: e.cfg.Clock.Now(), Wall: e.cfg.Clock.Wall()}
 }
 
-// post hands an event to the core. It blocks while the core is behind.
+// post queues an event for the core. It blocks while the queue is full.
 func (e *Engine) post(ev step.Event) { e.postLater(func() step.Event { return ev }) }
 
-// postLater runs f in the loop, which then hands the event that f returns to the
-// core, nil for none.
+// postLater queues f to run on the main loop, which passes the result to the core unless it is nil.
 func (e *Engine) postLater(f func() step.Event) {
 	select {
 	case e.events <- f:
@@ -188,7 +187,7 @@ func (e *Engine) postLater(f func() step.Event) {
 	}
 }
 
-// Health tells whether the core answers.
+// Health waits until the main loop responds, and returns an error if ctx is done first.
 func (e *Engine) Health(ctx context.Context) error {
 	answered := make(chan struct{})
 	select {
@@ -208,7 +207,7 @@ func (e *Engine) Health(ctx context.Context) error {
 	}
 }
 
-// step hands an event to the core and carries out what it asks for.
+// step passes an event to the core and executes the resulting actions.
 func (e *Engine) step(ev step.Event) {
 	for _, a := range e.core.Step(e.now(), ev) {
 		e.act(a)
@@ -284,7 +283,7 @@ func (e *Engine) act(a step.Action) {
 	}
 }
 
-// report tells people, programs and callers.
+// report executes the actions that log, update metrics, answer callers or end the process.
 func (e *Engine) report(a step.Action) {
 	switch x := a.(type) {
 	case step.Reply:
@@ -345,7 +344,7 @@ func level(l step.Level) slog.Level {
 	return [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}[l]
 }
 
-// full ends the controller where a queue overflowed.
+// full ends the controller if ok is false, which means that a queue has overflowed.
 func (e *Engine) full(ok bool) {
 	if !ok {
 		e.cancel(errOverflow)
@@ -373,7 +372,7 @@ func (e *Engine) setTimer(x step.SetTimer) {
 	})
 }
 
-// pause waits between attempts; it tells whether to go on.
+// pause sleeps for the backoff of the given attempt. It returns false if ctx is done first.
 func (e *Engine) pause(ctx context.Context, attempt int) bool {
 	d := longRetry
 	if attempt < 6 {
@@ -382,7 +381,7 @@ func (e *Engine) pause(ctx context.Context, attempt int) bool {
 	return e.sleep(ctx, d)
 }
 
-// sleep reports whether a time has passed before the context ended.
+// sleep sleeps for d. It returns false if ctx is done first.
 func (e *Engine) sleep(ctx context.Context, d time.Duration) bool {
 	t := e.cfg.Clock.NewTimer(d)
 	defer t.Stop()
@@ -407,12 +406,12 @@ func (e *Engine) awaitWrites() {
 	}
 }
 
-// leave ends the membership and the controller, once what was sent is out.
+// leave clears the executor's history, leaves the group and ends the controller.
 func (e *Engine) leave(cause error) {
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
-	// What stays active here, in maintenance mode, may be changed by hand before a
-	// controller joins again: that one must find an empty history, and probe.
+	// Resources that stay active in maintenance mode may be changed by hand before the node rejoins. The next
+	// controller must therefore find an empty history, so that the resources are probed.
 	soon, done := context.WithTimeout(ctx, stopTimeout/2)
 	if err := e.cfg.Exec.Forget(soon, ""); err != nil {
 		e.cfg.Log.Warn("executor keeps its history", "error", err.Error())

@@ -11,12 +11,12 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// maxJoined bounds the bytes from which a write takes no further one along.
+// maxJoined is the size in bytes at which a batch of writes stops growing.
 const maxJoined = 64 << 10
 
-// joined returns a write with the records that wait right behind it, and the tokens of
-// those. Each node carries out each write, so that a busy cluster is better off with few.
-// No result is written over before the DC has seen it.
+// joined batches a write with the operation records that are queued directly behind it, and returns the tokens of
+// the added writes. Every node has to apply every write, so fewer writes help a busy cluster. A batch never
+// overwrites a result before the DC has seen it.
 func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
 	all, ok := first.(step.Write)
 	if !ok || all.History == "" {
@@ -39,15 +39,15 @@ func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step
 
 const (
 	maxLinger = 200 * time.Millisecond
-	// stillBusy is how long a slow write says that the CIB is busy.
+	// stillBusy is how long the duration of a write is used as a measure of the CIB's load.
 	stillBusy = time.Second
 )
 
-// lastWrite is when the write before was under way.
+// lastWrite records when the previous write began and ended.
 type lastWrite struct{ began, ended time.Duration }
 
-// linger returns how long the record that an operation has begun waits for others, and for
-// the result: as long as a write takes just now, which on a calm cluster is next to nothing.
+// linger returns how long to delay a pending-operation record so that it can be batched with other records or with
+// its result. The delay equals the duration of the last write, which is negligible on a quiet cluster.
 func (l lastWrite) linger(next step.Action, now time.Duration) time.Duration {
 	if w, ok := next.(step.Write); !ok || !w.Pending || now-l.ended > stillBusy {
 		return 0

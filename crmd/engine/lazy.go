@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// Lazy is a controller that may not be there yet: until messaging has told who
-// this node is, it answers that it is starting.
+// Lazy stands in for an [Engine] that cannot be created until the messaging daemon has reported this node's ID.
+// Until then, it reports that the controller is starting.
 type Lazy struct {
-	Node string // this node's name, as far as known
+	Node string // this node's name, as far as it is known
 	e    atomic.Pointer[Engine]
 }
 
-// Set puts the controller in.
+// Set installs the engine.
 func (l *Lazy) Set(e *Engine) { l.e.Store(e) }
 
 func (l *Lazy) get() (*Engine, error) {
@@ -29,7 +29,7 @@ func (l *Lazy) get() (*Engine, error) {
 	return nil, crmd.ErrNoDC
 }
 
-// Health tells whether the controller answers, where there is one.
+// Health checks the engine, and returns nil if there is none yet.
 func (l *Lazy) Health(ctx context.Context) error {
 	if e := l.e.Load(); e != nil {
 		return e.Health(ctx)
@@ -37,8 +37,8 @@ func (l *Lazy) Health(ctx context.Context) error {
 	return nil
 }
 
-// As returns the controller as a user has it. As long as there is none, he has one that
-// is starting: nothing that comes later is his by accident.
+// As returns a controller that checks access for the given user. If there is no engine yet, the result stays in
+// the starting state forever, so that the user never gets unchecked access to the engine.
 func (l *Lazy) As(u acl.User) crmd.Controller {
 	if e := l.e.Load(); e != nil {
 		return e.As(u)
@@ -144,8 +144,7 @@ func (l *Lazy) RemoveNode(ctx context.Context, node string) error {
 	return e.RemoveNode(ctx, node)
 }
 
-// RequestShutdown implements [crmd.Controller]. A controller that has not begun
-// has nothing to drain.
+// RequestShutdown implements [crmd.Controller]. It does nothing if there is no engine yet.
 func (l *Lazy) RequestShutdown(ctx context.Context) error {
 	if e := l.e.Load(); e != nil {
 		return e.RequestShutdown(ctx)

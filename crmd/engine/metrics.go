@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// Metrics are the controller's figures for Prometheus.
+// Metrics holds the controller's Prometheus metrics.
 type Metrics struct {
 	isDC        prometheus.Gauge
 	state       *prometheus.GaugeVec
@@ -25,7 +25,7 @@ type Metrics struct {
 	fencing     *prometheus.CounterVec
 }
 
-// NewMetrics registers the figures.
+// NewMetrics creates the metrics and registers them with reg.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		isDC:      prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorate_crmd_is_dc", Help: "1 where this node is the designated coordinator."}),

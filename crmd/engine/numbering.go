@@ -10,9 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// numbering returns a function that gives each change of the CIB a number of its
-// own, under which it may be sent again. Recovery waits for no disk, so what the
-// controller writes need only be held by the other nodes.
+// numbering returns a function that gives each CIB write a unique request ID, so that the write can be resent
+// safely. It also sets HeldOnly, so that recovery never waits for a write to reach a disk.
 func numbering() func(step.Action) step.Action {
 	run, n := rand.Text(), 0
 	return func(a step.Action) step.Action {

@@ -8,17 +8,16 @@ import (
 	"sync"
 )
 
-// A queue is a bounded first-in first-out list between the loop, which never
-// waits, and one worker.
+// A queue is a bounded FIFO queue from the main loop, which never blocks, to one worker.
 type queue[T any] struct {
 	mu   sync.Mutex
 	list []T           // guarded by mu
-	wake chan struct{} // has a token when list is not empty
+	wake chan struct{} // signaled when an item is added
 }
 
 func newQueue[T any]() *queue[T] { return &queue[T]{wake: make(chan struct{}, 1)} }
 
-// push appends; it tells whether there was room.
+// push appends an item. It returns false if the queue is full.
 func (q *queue[T]) push(x T) bool {
 	q.mu.Lock()
 	ok := len(q.list) < maxQueued
@@ -33,7 +32,7 @@ func (q *queue[T]) push(x T) bool {
 	return ok
 }
 
-// pop waits for the next; ok is false when ctx ends.
+// pop removes the first item, waiting for one if necessary. The result ok is false if ctx is done first.
 func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	for {
 		q.mu.Lock()
@@ -52,7 +51,7 @@ func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	}
 }
 
-// popIf takes the next one if there is one and it fits.
+// popIf removes the first item if there is one and it satisfies fits, and reports whether it did.
 func (q *queue[T]) popIf(fits func(T) bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -63,14 +62,14 @@ func (q *queue[T]) popIf(fits func(T) bool) bool {
 	return true
 }
 
-// clear drops what waits.
+// clear discards all queued items.
 func (q *queue[T]) clear() {
 	q.mu.Lock()
 	q.list = nil
 	q.mu.Unlock()
 }
 
-// keyed runs jobs of one key in order and those of different keys side by side.
+// keyed runs jobs with the same key in order, and jobs with different keys concurrently.
 type keyed struct {
 	mu   sync.Mutex
 	jobs map[string][]func() // guarded by mu; a key is present while a goroutine serves it

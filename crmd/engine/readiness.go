@@ -23,7 +23,7 @@ func (e *Engine) describeFence(x step.DescribeFence) {
 	e.post(step.FenceDescribed{Agent: x.Agent, Info: info, Err: err})
 }
 
-// Readiness returns the metrics of whether nodes can be fenced.
+// Readiness returns a collector of the metrics that show whether each node can be fenced.
 func (e *Engine) Readiness() prometheus.Collector {
 	return readiness{
 		e:      e,

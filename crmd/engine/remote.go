@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// Remotes prepares an attachment to a remote node, by the parameters of its connection.
+// Remotes creates a client for a remote node from the parameters of its connection resource.
 type Remotes func(node string, params map[string]string) (Remote, error)
 
-// A Remote is the executor of a remote node, which answers while there is a session.
+// A Remote is the executor of a remote node. It answers only during a session.
 type Remote interface {
 	lrmd.Executor
-	// Session connects, however long the machine is silent, and then runs use with a
-	// context that ends with the session. It returns how long nothing was heard by then. An
-	// error is final. leaves is called whenever the machine asks to shut down.
+	// Session keeps trying to connect, and then calls use with a context that ends with the session. It returns
+	// how long the remote node had been silent when the session ended. The caller must not retry after an error.
+	// Session calls leaves whenever the remote node asks to shut down.
 	Session(ctx context.Context, leaves func(), use func(context.Context)) (time.Duration, error)
 }
 
@@ -35,11 +35,11 @@ func (e *Engine) attach(x step.Attach) {
 			err = e.keep(ctx, x.On, r)
 		}
 		e.post(step.RemoteLost{On: x.On, Err: err, Taken: errors.Is(err, link.ErrTaken)})
-		<-ctx.Done() // calls wait until the core has answered them in its own way
+		<-ctx.Done() // Outstanding calls must keep waiting until the core has detached and failed them itself.
 	})
 }
 
-// keep has one session after the other.
+// keep maintains a session with a remote node, and reconnects until a permanent error occurs.
 func (e *Engine) keep(ctx context.Context, on step.Machine, r Remote) error {
 	for {
 		watched := false

@@ -20,7 +20,7 @@ const (
 	timeoutsEvery = 5 * time.Second
 )
 
-// ringTimeouts holds the timeouts that the core was told last.
+// ringTimeouts holds the timeouts that were last reported to the core.
 type ringTimeouts struct {
 	mu   sync.Mutex
 	last step.RingTimeouts // guarded by mu

@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// feedLimit bounds how old the knowledge is by which the watchdog is fed.
+// feedLimit limits the time from the core's decision to feed the watchdog until the watchdog is fed.
 const feedLimit = time.Second
 
 func (e *Engine) feed(x step.Feed) {
 	if !e.feeding.TryLock() {
-		return // the next one is due soon
+		return // The previous call is still running, and the core will ask again soon.
 	}
 	defer e.feeding.Unlock()
 	if e.leaving.Load() {
@@ -47,13 +47,13 @@ func (e *Engine) disarm() {
 
 type vouching struct {
 	sync.Mutex      // held during a call
-	watched    bool // guarded by the mutex; the executor has named a watcher
+	watched    bool // guarded by the mutex; set once the executor has reported a watcher
 }
 
 func (e *Engine) vouch(x step.Vouch) {
 	v := &e.vouching
 	if e.cfg.Vouch == nil || !v.TryLock() {
-		return // the next one is due soon
+		return // The core will ask again soon.
 	}
 	defer v.Unlock()
 	if e.leaving.Load() {
@@ -63,7 +63,7 @@ func (e *Engine) vouch(x step.Vouch) {
 	defer cancel()
 	if x.Sound {
 		st, err := e.cfg.Bus.Status(ctx)
-		// A ring that is being formed may come out without this node.
+		// A ring that is still forming may end up without this node.
 		x.Sound = err == nil && st.View.Quorate && st.State == "operational"
 	}
 	watcher, err := e.cfg.Vouch(ctx, lrmd.Standing{Sound: x.Sound})

@@ -17,18 +17,18 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// execPatience bounds how long an operation waits for an executor that does not
-// answer: a restart of the daemon takes less.
-const execPatience = 100
+// execAttempts limits how often a request is sent to an executor that does not answer. It allows ample time for
+// the daemon to restart.
+const execAttempts = 100
 
-// A machine is the executor of this node or of a remote one.
+// A machine is the executor of this node or of a remote node.
 type machine struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // of the attachment
 	end context.CancelFunc
 }
 
-// inOrder does a job after those of the same resource on a machine.
+// inOrder queues a job behind the earlier jobs for the same resource and machine.
 func (e *Engine) inOrder(on step.Machine, resource string, job func(*machine)) {
 	if m := e.machines[on]; m != nil {
 		e.full(e.execs.push(e, strconv.Itoa(int(on))+" "+resource, func() { job(m) }))
@@ -37,7 +37,7 @@ func (e *Engine) inOrder(on step.Machine, resource string, job func(*machine)) {
 
 func (e *Engine) execute(m *machine, x step.Execute) {
 	var call int
-	err := e.patiently(m, func() (err error) {
+	err := e.withRetries(m, func() (err error) {
 		call, err = m.Execute(m.ctx, x.Op)
 		return err
 	})
@@ -46,7 +46,7 @@ func (e *Engine) execute(m *machine, x step.Execute) {
 
 func (e *Engine) cancelOp(m *machine, x step.CancelOp) {
 	var known bool
-	err := e.patiently(m, func() (err error) {
+	err := e.withRetries(m, func() (err error) {
 		known, err = m.Cancel(m.ctx, x.Resource, x.Action, x.Interval)
 		return err
 	})
@@ -54,14 +54,14 @@ func (e *Engine) cancelOp(m *machine, x step.CancelOp) {
 }
 
 func (e *Engine) forget(m *machine, x step.ForgetRsc) {
-	err := e.patiently(m, func() error { return m.Forget(m.ctx, x.Resource) })
+	err := e.withRetries(m, func() error { return m.Forget(m.ctx, x.Resource) })
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
-// patiently tries again while the executor does not answer.
-func (e *Engine) patiently(m *machine, f func() error) error {
+// withRetries calls f again for as long as the executor does not answer, up to execAttempts times.
+func (e *Engine) withRetries(m *machine, f func() error) error {
 	var err error
-	for attempt := range execPatience {
+	for attempt := range execAttempts {
 		if err = f(); !transient(err) || !e.pause(m.ctx, attempt) {
 			break
 		}
@@ -69,7 +69,7 @@ func (e *Engine) patiently(m *machine, f func() error) error {
 	return err
 }
 
-// metadataTimeout bounds an agent's meta-data action.
+// metadataTimeout is the timeout of an agent's meta-data action.
 const metadataTimeout = 10 * time.Second
 
 func (e *Engine) metadata(m *machine, x step.Metadata) {
@@ -96,14 +96,14 @@ func (e *Engine) fence(x step.RunFence) {
 	e.post(step.FenceRan{ID: x.Run.ID, Op: x.Run.Op, Err: err})
 }
 
-// alertPatience is how long the start of an alert agent may take.
-const alertPatience = 10 * time.Second
+// alertTimeout limits how long starting an alert agent may take.
+const alertTimeout = 10 * time.Second
 
 func (e *Engine) alert(x step.Alert) {
 	if e.cfg.Alert == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, alertPatience)
+	ctx, cancel := context.WithTimeout(e.ctx, alertTimeout)
 	defer cancel()
 	if err := e.cfg.Alert(ctx, lrmd.Alert(x.Call)); err != nil {
 		e.cfg.Log.Warn("alert agent not started", "alert", x.Call.ID, "agent", x.Call.Path, "error", err.Error())
@@ -117,7 +117,7 @@ func (e *Engine) compute(x step.Compute) {
 		defer cancel()
 		reply, err := e.cfg.Policy.Compute(ctx, x.Req)
 		if err != nil && ctx.Err() != nil {
-			err = ctx.Err() // The core tells a canceled run from a failure of the daemon.
+			err = ctx.Err() // The core has to distinguish a canceled run from a failure of the daemon.
 		}
 		var g *graph.Graph
 		if err == nil {
@@ -132,7 +132,7 @@ func withoutGraph(r pengine.Reply) pengine.Reply {
 	return r
 }
 
-// runHandle is the queue of the transition under way.
+// A runHandle holds the queue of the current transition.
 type runHandle struct {
 	mu sync.Mutex
 	q  *queue[step.Action] // guarded by mu
@@ -151,10 +151,9 @@ func (h *runHandle) reset() *queue[step.Action] {
 	return h.q
 }
 
-// begin starts a transition: one goroutine reads its steps, another one tells it
-// results and aborts. A former one that is not over ends here and is not heard
-// any more: the controller gave it up when it laid its office down, and now has
-// the office again.
+// begin starts a transition. One goroutine reads its steps, and another sends it results and aborts. Any earlier
+// transition is canceled and its remaining events are dropped. Such a transition exists if this node gave up the
+// DC role and has won it again.
 func (e *Engine) begin(x step.Begin) {
 	q := e.run.reset()
 	if e.endRun != nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// Describe returns what an agent's metadata say.
+// Describe returns the metadata of a fence agent.
 func (f *Fencer) Describe(ctx context.Context, agent string) (fence.Info, error) {
 	return f.Class.Info(ctx, agent)
 }
 
-// Monitor returns an error unless a device answers.
+// Monitor runs the monitor action of a device and returns an error if it fails.
 func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Duration) error {
 	j := &job{device: d, call: fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params}}
 	if res := f.try(ctx, j, "monitor", timeout); !succeeded(res) {
@@ -26,14 +26,14 @@ func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Dur
 	return nil
 }
 
-// Knows returns an error unless [Fencer.Fence] would use a device against a target.
+// Knows returns an error if [Fencer.Fence] would refuse to use the device for the target.
 func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error {
 	_, err := f.prepare(ctx, d, "off", target, timeout)
 	return err
 }
 
-// prove asks a device for the state of a node that runs. Of one that knows no status, an
-// answer is all that can be had.
+// prove checks that a device reports a running node as switched on. If the agent has no status action, prove can
+// only check that the device answers.
 func (f *Fencer) prove(ctx context.Context, j *job) error {
 	action, target := "status", j.call.Target
 	if !j.info.Supports(action) {

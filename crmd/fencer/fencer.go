@@ -18,42 +18,42 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// Agents runs fence agents; [fence.Class] is one.
+// Agents runs fence agents. [fence.Class] implements it.
 type Agents interface {
 	Info(ctx context.Context, agent string) (fence.Info, error)
 	Call(ctx context.Context, call fence.Call) agents.Result
 	Hosts(ctx context.Context, call fence.Call) ([]string, agents.Result)
 }
 
-// Fencer runs fence agents of this machine. It is safe for concurrent use.
+// A Fencer runs the fence agents of this machine. It is safe for concurrent use.
 type Fencer struct {
 	Class Agents
 	Clock clock.Clock
-	// Node is this node's name. Without it an action that only its target can do is
-	// done here whatever the target is.
+	// Node is the name of this node. If it is empty, actions that only the target may run are allowed for any
+	// target.
 	Node string
 
 	mu    sync.Mutex
-	lists map[string]hostList // by device; guarded by mu
+	lists map[string]hostList // keyed by device ID; guarded by mu
 }
 
-// hostList is what a device said last of the nodes that it can fence.
+// A hostList is the cached list of the nodes that a device can fence.
 type hostList struct {
-	params map[string]string // with which it was asked
+	params map[string]string // the device's parameters when the list was fetched
 	hosts  []string
 	at     time.Duration
 }
 
 const (
-	// retryPause is waited between two tries of an action.
+	// retryPause is the delay between two attempts of an action.
 	retryPause = time.Second
-	// listAge is for how long a device's list is not asked for again.
+	// listAge is how long a device's host list is cached.
 	listAge = time.Minute
-	// AskTimeout is how long a list or status may take where nothing is configured.
+	// AskTimeout is the default timeout of the list and status actions.
 	AskTimeout = time.Minute
 )
 
-// job is one fencing by a device.
+// A job is one action of one device against one target.
 type job struct {
 	device   fencing.Device
 	info     fence.Info
@@ -61,10 +61,9 @@ type job struct {
 	deadline time.Duration
 }
 
-// Fence finds out whether the device can fence the
-// target, where its configuration does not say, and tries the action as often as
-// configured. All that takes no longer than timeout. The action status only checks
-// that the target could be fenced.
+// Fence runs an action of a device against a target, with the configured number of retries. If the configuration
+// does not say whether the device can fence the target, Fence asks the device first. The timeout covers all of
+// these steps. The action "status" only checks that the target could be fenced.
 func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error {
 	j, err := f.prepare(ctx, d, action, target, timeout)
 	if err != nil {
@@ -80,18 +79,19 @@ func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target str
 	return failure(res, "device %s: %s of %s: %s", d.ID, action, target, words(res))
 }
 
-// prepare makes sure that the device can do an action to the target from this node.
+// prepare checks that this node can use the device to run the action against the target.
 func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) (*job, error) {
-	// Nobody waits for the answer any longer than that: the node may be fenced by
-	// another device by then, and be back.
+	// The agent must not act after the timeout. By then, another device may have fenced the node, and the node may
+	// have rejoined.
 	deadline := f.Clock.Now() + timeout
 	info, err := f.Class.Info(ctx, d.Agent)
 	if errors.Is(err, fence.ErrNotFound) {
 		return nil, &fencing.Failure{Cause: fencing.NoDevice, Err: fmt.Errorf("device %s: %w", d.ID, err)}
 	}
 	if err != nil {
-		// A machine with too much to do may fail to ask the agent. Without its answer
-		// nobody knows who may let a node in, or whom a device can fence by itself.
+		// An overloaded machine may fail to fetch the metadata. Fencing can go ahead without it if the
+		// configuration lists the target. Unfencing cannot, because only the metadata says which node has to run
+		// it.
 		if can, sure := d.Targets(target); action == "on" || !can || !sure {
 			return nil, fmt.Errorf("device %s: %w", d.ID, err)
 		}
@@ -112,7 +112,7 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 	return j, f.check(ctx, j)
 }
 
-// try runs an action as often as configured within a time.
+// try runs an action with the configured number of retries, within the timeout.
 func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Duration) agents.Result {
 	return f.repeat(ctx, j.device.Options.Retries(action), timeout, func(left time.Duration) agents.Result {
 		call := j.call
@@ -121,8 +121,7 @@ func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Du
 	})
 }
 
-// repeat does something until it succeeds, the time is up or the number of tries
-// is reached.
+// repeat calls do until it succeeds, the timeout expires or the number of tries is reached.
 func (f *Fencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {
@@ -146,7 +145,7 @@ func (f *Fencer) sleep(ctx context.Context) bool {
 	}
 }
 
-// check refuses a target that the device cannot fence.
+// check returns an error if the device cannot fence the target.
 func (f *Fencer) check(ctx context.Context, j *job) error {
 	o, target := j.device.Options, j.call.Target
 	known := true
@@ -169,8 +168,8 @@ func (f *Fencer) check(ctx context.Context, j *job) error {
 	return nil
 }
 
-// checkStatus asks for the target's state: a device that knows it can fence the
-// node. One that cannot tell has to try.
+// checkStatus asks the device for the target's state. A device that knows the state can fence the target. A device
+// without a status action is assumed to be able to.
 func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil
@@ -180,7 +179,7 @@ func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 		call.Action, call.Timeout = "status", left
 		r := f.Class.Call(ctx, call)
 		if fence.Answers(r) {
-			r.Exit = agents.OK // off is an answer as well
+			r.Exit = agents.OK // A device that reports "off" knows the target too.
 		}
 		return r
 	})
@@ -190,15 +189,15 @@ func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	return failure(res, "device %s cannot fence %s: %s", j.device.ID, j.call.Target, words(res))
 }
 
-// share is the time for a question: at most half of what is left, so that there is
-// some for the action itself.
+// share returns the timeout of a list or status query. It is at most half of the remaining time, so that the
+// fencing action gets the rest.
 func (f *Fencer) share(j *job, action string) time.Duration {
 	return min(j.device.Options.Timeout(action, AskTimeout), (j.deadline-f.Clock.Now())/2)
 }
 
-// hosts returns the nodes that a device lists: what it said a moment ago, else what
-// it says now, else what it said last. ok is false where that says nothing of the
-// target.
+// hosts returns the nodes that a device can fence. It uses a recent cached list that contains the target, and
+// otherwise asks the device. If that fails, it falls back on the cached list of any age. The result ok is false if
+// the list does not settle whether the device can fence the target.
 func (f *Fencer) hosts(ctx context.Context, j *job) (hosts []string, ok bool) {
 	last, known := f.lastList(j.device)
 	if known && f.Clock.Now()-last.at < listAge && j.device.Options.InDynamic(j.call.Target, last.hosts) {
@@ -224,7 +223,7 @@ func (f *Fencer) lastList(d fencing.Device) (hostList, bool) {
 	return l, ok && maps.Equal(l.params, d.Params)
 }
 
-// maxLists bounds the devices whose lists are remembered.
+// maxLists limits the number of cached host lists.
 const maxLists = 1000
 
 func (f *Fencer) keepList(d fencing.Device, hosts []string) {
@@ -238,7 +237,7 @@ func (f *Fencer) keepList(d fencing.Device, hosts []string) {
 
 func succeeded(r agents.Result) bool { return r.Status == agents.StatusDone && r.Exit == agents.OK }
 
-// failure makes an error of a result, with its cause.
+// failure returns an error for a failed result, with the [fencing.Cause] that its status implies.
 func failure(r agents.Result, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	switch r.Status {

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package node puts a node's controller together: connections to the daemons
-// below, the engine, its socket and its metrics.
+// Package node assembles the controller daemon: the connections to the other local daemons, the engine, the API
+// socket and the metrics.
 package node

@@ -37,7 +37,7 @@ import (
 	transitionclient "github.com/quorate/quorate/transition/client"
 )
 
-// Setup defines the daemon's own flags and returns its body.
+// Setup defines the daemon's flags and returns its main function.
 func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	hide := fs.String("metrics-hide-attributes", "", "`names` of node attributes that the metrics leave out, as \"site,secret-*\"")
 	return func(ctx context.Context, env *daemon.Env) error {
@@ -51,7 +51,7 @@ func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	}
 }
 
-// run returns when this node has left the cluster.
+// run runs the controller until this node has left the cluster.
 func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	cfg, below, closeAll, err := connect(env)
 	defer closeAll()
@@ -79,7 +79,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 
 	st, err := whoAmI(ctx, env, cfg.Bus)
 	if err != nil {
-		return nil // stopped before there was a ring: nothing to leave
+		return nil // The daemon was stopped before it had joined a ring, so there is nothing to leave.
 	}
 	cfg.Core = coreConfig(st, host)
 	cfg.Core.BootID = bootID(env.Paths)
@@ -108,14 +108,13 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	return err
 }
 
-// clients can do more than the interfaces of their layers.
+// clients holds the concrete clients, which have more methods than the interfaces in [engine.Config].
 type clients struct {
 	executor *lrmdclient.Client
 	store    *cibclient.Client
 }
 
-// connect prepares the connections to the daemons below; none of them need be
-// there yet.
+// connect creates the clients of the other local daemons. Those daemons do not have to be running yet.
 func connect(env *daemon.Env) (cfg engine.Config, below clients, closeAll func(), err error) {
 	var closers []func() error
 	closeAll = func() {
@@ -149,8 +148,8 @@ func connect(env *daemon.Env) (cfg engine.Config, below clients, closeAll func()
 	}, clients{executor, store}, closeAll, nil
 }
 
-// resetMachine restarts the machine: by itself where this daemon may, else by the
-// executor. It returns only where both fail.
+// resetMachine reboots the machine at once. If this process cannot do that, it asks the executor. It returns only
+// if the reset fails.
 func resetMachine(root string, devices *lrmdclient.Devices) error {
 	err := reset.Machine(root)
 	if err != nil && !errors.Is(err, reset.ErrRelocated) {
@@ -159,13 +158,13 @@ func resetMachine(root string, devices *lrmdclient.Devices) error {
 	return err
 }
 
-// Pauses between questions to a messaging daemon that does not answer yet.
+// The first and the longest delay between requests to a messaging daemon that does not answer yet.
 const (
 	firstPause = 50 * time.Millisecond
 	longPause  = time.Second
 )
 
-// whoAmI asks messaging for this node's id and name until it answers.
+// whoAmI asks the messaging daemon for this node's ID and name, and retries until it gets an answer.
 func whoAmI(ctx context.Context, env *daemon.Env, bus messaging.Bus) (messaging.Status, error) {
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		st, err := bus.Status(ctx)
@@ -194,13 +193,12 @@ func coreConfig(st messaging.Status, host string) view.Config {
 
 func newUUID() string {
 	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails
+	_, _ = rand.Read(b[:]) // rand.Read never fails.
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// drain asks for this node's resources to be stopped when the daemon is told to
-// end.
+// drain requests a clean shutdown of this node when the daemon is told to exit.
 func drain(ctx context.Context, env *daemon.Env, e *engine.Engine) {
 	<-ctx.Done()
 	// The controller itself gives up after shutdown-escalation.

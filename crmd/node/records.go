@@ -27,7 +27,7 @@ func newKeeper(env *daemon.Env, cfg engine.Config, executor *lrmdclient.Client) 
 	return keeper.New(keeper.Config{Bus: cfg.Bus, Store: cfg.Store, Paths: env.Paths, Call: devices.Call, Clock: env.Clock, Log: env.Log})
 }
 
-// serve answers for the controller and for the records on one socket, until ctx is done.
+// serve serves the controller API and the records API on one socket until ctx is done.
 func serve(ctx context.Context, env *daemon.Env, c crmdserver.Controller, k *keeper.Keeper, lis net.Listener) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()

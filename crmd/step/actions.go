@@ -17,22 +17,20 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An Action is something that the shell is to do. Actions of one kind are done
-// in the order given.
+// An Action is a request from the core to the shell. The shell executes actions of the same kind in order.
 type Action interface{ action() }
 
-// A Token connects an action with the event that answers it, and a call with its
-// [Reply].
+// A Token links an action to the event that answers it, or an API call to its [Reply].
 type Token int
 
-// A Machine names an executor: zero is that of this node, any other value one attachment
-// to a remote node.
+// A Machine identifies an executor. Zero is this node's executor, and any other value is one attachment to a
+// remote node.
 type Machine int
 
-// Level is the weight of a log line.
+// A Level is the severity of a log message.
 type Level int
 
-// The levels.
+// The log levels.
 const (
 	Debug Level = iota
 	Info
@@ -41,41 +39,42 @@ const (
 )
 
 type (
-	// JoinGroup asks for membership in the controllers' group.
+	// JoinGroup joins the controllers' process group.
 	JoinGroup struct{}
-	// LeaveGroup ends it, and the controller with it: for good where there is an error.
+	// LeaveGroup leaves the group cleanly and ends the controller. The controller exits with Err, if it is set.
 	LeaveGroup struct {
 		Why    string
 		Err    error
-		Disarm bool // the watchdog
+		Disarm bool // disarm the watchdog before leaving
 	}
 	// Send multicasts a message.
 	Send struct{ Msg *wire.Message }
-	// Write changes the CIB; WriteDone answers it. Writes and Attrs are done one
-	// after the other.
+	// Write changes the CIB, and [WriteDone] answers it. Writes and attribute updates are executed one at a time,
+	// in order.
 	Write struct {
 		Token Token
 		Req   cib.Request
-		// History names the resource where the request is a <status> to modify with records
-		// of that one alone. Such writes may be done as one.
+		// History is the ID of a resource if the request only adds operation records of that resource to the
+		// status section. The shell may batch such writes.
 		History string
-		// Pending: the records say that an operation has begun, which nobody has to see.
+		// Pending is set if the records only say that an operation has begun, so a later result may overwrite
+		// them.
 		Pending bool
 	}
-	// Attr changes a node attribute; WriteDone answers it.
+	// Attr changes a node attribute. [WriteDone] answers it.
 	Attr struct {
 		Token Token
 		Up    cib.AttrUpdate
 	}
-	// Compute asks the policy engine; Computed answers it.
+	// Compute runs the scheduler. [Computed] answers it.
 	Compute struct {
 		Token Token
 		Req   pengine.Request
 	}
-	// StopCompute tells that nobody wants the answer to the last Compute any more; it
-	// is awaited all the same, so that one computation is under way at a time.
+	// StopCompute cancels the last [Compute]. The core still waits for the answer, so that only one scheduler run
+	// is in progress at a time.
 	StopCompute struct{}
-	// Begin starts a transition; its steps come as [TransitionStep].
+	// Begin starts a transition. Its steps arrive as [TransitionStep] events.
 	Begin struct {
 		Graph *graph.Graph
 		Opts  transition.Options
@@ -84,100 +83,99 @@ type (
 	Confirm struct{ Confirm transition.Confirm }
 	// Abort ends the transition early.
 	Abort struct{ Abort transition.Abort }
-	// Attach keeps a session with a remote node that this one holds, until Detach or
-	// [RemoteLost]. Each time that it is reached, an [LRMSnapshot] comes.
+	// Attach maintains a session with a remote node whose connection this node holds, until [Detach] or
+	// [RemoteLost]. An [LRMSnapshot] arrives each time a session is established.
 	Attach struct {
 		On     Machine
 		Node   string
-		Params map[string]string // of the connection resource
+		Params map[string]string // the parameters of the connection resource
 	}
-	// Detach ends that. What was asked of the machine is not answered any more.
+	// Detach ends an attachment. Outstanding requests to the remote node are not answered.
 	Detach struct{ On Machine }
-	// Execute runs an operation; Accepted answers it, results come
-	// as [LRMResult].
+	// Execute runs an operation. [Accepted] answers it, and the results arrive as [LRMResult] events.
 	Execute struct {
 		On    Machine
 		Token Token
 		Op    lrmd.Op
 	}
-	// CancelOp ends a recurring operation; Cancelled answers it.
+	// CancelOp cancels a recurring operation. [Cancelled] answers it.
 	CancelOp struct {
 		On               Machine
 		Token            Token
 		Resource, Action string
 		Interval         time.Duration
 	}
-	// ForgetRsc has the executor forget a resource; Cancelled answers it.
+	// ForgetRsc deletes a resource's history from the executor. [Cancelled] answers it.
 	ForgetRsc struct {
 		On       Machine
 		Token    Token
 		Resource string
 	}
-	// Metadata asks for an agent's metadata; GotMetadata answers it.
+	// Metadata fetches an agent's metadata. [GotMetadata] answers it.
 	Metadata struct {
 		On    Machine
 		Agent lrmd.Agent
 	}
-	// RunFence runs a fence device on this node; FenceRan answers it.
+	// RunFence runs a fence device on this node. [FenceRan] answers it.
 	RunFence struct {
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
-	// DescribeFence asks what a fence agent can do; FenceDescribed answers it.
+	// DescribeFence fetches a fence agent's metadata. [FenceDescribed] answers it.
 	DescribeFence struct{ Agent string }
-	// CheckFence asks a device for the state of a target; FenceChecked answers it.
+	// CheckFence asks a device for the state of a target. [FenceChecked] answers it.
 	CheckFence struct {
 		Device fencing.Device
 		Target string
 	}
-	// Feed has the machine reset unless it is fed again within Timeout; 0 ends that. Fed
-	// answers it.
+	// Feed feeds the watchdog, which resets the machine unless it is fed again within Timeout. A Timeout of 0
+	// disarms the watchdog. [Fed] answers the action.
 	Feed struct {
 		Timeout time.Duration
-		// IfQuorate: only where the messaging daemon says so right now. One that hangs
-		// reports no loss of quorum.
+		// IfQuorate makes the shell feed only if the messaging daemon confirms that the node has quorum. A hung
+		// messaging daemon would not report a loss of quorum by itself.
 		IfQuorate bool
 	}
-	// Alert runs an alert agent; nobody waits for it.
+	// Alert runs an alert agent in the background.
 	Alert struct{ Call alerts.Call }
-	// SetTimer asks for TimerFired at a time of the monotonic clock; a new one of
-	// the same name replaces the old.
+	// SetTimer requests a [TimerFired] event at a time on the monotonic clock. It replaces any earlier timer with
+	// the same name.
 	SetTimer struct {
 		Name string
 		At   time.Duration
 	}
-	// StopTimer withdraws a timer.
+	// StopTimer cancels a timer.
 	StopTimer struct{ Name string }
-	// Reply answers a call of the API.
+	// Reply answers an API call.
 	Reply struct {
 		Token Token
 		Err   error
-		Value any // of calls that ask for something
+		Value any // the result, if the call has one
 	}
-	// Log is a line for the log.
+	// Log writes a log message.
 	Log struct {
 		Level Level
 		Msg   string
 		Attrs []any
 	}
-	// StateChanged tells of a step of the state machine.
+	// StateChanged reports a transition of the controller's state machine.
 	StateChanged struct {
 		From, To fsa.State
 		Input    fsa.Input
 		Cause    string
 	}
-	// RunEnded tells how a transition ended, for metrics.
+	// RunEnded reports the end of a transition, for the metrics.
 	RunEnded struct {
 		Done transition.Done
 		Took time.Duration
 	}
-	// Note counts something, for metrics.
+	// Note increments a metrics counter.
 	Note struct{ What, Label string }
-	// Draining says each second what keeps a node from stopping that was told to.
+	// Draining reports, once a second, what a requested shutdown of this node is waiting for.
 	Draining struct{ WaitsFor string }
-	// Panic resets the machine at once, with all that runs on it.
+	// Panic resets the machine at once, without stopping anything.
 	Panic struct{ Why error }
-	// Exit ends the controller for good.
+	// Exit ends the controller without leaving the group.
 	Exit struct{ Err error }
 )
 

@@ -19,50 +19,48 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Time is when an event happened: on the monotonic clock and on the calendar.
+// Time is the time of an event on both the monotonic clock and the wall clock.
 type Time struct {
 	Mono time.Duration
 	Wall time.Time
 }
 
-// An Event is something that happened.
+// An Event is an input to the controller's core.
 type Event interface{ event() }
 
-// Events of the ring and the controllers' group.
+// Events from the ring and the controllers' group.
 type (
-	// GroupJoined tells which member this controller is; configuration changes
-	// follow.
+	// GroupJoined reports this controller's member ID in the group. [ConfigChange] events follow it.
 	GroupJoined struct{ Self messaging.MemberID }
-	// GroupLost is the end of the connection to the group, which is joined again.
+	// GroupLost reports that the connection to the group has ended. The core then joins the group again.
 	GroupLost struct{}
-	// ConfigChange tells who is in the group.
+	// ConfigChange reports the members of the group.
 	ConfigChange struct{ Change *messaging.ConfigChange }
-	// Quorum is the ring's view of membership and votes.
+	// Quorum reports the ring's membership and votes.
 	Quorum struct{ View messaging.QuorumView }
-	// Message is a message of the group.
+	// Message is a message that a member has sent to the group.
 	Message struct {
 		From messaging.MemberID
 		Msg  *wire.Message
 	}
 )
 
-// Events of the CIB.
+// Events from the CIB.
 type (
-	// CIBSnapshot is a whole document: the first one, or one that replaced what was
-	// known. It belongs to the core from here on.
+	// CIBSnapshot delivers a whole document, at startup or when the CIB was replaced. The core takes ownership of
+	// the document.
 	CIBSnapshot struct {
 		Root    *etree.Element
 		Version cib.Version
 	}
-	// CIBChanged is one change: the document after it, its version and its
-	// patchset.
+	// CIBChanged reports one change of the CIB, with the resulting document, its version and the patchset.
 	CIBChanged struct {
 		Root    *etree.Element
 		Version cib.Version
 		Patch   *etree.Element
 	}
-	// CIBLost tells that the CIB cannot be watched. The last document stays, and
-	// nothing is computed from it; a snapshot follows.
+	// CIBLost reports that the CIB watch has failed. The core keeps the last document but does not run the
+	// scheduler until the next [CIBSnapshot].
 	CIBLost struct{}
 	// WriteDone answers a [Write] or an [Attr].
 	WriteDone struct {
@@ -72,7 +70,7 @@ type (
 	}
 )
 
-// Events of the policy engine and the transition engine.
+// Events from the scheduler and the transition engine.
 type (
 	// Computed answers a [Compute].
 	Computed struct {
@@ -81,24 +79,22 @@ type (
 		Reply pengine.Reply
 		Err   error
 	}
-	// TransitionStep is a step of the transition begun last.
+	// TransitionStep is a step of the current transition.
 	TransitionStep struct{ Step transition.Step }
-	// TransitionLost tells that the transition engine went away, or refused.
+	// TransitionLost reports that the transition engine has disconnected or has refused the transition.
 	TransitionLost struct{ Err error }
 )
 
-// Events of the executor and of agents.
+// Events from the executor and from agents.
 type (
-	// LRMSnapshot is what the executor knows: at the start, and whenever the watch
-	// of it began again.
+	// LRMSnapshot delivers an executor's state, at startup and each time its watch is reestablished.
 	LRMSnapshot struct {
 		On       Machine
 		Snapshot lrmd.Snapshot
 	}
-	// LRMLost tells that the executor does not answer; a snapshot follows when it
-	// does again.
+	// LRMLost reports that the local executor does not answer. An [LRMSnapshot] follows when it is back.
 	LRMLost struct{}
-	// LRMResult is a result of the executor.
+	// LRMResult delivers the result of an operation.
 	LRMResult struct {
 		On     Machine
 		Result lrmd.Result
@@ -130,10 +126,10 @@ type (
 	}
 	// FenceChecked answers a [CheckFence].
 	FenceChecked struct{ Err error }
-	// Fed answers a [Feed] that reached the watchdog, or could not.
+	// Fed reports whether a [Feed] reached the watchdog. It is not sent if the shell decided not to feed.
 	Fed struct {
 		Timeout time.Duration
-		Name    string // of the watchdog
+		Name    string // the name of the watchdog device
 		Err     error
 	}
 	// FenceRan answers a [RunFence].
@@ -143,33 +139,33 @@ type (
 	}
 )
 
-// Events of attached remote nodes.
+// Events from attached remote nodes.
 type (
-	// RemoteSilent says that the session has ended, and another one is being tried.
+	// RemoteSilent reports that a session has ended and that the shell is trying to reconnect.
 	RemoteSilent struct {
 		On  Machine
-		For time.Duration // nothing was heard
+		For time.Duration // how long the remote node has been silent
 	}
-	// RemoteLost says that there will be no other session.
+	// RemoteLost reports that the shell has given up reconnecting.
 	RemoteLost struct {
 		On    Machine
 		Err   error
-		Taken bool // another node holds the machine now
+		Taken bool // another cluster node has taken over the connection
 	}
-	// RemoteLeaves says, again and again, that the machine wants to shut down.
+	// RemoteLeaves reports that the remote node wants to shut down. It is sent repeatedly.
 	RemoteLeaves struct{ On Machine }
 )
 
-// TimerFired tells that a timer's time has come.
+// TimerFired reports that a timer has expired.
 type TimerFired struct{ Name string }
 
-// A Call is an event that is answered by a [Reply] with its caller's token.
+// A Call is an event for an API call. The core answers it with a [Reply] that carries the caller's token.
 type Call interface {
 	Event
 	Caller() Token
 }
 
-// Calls of the API.
+// The API calls.
 type (
 	// Fence asks for a node to be fenced.
 	Fence struct {
@@ -178,39 +174,39 @@ type (
 		Tag            string
 		Timeout, Delay time.Duration
 	}
-	// ConfirmFenced is an operator's word that a node is down.
+	// ConfirmFenced is an administrator's confirmation that a node is down.
 	ConfirmFenced struct {
 		Token Token
 		Node  string
 	}
-	// ClearFencing forgets finished fencing operations against a node on all nodes.
+	// ClearFencing deletes a node's finished fencing operations from the history on all nodes.
 	ClearFencing struct {
 		Token Token
 		Node  string
 	}
-	// Cleanup forgets failures or history on one node or all.
+	// Cleanup deletes resource failures or operation history on one node or on all nodes.
 	Cleanup struct {
 		Token Token
 		Req   crmd.CleanupRequest
 	}
-	// Fail reports a made-up failure of a resource.
+	// Fail injects a failure of a resource.
 	Fail struct {
 		Token          Token
 		Resource, Node string
 	}
-	// RemoveNode has all controllers forget a node that left for good.
+	// RemoveNode makes all controllers forget a node that has left the cluster permanently.
 	RemoveNode struct {
 		Token Token
 		Node  string
 	}
-	// NodeStatus asks another node's controller to describe itself.
+	// NodeStatus asks another node's controller for its status.
 	NodeStatus struct {
 		Token Token
 		Node  string
 	}
-	// Shutdown drains this node; the answer comes when it has left.
+	// Shutdown stops this node's resources and leaves the cluster. The reply is sent once the node has left.
 	Shutdown struct{ Token Token }
-	// Abandon forgets a call whose caller does not wait any more.
+	// Abandon discards a call whose caller has stopped waiting.
 	Abandon struct{ Token Token }
 )
 

@@ -3,9 +3,10 @@
 
 package step
 
-// Vouch tells the executor how this node stands, for its SBD disks. Vouched answers it.
+// Vouch tells the executor whether this node may keep running without its SBD disks. [Vouched] answers it.
 type Vouch struct {
-	// Sound is passed on only if the messaging daemon confirms the quorum right now.
+	// Sound is set if no fencing of this node can be in progress. The shell clears it unless the messaging daemon
+	// confirms that the node has quorum.
 	Sound bool
 }
 

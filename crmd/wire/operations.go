@@ -10,14 +10,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A JoinConfirm brings a member's whole operation history.
+// A JoinConfirm completes a member's join and carries its whole operation history.
 type JoinConfirm struct {
 	JoinID int
-	LRM    []byte // the <lrm> element, XML text
-	// Shutdown tells that the member is to shut down.
+	LRM    []byte // the <lrm> element as XML text
+	// Shutdown is set if the member is shutting down.
 	Shutdown bool
-	// Written tells that the member has put its history into the CIB as the DC
-	// asked, and Version is that of the document then.
+	// Written is set if the member has written its history to the CIB at the DC's request. Version is the CIB
+	// version after that write.
 	Written bool
 	Version string
 }
@@ -34,36 +34,36 @@ type Ack struct {
 	Key     string
 	OK      bool
 	Why     string
-	Version string // of the CIB that shows the action's effect
+	Version string // the CIB version that shows the action's effect
 }
 
-// A Forget asks a node to forget operation history, so that it is probed again.
+// A Forget asks a node to delete operation history, so that the resources are probed again.
 type Forget struct {
 	ID                 string
 	To                 messaging.NodeID
-	Resource           string // "" is all
+	Resource           string // "" means all resources
 	Operation          string
 	Interval           time.Duration
 	FailuresOnly       bool
 	ResourceIsInstance bool
-	// Remote names the remote node behind To that is meant, if any.
+	// Remote is set if the request is for a remote node whose connection To holds.
 	Remote string `since:"2"`
 }
 
 // A Forgotten answers a Forget.
 type Forgotten struct {
 	ID      string
-	Why     string // "" is success
+	Why     string // the reason for a failure, or "" on success
 	Version string
 }
 
-// A Fail asks the node that knows a resource for a made-up failure of it.
+// A Fail asks a node to inject a failure of one of its resources.
 type Fail struct {
 	ID       string
 	To       messaging.NodeID
 	Resource string
-	Remote   string `since:"2"` // as in Forget
+	Remote   string `since:"2"` // see Forget.Remote
 }
 
-// An Expired says that the DC has removed the record of a resource's last failure on a node.
+// An Expired announces that the DC has removed the record of a resource's last failure on a node.
 type Expired struct{ Node, Resource string }

@@ -13,36 +13,35 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The versions of the messages that this release speaks.
+// The range of protocol versions that this release supports.
 const (
 	Oldest = 1
 	Newest = 3
 )
 
-// meeting is the version of the messages by which controllers find out what they
-// have in common. It is for ever.
-const meeting = 1
+// handshakeVersion is the version of the messages with which controllers negotiate a version. It never changes.
+const handshakeVersion = 1
 
-// meets reports whether the message is one of those.
-func (m *Message) meets() bool {
+// isHandshake reports whether the message is exchanged before a version is agreed.
+func (m *Message) isHandshake() bool {
 	return m.Vote != nil || m.NewRound != nil || m.Force != nil || m.Offer != nil ||
 		m.Announce != nil || m.JoinRequest != nil || m.JoinAck != nil
 }
 
-// ErrLater is a message of a kind that not all members know.
+// ErrLater is the error for a message type that some members of the group do not support.
 var ErrLater = errors.New("wire: not all controllers know this kind of message")
 
-// Speaks is the range of versions that a controller speaks. The zero value, which
-// is what a message of the first release says, is 1..1.
+// Speaks is the range of protocol versions that a controller supports. The first release sends the zero value,
+// which means version 1 only.
 type Speaks struct {
 	Min int `codec:"min,omitempty"`
 	Max int `codec:"max,omitempty"`
 }
 
-// Spoken returns the range of this release.
+// Spoken returns the range of versions that this release supports.
 func Spoken() Speaks { return Speaks{Oldest, Newest} }
 
-// String shows the range as 1..2.
+// String formats the range like "1..2".
 func (s Speaks) String() string { return s.span().String() }
 
 func (s Speaks) span() protocol.Range {
@@ -50,21 +49,21 @@ func (s Speaks) span() protocol.Range {
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// Refusal returns why a controller that speaks s has no version in common with
-// this release, and which of the two has to be upgraded; it is empty where they
-// have one. The text continues the node's name: "node3 " + why.
+// Refusal returns "" if a controller that supports s has a version in common with this release. Otherwise it
+// returns an explanation that says which side has to be upgraded. The text is meant to follow the node's name, as
+// in "node3 " + why.
 func (s Speaks) Refusal(name string) string {
 	return Spoken().span().RefusalOf("controller protocol", name, s.span())
 }
 
-// Speakers are the members of the controllers' group with what each one speaks.
-// The zero value has no members.
+// Speakers tracks which protocol versions each member of the controllers' group supports. The zero value has no
+// members.
 type Speakers struct {
 	said    map[messaging.MemberID]Speaks
 	members []messaging.MemberID
 }
 
-// Members sets the members of the group and forgets what others said.
+// Members sets the members of the group and forgets the versions of former members.
 func (s *Speakers) Members(now []messaging.MemberID) {
 	said := make(map[messaging.MemberID]Speaks, len(now))
 	for _, m := range now {
@@ -75,7 +74,7 @@ func (s *Speakers) Members(now []messaging.MemberID) {
 	s.said, s.members = said, append([]messaging.MemberID(nil), now...)
 }
 
-// Heard notes what a member said of itself in a vote or a join message.
+// Heard records the versions that a member announced in a vote or a join message.
 func (s *Speakers) Heard(from messaging.MemberID, r Speaks) {
 	for _, m := range s.members {
 		if m == from {
@@ -84,10 +83,9 @@ func (s *Speakers) Heard(from messaging.MemberID, r Speaks) {
 	}
 }
 
-// Version returns the highest version that all members speak. A member that has
-// not said anything counts as one of the first release. Where members have no
-// version in common, it is the oldest of this release: those that do not know it
-// are refused when they join.
+// Version returns the highest version that all members support. A member that has not announced its versions is
+// assumed to run the first release. If there is no common version, Version returns [Oldest], and the DC refuses
+// the joins of members that do not support it.
 func (s *Speakers) Version() int {
 	all := Spoken().span()
 	for _, m := range s.members {
@@ -99,9 +97,9 @@ func (s *Speakers) Version() int {
 	return int(all.Newest)
 }
 
-// layout is what the tags since say of one kind of message.
+// A layout holds the "since" tags of one message type and its fields.
 type layout struct {
-	index  int // of the field that holds the kind
+	index  int // the index of the type's field in Message
 	since  int
 	fields []field
 }
@@ -140,8 +138,8 @@ func since(f reflect.StructField) int {
 	return n
 }
 
-// reduce makes a message one of a version. It replaces the kind that it changes
-// and leaves the caller's as it is.
+// reduce removes the fields that the given version lacks. It works on a copy of the payload, so that the caller's
+// message is unchanged.
 func reduce(message reflect.Value, layouts []layout, version int) error {
 	for _, l := range layouts {
 		kind := message.Field(l.index)
@@ -163,7 +161,7 @@ func reduce(message reflect.Value, layouts []layout, version int) error {
 	return nil
 }
 
-// introduce has a message in which controllers meet say what this release speaks.
+// introduce adds the versions that this release supports to a vote or a join message.
 func (m *Message) introduce() {
 	say := func(s *Speaks) {
 		if *s == (Speaks{}) {

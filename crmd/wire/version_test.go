@@ -37,7 +37,7 @@ func TestMessagesOfOtherVersionsAreRefusedUnlessTheyMeet(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, err := Decode(b)
-	if err != nil || m.V != meeting {
+	if err != nil || m.V != handshakeVersion {
 		t.Fatalf("the request of a later release is not read: %v, %v", m, err)
 	}
 	want := "speaks controller protocol 4..5, this node 1..3: upgrade this node"
@@ -116,7 +116,7 @@ func TestEachMessageIsReadAtEachVersion(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := Decode(b); err != nil || (got.V != version && !got.meets()) {
+			if got, err := Decode(b); err != nil || (got.V != version && !got.isHandshake()) {
 				t.Errorf("at version %d: %v, %v", version, got, err)
 			}
 		}

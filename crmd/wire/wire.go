@@ -19,14 +19,13 @@ import (
 // Group is the process group of the controllers.
 const Group = messaging.GroupController
 
-// ErrBad is a message that cannot be read.
+// ErrBad is the error for a message that cannot be decoded.
 var ErrBad = errors.New("wire: bad message")
 
-// A Message is one of the kinds below: exactly one field beside V is set. What a
-// release adds, a kind here or a field of a kind, has the tag since:"N" with the
-// version that brings it.
+// A Message is the envelope of all messages between controllers. Exactly one field other than V is set. A message
+// type or field that a later release added has the tag since:"N", where N is the first version that has it.
 type Message struct {
-	// V is the version that the message is sent at, 0 the oldest.
+	// V is the protocol version of the message. Zero means the oldest version.
 	V            int           `codec:"v"`
 	Vote         *Vote         `codec:"vote,omitempty"`
 	NewRound     *NewRound     `codec:"new_round,omitempty"`
@@ -66,22 +65,22 @@ type Outage struct {
 	Daemons string
 }
 
-// A Vote is one controller's part in a round of the election.
+// A Vote describes the sender as a candidate in one round of the election.
 type Vote struct {
 	Speaks
 	Round, Name, FeatureSet string
 	Uptime                  time.Duration
 	DC                      bool
-	// Boot names this run of the voter's controller. The first release says nothing.
+	// Boot identifies the voter's controller process. The first release leaves it empty.
 	Boot string
 	// BootID identifies the boot of the voter's machine. It is empty if the node does not report one.
 	BootID string `codec:",omitempty"`
 }
 
-// A NewRound starts a new round of the election among the present members.
+// A NewRound starts a new round of the election among the current members.
 type NewRound struct{ Round string }
 
-// A Force decides a round by the votes that are in.
+// A Force decides a round from the votes received so far.
 type Force struct{ Round string }
 
 // An Offer invites members to join.
@@ -89,11 +88,11 @@ type Offer struct {
 	Speaks
 	JoinID int
 	To     []messaging.MemberID
-	// Settled tells that the cluster has passed its cold start.
+	// Settled is set if the cluster has completed its cold start.
 	Settled bool
 }
 
-// An Announce tells the DC that the sender knows it and has not joined it.
+// An Announce reminds the DC that the sender has not joined yet.
 type Announce struct{ To messaging.MemberID }
 
 // A JoinRequest answers an offer.
@@ -102,9 +101,9 @@ type JoinRequest struct {
 	JoinID     int
 	FeatureSet string
 	CIBVersion string
-	// Boot names this run of the sender's controller.
+	// Boot identifies the sender's controller process.
 	Boot string
-	// BootID is as in Vote.
+	// BootID identifies the boot of the sender's machine, as in [Vote].
 	BootID string `codec:",omitempty"`
 }
 
@@ -115,27 +114,27 @@ type JoinAck struct {
 	To     messaging.MemberID
 	OK     bool
 	Why    string
-	// Write has the member put its history into the CIB, which has another one,
-	// before it confirms.
+	// Write is set if the CIB has a different history for the member. The member must then write its own history
+	// before it confirms the join.
 	Write bool
 }
 
 // A Shutdown tells a node's controller to leave.
 type Shutdown struct{ To messaging.NodeID }
 
-// A FenceRequest asks the DC for fencing.
+// A FenceRequest asks the DC to fence a node.
 type FenceRequest struct {
 	ID, Target, Action, Client, Origin string
 	Timeout, Delay                     time.Duration
 }
 
-// A FenceRun has a node run a fence device.
+// A FenceRun orders a node to run a fence device.
 type FenceRun struct {
 	To                     messaging.NodeID
-	ID, Op                 string // of this run, and of the operation that it is part of
+	ID, Op                 string // the IDs of this run and of its fencing operation
 	Device, Target, Action string
 	Timeout, Delay         time.Duration
-	// AdminEpoch and Epoch are those of the DC's CIB; earlier releases pass over them.
+	// AdminEpoch and Epoch give the version of the DC's CIB. Earlier releases ignore them.
 	AdminEpoch, Epoch uint64
 	// BootID, if set, withdraws the run when the target turns out to be in another boot. IfAbsent withdraws it when
 	// the target is a member again. Earlier releases ignore both fields.
@@ -150,11 +149,11 @@ type FenceRan struct {
 	ID, Op string
 	OK     bool
 	Why    string
-	// Cause is why it failed, where that decides who tries next; see fencing.Cause.
-	// The first release passes over it.
+	// Cause classifies a failure, which decides what is tried next; see fencing.Cause. The first release ignores
+	// it.
 	Cause string
-	// CutOff is the target, where the device has taken its disks or network away. Earlier
-	// releases pass over it.
+	// CutOff names the target if the device has cut it off from storage or the network. Earlier releases ignore
+	// it.
 	CutOff string
 }
 
@@ -162,47 +161,47 @@ type FenceRan struct {
 type FenceEvent struct {
 	ID, Target, Action, Device, Client, Origin, Delegate, State, Why string
 	Completed                                                        time.Time
-	// Abandoned tells that nobody carried the operation out, Joined that the
-	// request shared the operation of an earlier one, Back that the target has booted
-	// since. The first release passes over them.
+	// Abandoned is set if no DC completed the operation. Joined is set if the request shared the operation of an
+	// earlier request. Back is set if the target has rebooted since the request. The first release ignores all
+	// three.
 	Abandoned, Joined, Back bool
-	// Cause is the kind of a failure; earlier releases pass over it.
+	// Cause classifies a failure. Earlier releases ignore it.
 	Cause string
 	// BootID identifies the incarnation of the target, if it is known. Earlier releases ignore it.
 	BootID string `codec:",omitempty"`
 }
 
-// A FenceManual is an operator's word that a node is down.
+// A FenceManual is an administrator's confirmation that a node is down.
 type FenceManual struct{ Target, Client, Origin string }
 
-// A FenceHistory brings a newcomer up to date.
+// A FenceHistory sends the fencing history to nodes that have just joined.
 type FenceHistory struct {
 	Events []FenceEvent
-	Heard  []FenceEvent `codec:",omitempty"` // from other nodes; they confirm no fencing
+	Heard  []FenceEvent `codec:",omitempty"` // learned from other nodes, for display only
 	// CutOff lists the nodes that a device has cut off and that have not been unfenced since. Unlike the history,
 	// users cannot clear it. ListsCutOff distinguishes an empty list from a message of an earlier release.
 	CutOff      []string `codec:",omitempty"`
 	ListsCutOff bool     `codec:",omitempty"`
 }
 
-// A FenceForget has all nodes forget finished fencing operations against a target;
-// "" is all. The first release passes over it.
+// A FenceForget makes all nodes delete a target's finished fencing operations from their history. An empty Target
+// means all targets. The first release ignores this message.
 type FenceForget struct{ ID, Target string }
 
-// A DCState tells whether the DC has something to do.
+// A DCState announces whether the DC is idle.
 type DCState struct {
 	Idle       bool
 	Transition int
 }
 
-// An Ask wants a node's controller to describe itself. If To is 0, nobody answers: the sender
-// only wants to see the message come back through the ring.
+// An Ask requests the status of a node's controller. If To is 0, no controller answers, because the sender only
+// wants to see the message come back through the ring.
 type Ask struct {
 	ID string
 	To messaging.NodeID
 }
 
-// An Answer answers an Ask.
+// An Answer is the reply to an [Ask].
 type Answer struct {
 	ID                                   string
 	Node, DC, State, Version, FeatureSet string
@@ -211,22 +210,21 @@ type Answer struct {
 	Transition                           int
 }
 
-// A RemoveNode has all controllers forget a node.
+// A RemoveNode makes all controllers forget a node.
 type RemoveNode struct{ Name string }
 
-// handle is shared, because it learns how each type is encoded.
+// handle is shared by all encoders because it caches how each type is encoded.
 var handle codec.MsgpackHandle
 
-// Encode writes a message at the version m.V. It leaves out fields of later
-// versions, and refuses a kind of a later one with [ErrLater]. Votes and join
-// messages say what this release speaks, unless they say something already.
+// Encode encodes a message in version m.V. It omits fields of later versions, and returns [ErrLater] for a message
+// type of a later version. It adds this release's version range to votes and join messages that have none.
 func Encode(m *Message) ([]byte, error) {
 	c := *m
 	if c.V = max(c.V, Oldest); c.V > Newest {
 		return nil, fmt.Errorf("wire: encode: version %d is not spoken, only %v", c.V, Spoken())
 	}
-	if c.meets() {
-		c.V = meeting
+	if c.isHandshake() {
+		c.V = handshakeVersion
 		c.introduce()
 	} else if err := reduce(reflect.ValueOf(&c).Elem(), layouts, c.V); err != nil {
 		return nil, fmt.Errorf("wire: encode: %w", err)
@@ -238,7 +236,7 @@ func Encode(m *Message) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// Decode reads a message of any version that this release speaks.
+// Decode decodes a message of any version that this release supports.
 func Decode(b []byte) (*Message, error) {
 	if len(b) > messaging.MaxMessage {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBad, len(b))
@@ -247,7 +245,7 @@ func Decode(b []byte) (*Message, error) {
 	if err := msgpack.Decode(b, m); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBad, err)
 	}
-	if (m.V < Oldest || m.V > Newest) && (m.V != meeting || !m.meets()) {
+	if (m.V < Oldest || m.V > Newest) && (m.V != handshakeVersion || !m.isHandshake()) {
 		return nil, fmt.Errorf("%w: version %d, this node speaks %v", ErrBad, m.V, Spoken())
 	}
 	return m, nil

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// groupHandle is the present membership, shared by the workers.
+// A groupHandle holds the current group connection, which the workers share.
 type groupHandle struct {
 	mu sync.Mutex
 	g  messaging.Group // guarded by mu
@@ -38,7 +38,7 @@ func (h *groupHandle) set(g messaging.Group) {
 	h.mu.Unlock()
 }
 
-// joinGroup joins the controllers' group and delivers its events until it ends.
+// joinGroup joins the controllers' group and delivers its events until the connection ends.
 func (e *Engine) joinGroup(ctx context.Context) {
 	var g messaging.Group
 	for attempt := 0; ; attempt++ {
@@ -53,7 +53,7 @@ func (e *Engine) joinGroup(ctx context.Context) {
 			return
 		}
 	}
-	e.sends.clear() // messages of a former membership
+	e.sends.clear() // Drop the messages that were queued for an earlier connection.
 	e.group.set(g)
 	self := g.Self()
 	e.post(step.GroupJoined{Self: self})
@@ -86,8 +86,8 @@ func (e *Engine) deliver(ev messaging.Event) {
 	}
 }
 
-// sender multicasts messages in order. What cannot be sent is lost with the
-// membership: the group's end tells the core.
+// sender multicasts the queued messages in order. A message that cannot be sent is dropped, because the core
+// starts over when it learns that the group connection has ended.
 func (e *Engine) sender(ctx context.Context) {
 	for {
 		m, ok := e.sends.pop(ctx)
@@ -108,7 +108,7 @@ func (e *Engine) sender(ctx context.Context) {
 	}
 }
 
-// watchQuorum follows the quorum view.
+// watchQuorum delivers each quorum view to the core.
 func (e *Engine) watchQuorum(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		w, err := e.cfg.Bus.WatchQuorum(ctx)
@@ -131,8 +131,7 @@ func (e *Engine) watchQuorum(ctx context.Context) {
 	}
 }
 
-// watchCIB follows the document. The tree is handed to the core with each
-// change; it is changed only in the core's goroutine.
+// watchCIB delivers each change of the CIB to the core. The document is modified only on the core's goroutine.
 func (e *Engine) watchCIB(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		again, cancel := context.WithCancel(ctx)
@@ -176,8 +175,7 @@ func (e *Engine) change(ch cib.Change, again context.CancelFunc) error {
 	return nil
 }
 
-// apply brings the core's document forward. A patchset that does not fit means
-// that the watch must begin anew.
+// apply applies a patchset to the core's document. If the patchset does not apply, it restarts the watch.
 func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelFunc) step.Event {
 	root := e.core.Document()
 	if root == nil {
@@ -185,7 +183,7 @@ func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelF
 	}
 	next, err := patch.Apply(root, diff)
 	if errors.Is(err, patch.ErrOld) {
-		return nil // the snapshot has it already
+		return nil // The snapshot already includes this change.
 	}
 	if err != nil {
 		e.cfg.Log.Error("patchset does not fit", "version", v.String(), "error", err.Error())
@@ -195,13 +193,12 @@ func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelF
 	return step.CIBChanged{Root: next, Version: v, Patch: diff}
 }
 
-// laterLimit bounds how often a change is sent again that is refused for the moment:
-// a disk may be full for days. The core goes on without it, and compares later.
+// laterLimit limits the retries of a write that the CIB refuses temporarily, because a disk may stay full for
+// days. The core then continues without the write and repairs the difference later.
 const laterLimit = 20
 
-// writer changes the CIB, one request after the other. As long as nobody knows what
-// became of a request it is sent again under its number: what a node knows of its
-// resources must neither be lost nor count twice.
+// writer executes CIB writes one at a time. While the outcome of a request is unknown, it resends the request with
+// the same ID, so that an operation result is neither lost nor applied twice.
 func (e *Engine) writer(ctx context.Context) {
 	numbered := numbering()
 	var last lastWrite
@@ -254,8 +251,7 @@ func (e *Engine) write(ctx context.Context, eff step.Action) (step.Token, cib.Ve
 		if err != nil {
 			return x.Token, cib.Version{}, err
 		}
-		// The answer does not say which document shows the attribute: the present
-		// one of this node does.
+		// SetAttr does not return a CIB version, so use the current local version, which includes the attribute.
 		res, err := e.cfg.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
 		if err != nil {
 			return x.Token, cib.Version{}, nil //nolint:nilerr // the attribute is set
@@ -265,8 +261,7 @@ func (e *Engine) write(ctx context.Context, eff step.Action) (step.Token, cib.Ve
 	return 0, cib.Version{}, nil
 }
 
-// transient reports whether an error is of the connection or says that nobody
-// knows, and is no answer.
+// transient reports whether an error leaves the outcome of a request unknown, as a lost connection does.
 func transient(err error) bool {
 	if answer, ok := errors.AsType[*cib.Error](err); ok {
 		return answer.Outcome() == cib.OutcomeOpen
@@ -275,7 +270,7 @@ func transient(err error) bool {
 		errors.Is(err, context.DeadlineExceeded)
 }
 
-// watchExecutor follows the executor's results.
+// watchExecutor delivers the local executor's results to the core, and reconnects when the watch fails.
 func (e *Engine) watchExecutor(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		watched, err := e.follow(ctx, 0, e.cfg.Exec)
@@ -295,7 +290,7 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 	}
 }
 
-// follow hands what an executor knows to the core, and then its results, until that fails.
+// follow delivers an executor's snapshot and then its results to the core, until the watch fails.
 func (e *Engine) follow(ctx context.Context, on step.Machine, x lrmd.Executor) (watched bool, err error) {
 	w, err := x.Watch(ctx)
 	if err != nil {
