@@ -18,22 +18,22 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Core is one node's controller. It is for one goroutine.
+// A Core is the state machine of one node's controller. It is not safe for concurrent use.
 type Core struct {
 	view  *view.Cluster
 	node  *local.Node
 	dc    *dc.Controller // nil while this node is not the DC
 	calls *calls.Book
 
-	asked    bool // JoinGroup was asked for
-	unfenced bool // two_node without fencing: it was warned of
-	unfit    bool // this DC is unfit, and has asked the others to take over
+	asked    bool // JoinGroup has been emitted
+	unfenced bool // the warning about two_node without fencing has been logged
+	unfit    bool // this DC has started an election to hand over its role
 	dcSays   wire.DCState
 	trial    trialWatch
 	daemons  *daemons
 }
 
-// New begins the life of a controller.
+// New returns a controller in the starting state.
 func New(cfg view.Config, now step.Time) *Core {
 	v := view.New(cfg)
 	v.Now, v.Started, v.Boot = now, now.Mono, cfg.NewID()
@@ -42,8 +42,7 @@ func New(cfg view.Config, now step.Time) *Core {
 	return &Core{view: v, node: local.New(v), calls: calls.New(v), daemons: newDaemons()}
 }
 
-// Step takes one event in, does whatever has become possible by it, and returns
-// what the shell is to do.
+// Step handles one event, does the work that the event has made possible, and returns the actions for the shell.
 func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	v := c.view
 	v.Now = now
@@ -65,14 +64,14 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 
 func (c *Core) over() bool { return c.view.State == fsa.Terminate || c.view.State == fsa.Halt }
 
-// refuse answers a call that comes too late.
+// refuse fails an API call that arrives after the controller has ended.
 func refuse(v *view.Cluster, ev step.Event) {
 	if call, ok := ev.(step.Call); ok {
 		v.Emit(step.Reply{Token: call.Caller(), Err: crmd.ErrClosed})
 	}
 }
 
-// enter joins the group once everything below is there.
+// enter joins the group once the CIB, the executor's state and the quorum view are known.
 func (c *Core) enter() {
 	if c.asked || c.node.Left() || c.view.Root == nil || !c.node.Ready() || !c.view.HaveQuorum {
 		return
@@ -81,13 +80,12 @@ func (c *Core) enter() {
 	c.view.Emit(step.JoinGroup{})
 }
 
-// State is the state of the controller.
+// State returns the controller's state.
 func (c *Core) State() fsa.State { return c.view.State }
 
-// Document is the CIB as the core last saw it, nil before the first snapshot.
-// The shell applies patchsets to it, right before [step.CIBChanged], and nobody
-// else changes it.
+// Document returns the current CIB, or nil before the first snapshot. Only the shell may modify it, by applying a
+// patchset immediately before it delivers [step.CIBChanged].
 func (c *Core) Document() *etree.Element { return c.view.Root }
 
-// View is the ring's last word on membership and votes.
+// View returns the latest quorum view.
 func (c *Core) View() messaging.QuorumView { return c.view.Quorum }

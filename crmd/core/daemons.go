@@ -40,11 +40,11 @@ const (
 	unfitFor = 2 * time.Minute
 	// handOverEvery is the least time between two attempts to hand over the DC role.
 	handOverEvery = 10 * time.Second
-	// dropOutAfter is the time that a node leaves its request for fencing to reach the DC.
+	// dropOutAfter is how long a node waits after requesting its own fencing, so that the request reaches the DC.
 	dropOutAfter = 2 * time.Second
 )
 
-// daemons is what the controller knows about the local daemons.
+// daemons tracks the outages of the local daemons.
 type daemons struct {
 	outages    map[step.Daemon]*outage.Tracker
 	ticking    bool          // timerDaemons is set
@@ -72,7 +72,7 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusable returns the names of the given daemons whose outage has lasted at least for limit.
+// unusable returns the names of those given daemons whose outage has lasted at least as long as limit.
 func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -233,7 +233,7 @@ func (c *Core) canBeReplaced() bool {
 	return c.view.Quorum.Quorate && c.anyPeer(func(unusable string) bool { return !hasVitalOutage(unusable) })
 }
 
-// anyPeer reports whether another node is online whose list of unusable daemons satisfies ok.
+// anyPeer reports whether another online node has a list of unusable daemons that satisfies ok.
 func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
 	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {

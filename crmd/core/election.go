@@ -38,7 +38,7 @@ func (c *Core) beginRound(round string) {
 		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
 		BootID: v.Cfg.BootID,
 	}
-	// Controllers of all releases prefer the greatest uptime, so it also ranks unfit nodes.
+	// Controllers of all releases prefer the longest uptime, so an unfit node ranks itself last by reporting none.
 	switch why := c.unfitReason(); why {
 	case "":
 	case unfitRecently:
@@ -60,7 +60,7 @@ func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 	c.decide()
 }
 
-// electionTimedOut calls for a decision by the votes that are in.
+// electionTimedOut asks the group to decide from the votes received so far.
 func (c *Core) electionTimedOut() {
 	v := c.view
 	missing := v.Election.Missing()
@@ -69,14 +69,14 @@ func (c *Core) electionTimedOut() {
 	}
 	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
 	if slices.Contains(missing, v.Member) {
-		return // it is this node that is late
+		return // This node's own vote is the one that is missing.
 	}
 	v.Log(step.Warn, "votes are missing", "members", len(missing))
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
 }
 
-// onForce ends a round in which somebody stays silent; everyone sees the message
-// at the same point of the order.
+// onForce decides a round in which a member has not voted. All members receive the request at the same point of
+// the message order, so they choose the same DC.
 func (c *Core) onForce(f *wire.Force) {
 	if f.Round != c.view.Election.Round() {
 		return
@@ -113,15 +113,15 @@ func (c *Core) settle(winner messaging.MemberID) {
 	}
 }
 
-// cannotStore reports whether a node says that it cannot store the CIB.
+// cannotStore reports whether a node has announced that it cannot store the CIB.
 func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
-// unfitRecently is the weakest reason against the DC role: the node works again.
+// unfitRecently is the weakest reason to avoid the DC role, because the node's daemons work again.
 const unfitRecently = "one of its daemons was unusable recently"
 
-// unfitReason returns why this node should not be the DC, or "" if nothing speaks against it.
+// unfitReason returns why this node should not be the DC, or "" if there is no such reason.
 func (c *Core) unfitReason() string {
 	v := c.view
 	switch {
@@ -154,7 +154,7 @@ func (c *Core) handOver() {
 	}
 }
 
-// takeOver begins the DC's half.
+// takeOver starts the DC role on this node.
 func (c *Core) takeOver() {
 	v := c.view
 	for _, n := range v.Peers.All() {
@@ -167,8 +167,7 @@ func (c *Core) takeOver() {
 	c.reviewReports()
 }
 
-// setDC notes who the DC is, and ends the DC's half here where it is another
-// node.
+// setDC records the new DC. If this node was the DC and no longer is, it releases the role.
 func (c *Core) setDC(member messaging.MemberID, cause string) {
 	v := c.view
 	if v.DC != member {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// handle sorts an event to the halves.
+// handle dispatches an event.
 func (c *Core) handle(ev step.Event) {
 	switch ev := ev.(type) {
 	case step.GroupJoined:
@@ -49,7 +49,7 @@ func (c *Core) handle(ev step.Event) {
 	}
 }
 
-// toNode hands an event of the executor or of an agent to the node's half.
+// toNode passes an event from an executor or an agent to the local node. It returns false for other events.
 func (c *Core) toNode(ev step.Event) bool {
 	if on := machineOf(ev); on != 0 {
 		c.node.OfRemote(on, ev)
@@ -86,7 +86,7 @@ func (c *Core) toNode(ev step.Event) bool {
 	return true
 }
 
-// machineOf returns the executor that an event is of.
+// machineOf returns the executor that an event came from.
 func machineOf(ev step.Event) step.Machine {
 	switch ev := ev.(type) {
 	case step.LRMSnapshot:
@@ -105,7 +105,7 @@ func machineOf(ev step.Event) step.Machine {
 	return 0
 }
 
-// toDC hands an event of the engines to the DC's half.
+// toDC passes an event from the scheduler or the transition engine to the DC.
 func (c *Core) toDC(ev step.Event) {
 	switch ev := ev.(type) {
 	case step.Computed:
@@ -173,7 +173,7 @@ func (c *Core) timer(name string) {
 	case timerDescribe:
 		c.view.FenceAgents.Retry()
 		c.describeAgents()
-	case timerDoubt:
+	case timerReports:
 		c.reviewReports()
 	default:
 		c.node.Timer(name)

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// followFencing notes which devices are asked and what they answer: whoever is the
-// next DC goes on from there.
+// followFencing records each device run and its answer, so that this node can continue the operation if it becomes
+// the DC.
 func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire.Message) {
 	v := c.view
 	switch {
@@ -38,7 +38,7 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 	return fencing.Answer{ID: r.ID, Op: r.Op, OK: r.OK, Why: r.Why, Cause: fencing.Cause(r.Cause), CutOff: r.CutOff}
 }
 
-// onFenceEvent records what became of a fencing operation, on every node.
+// onFenceEvent records the new state of a fencing operation. It runs on every node.
 func (c *Core) onFenceEvent(e fencing.Event) {
 	v := c.view
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
@@ -70,7 +70,8 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	c.handOver()
 }
 
-// onFenceHistory takes in what the DC knows, after members joined it, and what these know more.
+// onFenceHistory merges the history that the DC sends after a join, or that a member sends because it knows of
+// operations that the DC does not.
 func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	var told []fencing.Event
 	for _, e := range slices.Concat(h.Events, h.Heard) {
@@ -89,14 +90,14 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	}
 	for _, e := range events {
 		if e.State != fencing.StatePending && !e.Manual() {
-			c.calls.Fenced(e) // its answer may have passed while this node was away
+			c.calls.Fenced(e) // The result may have been announced while this node was away.
 		}
 	}
 }
 
 const (
 	timerDescribe = "describe"
-	// describeAgain is the pause before an agent that gave no metadata is asked again.
+	// describeAgain is the delay before retrying an agent that returned no metadata.
 	describeAgain = 30 * time.Second
 )
 

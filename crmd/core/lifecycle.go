@@ -56,7 +56,7 @@ func (c *Core) checkCrashLoop(n *peer.Node) {
 	}
 }
 
-// noteContact ends what is known about a remote node being down once the DC tries to reach it.
+// noteContact stops treating a remote node as down once the DC tries to reach it.
 func (c *Core) noteContact(a *graph.Action) {
 	v := c.view
 	switch {
@@ -81,7 +81,7 @@ func (c *Core) noteMissedJoins() {
 	}
 }
 
-// noteUse records which nodes an action may leave with an active resource. Only a probe cannot.
+// noteUse records which nodes may have an active resource after an action. Probes do not count.
 func (c *Core) noteUse(inv *wire.Invoke) {
 	v, a := c.view, &inv.Action
 	if a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0" {

@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The names of the door's own timers.
+// The names of this package's timers.
 const (
 	timerElection  = "election"
 	timerGrace     = "grace"
-	timerDoubt     = "doubt"
+	timerReports   = "fencing reports"
 	timerCrashLoop = "crash loop"
 )
 
@@ -28,10 +28,9 @@ func (c *Core) groupJoined(self messaging.MemberID) {
 	c.node.GroupJoined()
 }
 
-// groupLost handles the end of the connection to the group, which is joined
-// again.
+// groupLost handles the loss of the group connection. The core then joins the group again.
 func (c *Core) groupLost() {
-	c.view.WasQuorate = false // a messaging daemon that restarts is alone at first
+	c.view.WasQuorate = false // A restarted messaging daemon is alone at first, which is not a loss of quorum.
 	const why = "the messaging daemon went away"
 	v := c.view
 	v.Member, v.Members = messaging.MemberID{}, nil
@@ -47,7 +46,7 @@ func (c *Core) groupLost() {
 	c.node.GroupLost()
 }
 
-// configChange takes in who is in the group.
+// configChange handles a change of the group's membership.
 func (c *Core) configChange(cc *messaging.ConfigChange) {
 	v := c.view
 	if v.Ring != cc.Ring {
@@ -79,7 +78,7 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 	}
 }
 
-// memberLeft handles a controller that is gone.
+// memberLeft handles a controller that has left the group.
 func (c *Core) memberLeft(l messaging.MemberChange) {
 	v := c.view
 	n := v.Peers.Get(l.Member.Node)
@@ -141,7 +140,7 @@ func (c *Core) graceOver() {
 	c.armGrace()
 }
 
-// quorum takes in the ring's view of membership and votes.
+// quorum handles a new quorum view.
 func (c *Core) quorum(q messaging.QuorumView) {
 	v := c.view
 	if !slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Member }) {
@@ -182,8 +181,7 @@ func (c *Core) quorum(q messaging.QuorumView) {
 	if q.Quorate && !had {
 		c.mayHaveMissedOrders()
 		v.Fences.Outdate("")
-		// Those who are not here may have had the quorum until now, and be stopping
-		// what they run.
+		// The absent nodes may have had quorum until now, and may still be stopping their resources.
 		for _, n := range v.Peers.All() {
 			if !n.Ring {
 				v.Record(n).Isolated = nodes.MarkAt(v.Now.Mono)
@@ -202,8 +200,8 @@ func (c *Core) quorum(q messaging.QuorumView) {
 	c.warnUnfenced()
 }
 
-// warnUnfenced tells once that nothing keeps the halves of a parted cluster of two
-// from running the same resources.
+// warnUnfenced warns once if a two-node cluster has no fencing, because both nodes would run the resources after a
+// network split.
 func (c *Core) warnUnfenced() {
 	v := c.view
 	unfenced := v.Root != nil && slices.Contains(v.Quorum.Flags, "2Node") && !v.Options.Bool("stonith-enabled")

@@ -12,12 +12,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// message hands a message of the group on: to the view, to the half that it is
-// for, or to the caller who waits for it.
+// message dispatches a message from the group.
 func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
-		return // sent by a controller that has left since
+		return // The sender has left the group since.
 	}
 	c.view.Record(n).Heard()
 	c.view.Fences.Outdate(n.Name)
@@ -35,7 +34,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 			c.noteMissedJoins()
 		}
 	case m.FenceEvent != nil:
-		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // nobody would end what a deposed DC begins
+		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // An operation that a former DC begins would never end.
 			c.onFenceEvent(fencing.Event(*m.FenceEvent))
 		}
 	case m.FenceHistory != nil:
@@ -73,14 +72,14 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	}
 }
 
-// hears notes which versions of the messages a member speaks.
+// hears records the identity and the protocol versions that a member announces.
 func (c *Core) hears(from messaging.MemberID, n *peer.Node, m *wire.Message) {
 	speakers := &c.view.Speakers
 	switch {
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
 		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime})
-		n.Sheds = m.Vote.Max >= 2 // the first release waits for a plan
+		n.Sheds = m.Vote.Max >= 2 // A node of the first release waits for a transition to stop its resources.
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)
 	case m.JoinRequest != nil:

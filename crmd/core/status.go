@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// Status describes the controller.
+// Status returns the controller's status.
 func (c *Core) Status() crmd.Status {
 	v := c.view
 	s := crmd.Status{
@@ -39,7 +39,7 @@ func (c *Core) onAsk(a *wire.Ask) {
 	}})
 }
 
-// Peers lists the nodes.
+// Peers returns the known cluster nodes.
 func (c *Core) Peers() []crmd.Peer {
 	var list []crmd.Peer
 	for _, n := range c.view.Peers.All() {
@@ -52,7 +52,7 @@ func (c *Core) Peers() []crmd.Peer {
 	return list
 }
 
-// FenceHistory lists fencing operations of a target, newest first.
+// FenceHistory returns the fencing operations against a node, newest first.
 func (c *Core) FenceHistory(node string) []crmd.FenceEvent {
 	var list []crmd.FenceEvent
 	for _, e := range c.view.Fences.Shown(node) {
@@ -64,8 +64,7 @@ func (c *Core) FenceHistory(node string) []crmd.FenceEvent {
 	return list
 }
 
-// FenceDevices lists the fence devices, those that can fence node if it is not
-// "".
+// FenceDevices returns the IDs of the devices that can fence a node, or of all devices if node is "".
 func (c *Core) FenceDevices(node string) []string {
 	if c.view.Root == nil {
 		return nil

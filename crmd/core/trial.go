@@ -18,25 +18,25 @@ import (
 const timerTrial = "trial"
 
 const (
-	// trialStandIn is how long the other controllers leave a trial to the DC, which may be of
-	// a release that knows none.
+	// trialStandIn is how long the other controllers wait for the DC to roll a commit back before they do it
+	// themselves. The DC may run a release without confirmed commits.
 	trialStandIn = 3 * time.Second
-	// trialRetry is the first pause between two attempts, trialRetryMost the longest.
+	// trialRetry and trialRetryMost are the first and the longest delay between attempts to roll back.
 	trialRetry     = time.Second
 	trialRetryMost = time.Minute
 )
 
-// A trialWatch is the countdown of a commit that waits for confirmation (package cib/trial).
-// Each controller has its own, so that it survives the loss of any node.
+// A trialWatch counts down to the rollback of an unconfirmed commit; see package cib/trial. Every controller runs
+// its own countdown, so that the rollback survives the loss of any node.
 type trialWatch struct {
-	id       string // "" while there is no trial
+	id       string // "" while no commit is waiting for confirmation
 	due      time.Duration
 	pause    time.Duration
-	restored bool // the record came back with an old copy of the configuration
+	restored bool // the commit's record was restored with a backup of the configuration
 }
 
-// watchTrial follows a new configuration. Witnessed reports whether this controller saw the
-// write that made it: the countdown then depends on nobody's wall clock.
+// watchTrial starts or stops the countdown after a configuration change. The argument witnessed is set if this
+// controller saw the write itself, in which case the countdown does not depend on any wall clock.
 func (c *Core) watchTrial(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)
@@ -57,7 +57,7 @@ func (c *Core) watchTrial(witnessed bool) {
 	v.Emit(step.SetTimer{Name: timerTrial, At: c.trial.due})
 }
 
-// trialOver takes the commit back, and tries again until the record is gone.
+// trialOver rolls the commit back, and retries until the commit's record is gone from the CIB.
 func (c *Core) trialOver() {
 	v, w := c.view, &c.trial
 	if w.id == "" {
@@ -78,7 +78,7 @@ func (c *Core) trialOver() {
 }
 
 func (c *Core) trialEnd() (*etree.Element, error) {
-	if c.trial.restored { // whoever restores a backup wants it as it is
+	if c.trial.restored { // A restored backup must stay as it is.
 		return trial.Confirm(c.view.Root)
 	}
 	diff, lost, err := trial.TakeBack(c.view.Root)
@@ -88,8 +88,8 @@ func (c *Core) trialEnd() (*etree.Element, error) {
 	return diff, err
 }
 
-// mayEndTrial reports whether it is this controller's turn, and its CIB the one that counts.
-// A node without quorum may have missed the confirmation.
+// mayEndTrial reports whether it is this controller's turn to roll back and its CIB is authoritative. A node
+// without quorum may have missed the confirmation.
 func (c *Core) mayEndTrial() bool {
 	v := c.view
 	counts := v.Quorum.Quorate || strings.EqualFold(v.Options.Text("no-quorum-policy"), "ignore")

@@ -10,20 +10,19 @@ import (
 	"time"
 )
 
-// leftoverPatience is how long an operation that a former DC recorded waits to be
-// asked for again, before it is closed.
-const leftoverPatience = 5 * time.Second
+// leftoverTimeout is how long an operation from a former DC stays open in case its sender repeats the request.
+const leftoverTimeout = 5 * time.Second
 
-// A leftover is an operation that a former DC recorded and nobody carries out.
+// A leftover is an operation that a former DC recorded and that has no device running.
 type leftover struct {
 	req   Request
 	until time.Duration
 }
 
-// Adopt takes over what a former DC left. An operation whose devices were asked
-// goes on where it stands: what succeeded is not repeated, and a run under way is
-// waited for. One that was not begun is closed, unless its sender asks again.
-// timeout is the usual one of a device's action.
+// Adopt takes over the unfinished operations of a former DC. An operation whose devices have been started
+// continues where it was: steps that succeeded are not repeated, and a running device is waited for. Any other
+// operation is closed unless its sender repeats the request. The argument timeout is the default timeout of a
+// device's action.
 func (c *Coordinator) Adopt(
 	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
 ) Output {
@@ -42,7 +41,7 @@ func (c *Coordinator) Adopt(
 		}
 		tries := c.log.tries(e.ID)
 		if len(tries) == 0 || tries[len(tries)-1].overdue <= now {
-			c.left[e.ID] = leftover{req, now + leftoverPatience}
+			c.left[e.ID] = leftover{req, now + leftoverTimeout}
 			continue
 		}
 		req.IfAbsent = tries[0].IfAbsent
@@ -85,7 +84,7 @@ func (c *Coordinator) await(m moment, e Event, levels func(action, target string
 	}
 }
 
-// resume repeats for an operation what is known to have happened.
+// resume replays the known runs and answers of an operation, and continues it if no device is running.
 func (c *Coordinator) resume(m moment, o *op, tries []attempt) {
 	o.began, o.aimedAt = tries[0].began, tries[0].began
 	for _, t := range tries {
@@ -101,7 +100,7 @@ func (c *Coordinator) resume(m moment, o *op, tries []attempt) {
 	}
 }
 
-// closeLeftovers ends what nobody asked for again.
+// closeLeftovers fails the operations of a former DC that were not requested again in time.
 func (c *Coordinator) closeLeftovers(m moment) {
 	for _, id := range slices.Sorted(maps.Keys(c.left)) {
 		if l := c.left[id]; l.until <= m.now {

@@ -14,14 +14,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Agents holds what the agents of the configured devices say of themselves. The zero
-// value knows none.
+// Agents caches the metadata of the configured fence agents. The zero value is an empty cache.
 type Agents struct {
-	info map[string]*fence.Info // nil while the answer is awaited
+	info map[string]*fence.Info // an entry is nil while its metadata is being fetched
 }
 
-// Track forgets the agents that the configuration no longer has, and returns those that
-// are to be asked.
+// Track forgets the agents that are no longer configured, and returns those whose metadata has to be fetched.
 func (a *Agents) Track(root *etree.Element) (ask []string) {
 	info := map[string]*fence.Info{}
 	for e := range document.All(document.Section(root, "resources"), "") {
@@ -38,7 +36,7 @@ func (a *Agents) Track(root *etree.Element) (ask []string) {
 	return ask
 }
 
-// Learn takes in an agent's answer.
+// Learn stores the result of fetching an agent's metadata.
 func (a *Agents) Learn(agent string, info fence.Info, err error) {
 	if _, asked := a.info[agent]; asked {
 		info.Undescribed = err != nil
@@ -46,15 +44,15 @@ func (a *Agents) Learn(agent string, info fence.Info, err error) {
 	}
 }
 
-// Retry has the next [Agents.Track] return the agents that gave no metadata.
+// Retry makes the next call of [Agents.Track] return the agents whose metadata could not be fetched.
 func (a *Agents) Retry() {
 	maps.DeleteFunc(a.info, func(_ string, i *fence.Info) bool { return i != nil && i.Undescribed })
 }
 
-// Awaited reports whether an answer is outstanding.
+// Awaited reports whether any agent's metadata is still being fetched.
 func (a *Agents) Awaited() bool { return slices.Contains(slices.Collect(maps.Values(a.info)), nil) }
 
-// Devices is [Registered] with what the agents have said.
+// Devices is like [Registered], but adds what the agents' metadata says about each device.
 func (a *Agents) Devices(root *etree.Element, now time.Time, on string) []Device {
 	list := Registered(root, now, on)
 	for i := range list {
@@ -66,8 +64,8 @@ func (a *Agents) Devices(root *etree.Element, now time.Time, on string) []Device
 	return list
 }
 
-// Problems lists the devices that have to let nodes in and do not say so in the
-// configuration, which is all that the policy engine reads.
+// Problems returns a warning for each device whose agent requires unfencing although its configuration does not
+// say so. The scheduler reads only the configuration, so it would not unfence nodes.
 func (a *Agents) Problems(root *etree.Element, now time.Time) (list []string) {
 	automatic := func(i *fence.Info) bool { return i != nil && i.OnAutomatic }
 	if !slices.ContainsFunc(slices.Collect(maps.Values(a.info)), automatic) {

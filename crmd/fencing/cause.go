@@ -5,28 +5,26 @@ package fencing
 
 import "errors"
 
-// A Cause is why a device did not do what it was asked, as far as that decides who
-// tries what next.
+// A Cause classifies the failure of a device, in order to decide what to try next.
 type Cause string
 
-// The causes. Any other failure may be the node's that ran the device: another node
-// tries it.
+// The causes. A failure without a cause may be the fault of the node that ran the device, so another node tries
+// the same device.
 const (
-	// TimedOut is a device that did not answer in time: the next level has its turn.
+	// TimedOut means that the device did not answer in time. The next level is tried first.
 	TimedOut Cause = "timeout"
-	// NotItsTarget is a device that cannot fence the node: nobody needs to ask again.
+	// NotItsTarget means that the device cannot fence the target, so no other node tries it.
 	NotItsTarget Cause = "not its target"
-	// OnTargetOnly is an action that only the target itself can do, such as to
-	// register its own key with a disk.
+	// OnTargetOnly means that only the target can run the action, for example to register its key with a disk.
 	OnTargetOnly Cause = "on target only"
-	// NoDevice is an agent that is not installed and, of a whole operation, that no
-	// device came to try.
+	// NoDevice means that the agent is not installed. For a whole operation, it means that no device could be
+	// tried.
 	NoDevice Cause = "no device"
 	// Withdrawn means that a device was not run because the reason for the fencing no longer held.
 	Withdrawn Cause = "withdrawn"
 )
 
-// A Failure is an error with its cause.
+// A Failure is an error with a [Cause].
 type Failure struct {
 	Cause Cause
 	Err   error
@@ -34,10 +32,10 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.Err.Error() }
 
-// Unwrap returns the error without its cause.
+// Unwrap returns the underlying error.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// CauseOf returns the cause that an error carries, "" where there is none.
+// CauseOf returns the cause of an error, or "" if it has none.
 func CauseOf(err error) Cause {
 	if f, ok := errors.AsType[*Failure](err); ok {
 		return f.Cause

@@ -11,24 +11,23 @@ import (
 	"time"
 )
 
-// Bounds of the coordinator.
+// The limits of the coordinator.
 const (
 	maxOps = 256
-	// slack is awaited over a run's own timeout for its answer.
+	// slack is how much longer than a run's timeout the coordinator waits for its answer.
 	slack = 5 * time.Second
 )
 
-// Controller begins the name of the client where the cluster itself asks for a
-// fencing.
+// Controller is the prefix of the client name in requests that the cluster makes itself.
 const Controller = "pacemaker-controld"
 
 // A Request asks for a target to be fenced.
 type Request struct {
 	ID, Target, Action, Client, Origin string
 	Timeout                            time.Duration
-	Delay                              time.Duration // before the first device
-	NoDelay                            bool          // the devices' own delays are left out too
-	Hint                               string        // is added to the reason of a failure
+	Delay                              time.Duration // the delay before the first device runs
+	NoDelay                            bool          // ignore the delays that are configured for the devices
+	Hint                               string        // appended to the reason if the operation fails
 	// BootID identifies the incarnation of the target that is to be fenced, if it is known.
 	BootID string
 	// IfAbsent is set if the only reason for the request is that the target or its controller is absent.
@@ -37,7 +36,7 @@ type Request struct {
 	IfNoQuorum bool
 }
 
-// own reports whether the cluster itself asks.
+// own reports whether the cluster made the request itself.
 func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
 
 // ifUnusable reports whether a node asks for its own fencing, which it does only because of a daemon outage.
@@ -46,14 +45,14 @@ func (r Request) ifUnusable() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
 
-// A Runner is a node that may run devices, best first.
+// A Runner is a node that may run fence devices. Lists of runners are in order of preference.
 type Runner struct {
 	Name string
 	// Born is when the node was last seen to have rebooted, or 0. It is used only if [Coordinator.Observe] is nil.
 	Born time.Duration
 }
 
-// A Run asks a node to run a device.
+// A Run is an order for a node to run a device.
 type Run struct {
 	ID, Op                string
 	Node                  string
@@ -68,33 +67,32 @@ type Run struct {
 	IfUnusable bool
 }
 
-// Output is what a step asks for.
+// Output holds the messages that the caller has to send after a call of the coordinator.
 type Output struct {
 	Runs   []Run
 	Events []Event
 }
 
-// A Coordinator carries fencing operations out, on the DC.
+// A Coordinator executes fencing operations on the DC.
 type Coordinator struct {
 	// Observe, if set, returns what is currently known about a target.
 	Observe func(target string) Target
 
 	log   *Log
 	ops   map[string]*op
-	left  map[string]leftover // by id: what a former DC did not begin
+	left  map[string]leftover // the idle operations of a former DC, by ID
 	begun int
 	newID func() string
 }
 
-// Coordinator returns a coordinator for a DC that comes into office. It reads the
-// log, which the controller goes on to feed; newID makes ids of runs that nobody
-// else has.
+// Coordinator returns a coordinator for a new DC. The coordinator reads the log, which the controller must keep
+// updating. The function newID returns unique IDs for runs.
 func (l *Log) Coordinator(newID func() string) *Coordinator {
 	l.inTransit = nil
 	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]leftover{}, newID: newID}
 }
 
-// moment is what a step knows of the world.
+// A moment holds the arguments and the output of one call of the coordinator.
 type moment struct {
 	now     time.Duration
 	wall    time.Time
@@ -102,15 +100,14 @@ type moment struct {
 	out     *Output
 }
 
-// Start begins an operation. levels are the devices to try (see [Levels]) and
-// runners the nodes that may run them, best first. A request for what is under way
-// joins it.
+// Start begins an operation. It tries the devices in levels (see [Levels]) on the given runners. If an equivalent
+// operation is in progress, the request shares that operation's result.
 func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, levels [][]Device, runners []Runner) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
 	delete(c.left, req.ID)
 	if e, ended := c.log.ended(req.ID); ended {
-		m.event(e) // its sender missed the answer
+		m.event(e) // The sender has missed the result, so repeat it.
 		return out
 	}
 	if c.carries(req.ID) {
@@ -139,7 +136,7 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	return out
 }
 
-// Refuse fails a request that was not begun.
+// Refuse fails a request without starting an operation.
 func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
@@ -152,7 +149,7 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	return o
 }
 
-// carries reports whether a request is being carried out, or was a moment ago.
+// carries reports whether a request is being executed, or has a result that is still in transit.
 func (c *Coordinator) carries(id string) bool {
 	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
 		return true
@@ -165,10 +162,9 @@ func (c *Coordinator) carries(id string) bool {
 	return false
 }
 
-// same finds the operation that does what a request asks for. To the cluster
-// itself a node that is switched off or rebooted is fenced either way. An operation
-// against an earlier incarnation of the target does not qualify, and only the cluster
-// itself, which asks again after a failure, joins an abandoned one.
+// same returns an operation in progress that satisfies the request, or nil. For the cluster's own requests, "off"
+// and "reboot" are equivalent. An operation against an earlier incarnation of the target does not qualify. Only
+// the cluster's own requests may join an abandoned operation, because the cluster repeats them after a failure.
 func (c *Coordinator) same(m moment, req Request) *op {
 	for _, o := range c.sorted() {
 		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) && (!o.abandoned || req.own()) &&
@@ -179,8 +175,8 @@ func (c *Coordinator) same(m moment, req Request) *op {
 	return nil
 }
 
-// fencedJustNow returns the success of a request of the cluster itself whose target
-// has just been fenced: the cluster asked before it heard of that.
+// fencedJustNow returns a successful result for one of the cluster's own requests if the target has just been
+// fenced. Such a request was made while the earlier result was still in transit.
 func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	if !req.own() || req.Action == "on" {
 		return Event{}, false
@@ -195,8 +191,8 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	return Event{}, false
 }
 
-// next takes an operation on: it runs the present step on the best node that has
-// not tried it yet, or waits for the device, or moves to the next level, or ends.
+// next advances an operation. It runs the current step on the best node that has not tried it yet, waits for a
+// busy device, moves to the next level or finishes the operation.
 func (c *Coordinator) next(m moment, o *op) {
 	o.waits = false
 	for len(o.levels) > 0 {
@@ -230,12 +226,12 @@ func (c *Coordinator) next(m moment, o *op) {
 		}
 	}
 	if o.cause == "" && m.now-o.began >= o.req.Timeout {
-		o.cause = TimedOut // the devices have used up the time between them
+		o.cause = TimedOut // Together, the devices have used up the timeout.
 	}
 	c.finish(m, o, cmp.Or(o.lastWhy, "no node may run a fence device for "+o.req.Target))
 }
 
-// full reports whether a device does as many actions as it can at once.
+// full reports whether a device has reached its limit of concurrent actions.
 func (c *Coordinator) full(d Device) bool {
 	running := 0
 	for _, o := range c.ops {
@@ -246,7 +242,7 @@ func (c *Coordinator) full(d Device) bool {
 	return d.Options.ActionLimit >= 0 && running >= max(1, d.Options.ActionLimit)
 }
 
-// wake takes on what waited for a device.
+// wake resumes the operations that were waiting for a busy device.
 func (c *Coordinator) wake(m moment) {
 	for _, o := range c.sorted() {
 		if o.waits {
@@ -272,7 +268,7 @@ func (c *Coordinator) run(m moment, o *op, st *step, node string) {
 	m.out.Runs = append(m.out.Runs, r)
 }
 
-// Answered takes in the answer of a run.
+// Answered handles the answer of a run.
 func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runners []Runner) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
@@ -288,7 +284,7 @@ func (c *Coordinator) answer(m moment, o *op, a Answer) {
 	if a.Cause == TimedOut {
 		for _, other := range c.sorted() {
 			if other.waits && other.levels[0].present().device.ID == o.device {
-				other.postpone() // it would hang there as well
+				other.postpone() // The device would probably hang for this operation too.
 			}
 		}
 	}
@@ -297,8 +293,7 @@ func (c *Coordinator) answer(m moment, o *op, a Answer) {
 	c.wake(m)
 }
 
-// Tick gives up runs that did not answer, and what a former DC left and nobody
-// asked for again.
+// Tick fails the runs that have not answered in time, and closes the expired operations of a former DC.
 func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
@@ -311,7 +306,7 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	return out
 }
 
-// Lost takes in that a node that may run devices is gone.
+// Lost fails the runs on a node that has left.
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
@@ -323,7 +318,7 @@ func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runne
 	return out
 }
 
-// Deadline is when Tick is due next.
+// Deadline returns the time at which [Coordinator.Tick] has to be called next.
 func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	due := func(t time.Duration) {
 		if !ok || t < at {
@@ -341,7 +336,7 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// finish ends an operation; why is empty where it succeeded.
+// finish ends an operation. The argument why is the reason for its failure, or "" if it succeeded.
 func (c *Coordinator) finish(m moment, o *op, why string) {
 	delete(c.ops, o.req.ID)
 	if why != "" {
@@ -370,8 +365,8 @@ func (c *Coordinator) Busy(target string) bool {
 	return false
 }
 
-// TakesDown reports whether a target is being switched off or rebooted, or was and not all
-// have heard of it.
+// TakesDown reports whether a target is being switched off or rebooted. That includes an operation whose result
+// the group has not delivered yet.
 func (c *Coordinator) TakesDown(target string) bool {
 	open := c.log.open()
 	for _, o := range c.ops {
@@ -413,10 +408,10 @@ func failure(req Request, why string, wall time.Time) Event {
 	return e
 }
 
-// sorted lists the operations, the oldest first.
+// sorted returns the operations, oldest first.
 func (c *Coordinator) sorted() []*op {
 	return slices.SortedFunc(maps.Values(c.ops), func(a, b *op) int { return cmp.Compare(a.number, b.number) })
 }
 
-// Manual reports whether the event is an operator's word that a node is down.
+// Manual reports whether the event is an administrator's confirmation that a node is down.
 func (e Event) Manual() bool { return e.Device == "manual_ack" }

@@ -17,30 +17,30 @@ import (
 // A Device is one configured fence device.
 type Device struct {
 	ID      string
-	Agent   string // fence_ipmilan, …
+	Agent   string // the fence agent, such as fence_ipmilan
 	Params  map[string]string
-	Options fence.Options // what the cluster itself reads of Params
-	// Unfences is set where a node has to be let in by the device.
+	Options fence.Options // the parameters that the cluster interprets itself
+	// Unfences is set if the device has to unfence a node before the node can run resources.
 	Unfences bool
-	// OnTarget is set where only the target can run the action on, OffOnly where the agent
-	// has no such action; see [Agents.Devices].
+	// OnTarget is set if only the target can run the "on" action. OffOnly is set if the agent has no "on" action.
+	// [Agents.Devices] sets both.
 	OnTarget, OffOnly bool
 
-	Banned map[string]bool // nodes that must not run it, by name
-	Active map[string]bool // nodes where it runs, by name
+	Banned map[string]bool // the names of the nodes that must not run the device
+	Active map[string]bool // the names of the nodes on which the device is started
 }
 
-// Registered lists the fence devices that may be used, sorted by id, as they are
-// configured for a node ("" is none in particular). The policy engine's reading of
-// the configuration decides who may run them.
+// Registered returns the usable fence devices, sorted by ID. Their parameters are evaluated for the node named on,
+// or for no particular node if on is "". The scheduler's reading of the configuration decides which nodes may run
+// each device.
 func Registered(root *etree.Element, now time.Time, on string) []Device {
 	found, err := sched.FenceDevices(root, now, on)
 	if err != nil {
-		return nil // no CIB
+		return nil // There is no CIB yet.
 	}
 	list := make([]Device, 0, len(found))
 	for _, d := range found {
-		opts, _ := fence.ParseOptions(d.Params) // what is faulty is told where the device is configured
+		opts, _ := fence.ParseOptions(d.Params) // Problems reports invalid parameters.
 		list = append(list, Device{
 			ID: d.ID, Agent: d.Agent, Params: d.Params, Options: opts, Unfences: d.Unfences,
 			Banned: d.Banned, Active: active(root, d.ID),
@@ -49,7 +49,7 @@ func Registered(root *etree.Element, now time.Time, on string) []Device {
 	return withWatchdog(list, WatchdogWait(options.Read(root, now)))
 }
 
-// active finds the nodes whose history says that the resource was started last.
+// active returns the nodes whose history shows the resource as started.
 func active(root *etree.Element, rsc string) map[string]bool {
 	m := map[string]bool{}
 	status := document.Section(root, "status")
@@ -69,11 +69,11 @@ func active(root *etree.Element, rsc string) map[string]bool {
 	return m
 }
 
-// Targets returns what the device's own parameters say of a target. sure is false
-// where only the device itself knows (dynamic list or status).
+// Targets reports whether the device can fence a target, according to its parameters. The result sure is false if
+// only the device itself can tell, through its list or status action.
 func (d *Device) Targets(target string) (can, sure bool) {
 	if d.Options.HostCheck == "" && len(d.Options.HostList) == 0 && len(d.Options.HostMap) == 0 {
-		return true, false // it depends on what the agent can do
+		return true, false // The answer depends on which actions the agent supports.
 	}
 	switch d.Options.Check(fence.Info{}) {
 	case fence.StaticList:

@@ -10,27 +10,28 @@ import (
 	"strings"
 )
 
-// Nodes that were apart, or began later than others, have seen different operations. They
-// tell each other of those, so that all show one history. It confirms no fencing; only a
-// node that learns from it that it was cut off may reset itself.
+// Nodes that were partitioned or started at different times have seen different operations. They exchange those
+// operations so that all nodes show the same history. An operation learned this way never confirms a fencing. Its
+// only effect is that a node which learns that it was cut off may reset itself.
 
-// Hear takes in operations that ended elsewhere.
+// Hear records finished operations that another node has reported.
 func (l *Log) Hear(events []Event) {
 	l.heard = combine(l.heard, slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.State == StatePending }))
 }
 
-// Heard lists what [Log.Hear] has added to this node's own history.
+// Heard returns the operations that this node knows only through [Log.Hear].
 func (l *Log) Heard() []Event { return beyond(l.heard, l.history) }
 
-// Shown is [Log.History] with what was heard: what is under way, then the latest end first.
+// Shown is like [Log.History], but includes the operations that other nodes have reported. Pending operations come
+// first, followed by the finished ones, newest first.
 func (l *Log) Shown(target string) []Event {
 	return slices.DeleteFunc(combine(l.history, l.heard), func(e Event) bool { return !about(e, target) })
 }
 
-// KnowsMore reports whether this node can add something to a history.
+// KnowsMore reports whether this node knows a result that the given history lacks.
 func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
 
-// beyond lists the ends that another list lacks, or tells worse.
+// beyond returns the finished operations in list that other lacks or has a less authoritative record of.
 func beyond(list, other []Event) []Event {
 	has := best(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {
@@ -49,7 +50,8 @@ func combine(a, b []Event) []Event {
 	return list[:min(len(list), MaxHistory)]
 }
 
-// best returns the best account of each operation: both sides of a partition may have ended it.
+// best returns the most authoritative record of each operation. There can be several, because both sides of a
+// partition may have ended the operation.
 func best(list []Event) map[string]Event {
 	byID := make(map[string]Event, len(list))
 	for _, e := range list {

@@ -9,36 +9,34 @@ import (
 	"time"
 )
 
-// Bounds of the log.
+// The limits of the log.
 const (
-	// MaxHistory is how many operations a log remembers.
+	// MaxHistory is the number of operations that a log keeps.
 	MaxHistory = 500
-	// maxAttempts is how many runs of devices it remembers beside them.
+	// maxAttempts is the number of device runs that a log keeps.
 	maxAttempts = 1024
 )
 
-// Back-off between attempts of the cluster itself: doubled after each failure in
-// a row.
+// The backoff between the cluster's own attempts to fence a node. It doubles after each consecutive failure.
 const (
 	firstPause = time.Second
 	longPause  = time.Minute
 )
 
-// States of an operation in the history.
+// The states of an operation in the history.
 const (
 	StatePending = "pending"
 	StateSuccess = "success"
 	StateFailed  = "failed"
 )
 
-// An Event is one line of the history.
+// An Event is one entry of the fencing history.
 type Event struct {
 	ID, Target, Action, Device, Client, Origin, Delegate, State, Why string
 	Completed                                                        time.Time
-	// Abandoned is a failure that says nothing of the devices: the DC that was to
-	// carry the operation out left before it did. Joined is set for a request that
-	// shares the operation of an earlier one. Back is a success whose target has
-	// booted and come back before the device answered: it is not down.
+	// Abandoned marks a failure that is not the fault of a device, because the responsible DC left before it
+	// finished the operation. Joined marks a request that shares the operation of an earlier request. Back marks a
+	// success whose target rebooted and returned before the device answered, so the target may be running.
 	Abandoned, Joined, Back bool
 	// Cause is the [Cause] of a failure: TimedOut, NoDevice, Withdrawn or none.
 	Cause string
@@ -47,35 +45,35 @@ type Event struct {
 	BootID string
 }
 
-// An Attempt is a node's run of a device.
+// An Attempt is one run of a device on a node.
 type Attempt struct {
-	ID, Op                       string // of the run, and of the operation that it is part of
+	ID, Op                       string // the IDs of the run and of its operation
 	Node, Device, Target, Action string
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 }
 
-// An Answer is what became of an attempt.
+// An Answer is the result of an [Attempt].
 type Answer struct {
 	ID, Op string
 	OK     bool
 	Why    string
-	Cause  Cause  // of a failure
-	CutOff string // the target, where it has to be let in again after this run
+	Cause  Cause  // classifies a failure
+	CutOff string // the target, if it has to be unfenced after this run
 }
 
-// attempt is an Attempt with what is known of its end.
+// An attempt is an [Attempt] with its deadline and its answer.
 type attempt struct {
 	Attempt
 	began   time.Duration
-	overdue time.Duration // when nobody waits for its answer any more
+	overdue time.Duration // the deadline for the answer
 	answer  *Answer
 	// outdated is set if the target may have been alive since the answer.
 	outdated bool
 }
 
-// A goal is to fence a target or to let it in. Failures to let it in must not hold its
-// fencing back.
+// A goal is either the fencing or the unfencing of a target. The two have separate backoffs, so that failures to
+// unfence a node never delay its fencing.
 type goal struct {
 	target string
 	on     bool
@@ -83,22 +81,21 @@ type goal struct {
 
 func goalOf(action, target string) goal { return goal{strings.ToLower(target), action == "on"} }
 
-// failures are those of a goal in a row.
+// failures counts the consecutive failures of a goal.
 type failures struct {
 	number int
 	until  time.Duration
 }
 
-// A Log is what each node knows of the cluster's fencing: the history, and how
-// far the operations under way have come. Every node's controller feeds it with
-// what the group's messages say, so that whoever becomes the DC can go on where
-// the last one stopped. It knows no office: see [Log.Coordinator].
+// A Log holds the fencing history and the progress of unfinished operations. Every controller updates its log from
+// the group's messages, so that any node can continue the previous DC's work. A log does not depend on the DC
+// role; see [Log.Coordinator].
 type Log struct {
 	history  []Event // oldest first
 	heard    []Event
 	attempts []attempt
 	failures map[goal]failures
-	assumed  map[string]bool // ids of operations that ended for want of news
+	assumed  map[string]bool // the IDs of the operations that Merge closed without a result
 
 	// The following fields are separate from the history because users can clear the history.
 
@@ -113,7 +110,7 @@ func NewLog() *Log {
 	return &Log{failures: map[goal]failures{}, assumed: map[string]bool{}}
 }
 
-// Began notes that a node was asked to run a device.
+// Began records that a node was ordered to run a device.
 func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
@@ -124,7 +121,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	}
 }
 
-// Ended notes the answer of a run.
+// Ended records the answer of a run.
 func (l *Log) Ended(a Answer) {
 	for i := range l.attempts {
 		if l.attempts[i].ID == a.ID && l.attempts[i].answer == nil {
@@ -152,8 +149,7 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	return tries[0].began, true
 }
 
-// Lost notes that a node's controller is gone, and with it the answers of the
-// devices that it ran.
+// Lost fails the unanswered runs on a node whose controller has left.
 func (l *Log) Lost(node string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer == nil && strings.EqualFold(a.Node, node) {
@@ -164,7 +160,7 @@ func (l *Log) Lost(node string) {
 
 func lostWhy(node string) string { return node + " was lost while it ran the device" }
 
-// tries lists the runs of an operation in order.
+// tries returns the runs of an operation in order.
 func (l *Log) tries(op string) []attempt {
 	var list []attempt
 	for _, a := range l.attempts {
@@ -175,8 +171,7 @@ func (l *Log) tries(op string) []attempt {
 	return list
 }
 
-// Record takes in what the DC says of an operation, and reports whether that was
-// news.
+// Record stores the state of an operation as announced by the DC, and reports whether that state is new.
 func (l *Log) Record(now time.Duration, e Event) bool {
 	if e.State != StatePending {
 		l.inTransit = slices.DeleteFunc(l.inTransit, func(sent Event) bool { return sent.ID == e.ID })
@@ -202,7 +197,7 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 	return true
 }
 
-// put stores an event in place of an earlier state of the same operation.
+// put stores an event, replacing any earlier state of the same operation. It reports whether the log has changed.
 func (l *Log) put(e Event) bool {
 	if _, done := l.ended(e.ID); done {
 		return false
@@ -254,7 +249,7 @@ func (l *Log) failed(now time.Duration, key goal) {
 // time it is lost, it gets the full number of attempts.
 func (l *Log) ResetFailures(target string) { delete(l.failures, goalOf("off", target)) }
 
-// ended returns the end of an operation that somebody carried out.
+// ended returns the result of a finished operation. Abandoned operations have none.
 func (l *Log) ended(id string) (Event, bool) {
 	for _, e := range l.results {
 		if e.ID == id {
@@ -264,7 +259,7 @@ func (l *Log) ended(id string) (Event, bool) {
 	return Event{}, false
 }
 
-// open lists the operations without an end, the oldest first.
+// open returns the pending operations, oldest first.
 func (l *Log) open() []Event {
 	var list []Event
 	for _, e := range l.history {
@@ -280,8 +275,8 @@ func (l *Log) abandoned() []Event {
 	return slices.DeleteFunc(slices.Clone(l.history), func(e Event) bool { return !l.assumed[e.ID] })
 }
 
-// Merge takes in the history of the DC, which is the word on what is under way:
-// what this node alone holds to be pending was left by another DC.
+// Merge adds the DC's history to the log. The DC is the authority on what is in progress. An operation that only
+// this node knows as pending belonged to another DC, so Merge closes it as abandoned.
 func (l *Log) Merge(wall time.Time, history []Event) {
 	known := map[string]bool{}
 	for _, e := range history {
@@ -298,8 +293,7 @@ func (l *Log) Merge(wall time.Time, history []Event) {
 
 const abandonedWhy = "the DC that was to carry it out left"
 
-// History lists the operations against a target ("" and "*" are all), newest
-// first.
+// History returns the operations against a target, newest first. The targets "" and "*" match all nodes.
 func (l *Log) History(target string) []Event {
 	var list []Event
 	for _, e := range slices.Backward(l.history) {
@@ -310,7 +304,7 @@ func (l *Log) History(target string) []Event {
 	return list
 }
 
-// Clear forgets the finished operations against a target.
+// Clear deletes the finished operations against a target from the history.
 func (l *Log) Clear(target string) {
 	l.heard = slices.DeleteFunc(l.heard, func(e Event) bool { return about(e, target) })
 	l.history = slices.DeleteFunc(l.history, func(e Event) bool {
@@ -335,8 +329,8 @@ func (l *Log) Fenced(target string) bool {
 	})
 }
 
-// Pause returns how long the cluster itself is to wait before it tries an action
-// again, and how often in a row that failed.
+// Pause returns how long the cluster has to wait before it repeats an action against a target, and the number of
+// consecutive failures.
 func (l *Log) Pause(now time.Duration, action, target string) (wait time.Duration, failed int) {
 	f := l.failures[goalOf(action, target)]
 	return max(f.until-now, 0), f.number

@@ -14,15 +14,15 @@ import (
 type step struct {
 	device   Device
 	action   string
-	lenient  bool // a failure does not matter: the "on" after an "off"
-	onTarget bool // only the target itself can do it
+	lenient  bool // a failure is ignored, as for the "on" that follows an "off"
+	onTarget bool // only the target can run the step
 }
 
 // A level is a list of steps that all have to succeed.
 type level struct {
 	steps  []step
-	at     int             // the present step
-	tried  map[string]bool // nodes that have tried it
+	at     int             // the index of the current step
+	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
 	// partial is set if the steps may be only a part of a level, so that their success does not end the operation.
 	partial bool
@@ -30,31 +30,31 @@ type level struct {
 
 func newLevel(steps []step) *level { return &level{steps: steps, tried: map[string]bool{}} }
 
-// An op is one fencing operation: a queue of levels, of which one has to be done
-// whole.
+// An op is one fencing operation. It has a queue of levels, and succeeds when all steps of one level have
+// succeeded.
 type op struct {
-	number  int // in the order of their beginning
+	number  int // orders the operations by age
 	began   time.Duration
 	aimedAt time.Duration // when req.BootID was last set
 	// runCondition is the condition that the current run was ordered with.
 	runCondition condition
-	// abandoned is set if the operation only waits for the run under way, and starts no other.
+	// abandoned is set if the operation only waits for the current run, and starts no other.
 	abandoned bool
 	req       Request
-	joined    []Request // which share its outcome
-	levels    []*level  // the first is the present one
-	runID     string    // of the run under way
-	device    string    // that is run
-	node      string    // that runs it, or ran the last one
-	waits     bool      // for the device, which has enough to do
+	joined    []Request // later requests that share the result
+	levels    []*level  // the remaining levels, starting with the current one
+	runID     string    // the ID of the current run, or ""
+	device    string    // the device of the current run
+	node      string    // the node of the current or the last run
+	waits     bool      // the operation is waiting for a busy device
 	deadline  time.Duration
 	lastWhy   string
-	cause     Cause // of that failure
+	cause     Cause // the cause of the failure that lastWhy describes
 }
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// The cluster asks only for nodes that are up, remote ones among them.
+	// The cluster unfences only nodes that are up. They include remote nodes, which are not runners.
 	up := req.own() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
 		levels = unfencing(levels)
@@ -65,8 +65,8 @@ func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	return o
 }
 
-// unfencing puts the devices that have to let a node in on one level: a node that
-// is up needs all of them. Without such devices the levels stay as they are.
+// unfencing returns a single level with all unfencing devices, because a running node needs every one of them. If
+// there are no such devices, it returns the levels unchanged.
 func unfencing(levels [][]Device) [][]Device {
 	var all []Device
 	for _, d := range slices.Concat(levels...) {
@@ -80,10 +80,9 @@ func unfencing(levels [][]Device) [][]Device {
 	return [][]Device{all}
 }
 
-// plan returns the steps of a level. Where several devices must cut a node off
-// together, a reboot is off on all of them and then on, but for those that are
-// configured to leave it off. A device that cuts it off from its disks stays off as well:
-// the machine may still run, and is let in when it has joined again.
+// plan returns the steps of a level. A reboot with several devices becomes "off" on all of them, followed by "on".
+// The "on" is omitted for devices that are configured to leave the node off. It is also omitted for devices that
+// only cut the node off from storage: the machine may still be running, and is unfenced after it has rejoined.
 func plan(devices []Device, action string) []step {
 	var steps []step
 	first := action
@@ -103,7 +102,7 @@ func plan(devices []Device, action string) []step {
 	return steps
 }
 
-// present returns the step to be done, none where the level is at its end.
+// present returns the current step, or nil if the level has no more steps.
 func (l *level) present() *step {
 	if l.at < len(l.steps) {
 		return &l.steps[l.at]
@@ -116,9 +115,9 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// pick chooses the node to run a step against target: one where the device is
-// active, then the order of the runners. The target itself only acts where nobody
-// else could try, or to let itself in, but never to undo its own fencing.
+// pick chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise follows
+// the order of runners. The target itself is chosen only for unfencing or if no other node could try. It never
+// runs the "on" step that would undo its own fencing.
 func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
 	const self = 2
 	rank := func(r Runner) int {
@@ -144,14 +143,14 @@ func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
 	return "", false
 }
 
-// try notes that a node runs the present step.
+// try records that a node is running the current step.
 func (o *op) try(node, runID string, deadline time.Duration) {
 	l := o.levels[0]
 	l.tried[node] = true
 	o.node, o.runID, o.device, o.deadline = node, runID, l.present().device.ID, deadline
 }
 
-// take notes the answer of the run under way.
+// take records the answer of the current run.
 func (o *op) take(a Answer) {
 	o.runID = ""
 	l := o.levels[0]
@@ -165,7 +164,7 @@ func (o *op) take(a Answer) {
 	case TimedOut:
 		o.postpone()
 	case NotItsTarget:
-		// One of several that let nodes in has nothing to do with this one.
+		// An unfencing device that does not know this node is not needed for it.
 		if st.device.Unfences && st.action == "on" {
 			l.advance()
 		} else {
@@ -181,8 +180,8 @@ func (o *op) take(a Answer) {
 	o.blame(a)
 }
 
-// blame keeps the reason of a failure. That of a device that tried says more than that of
-// one that could not.
+// blame records the reason for a failure. It prefers the error of a device that ran to that of a device that could
+// not be used.
 func (o *op) blame(a Answer) {
 	switch {
 	case a.Cause != NotItsTarget && a.Cause != OnTargetOnly && a.Cause != NoDevice && a.Cause != Withdrawn:
@@ -192,8 +191,8 @@ func (o *op) blame(a Answer) {
 	}
 }
 
-// postpone leaves a device that does not answer in time for later: another node
-// that tried it now might hang as long, while the next level may work at once.
+// postpone moves the current level to the end of the queue after its device has timed out. The device might hang
+// just as long on another node, whereas the next level may work at once.
 func (o *op) postpone() {
 	l := o.levels[0]
 	if l.present().lenient {
@@ -203,7 +202,7 @@ func (o *op) postpone() {
 	o.levels = append(o.levels[1:], l)
 }
 
-// skip leaves a step that no node is left to try.
+// skip gives up a step that no remaining node can try. Unless the step is optional, that fails the level.
 func (o *op) skip() {
 	if l := o.levels[0]; l.present().lenient {
 		l.advance()

@@ -17,9 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Problems lists what keeps fence devices from doing what their configuration seems
-// to say: values that are not understood, names that are no node's, and levels of
-// fencing-topology without a device. Each is one line for people.
+// Problems returns a one-line warning for each mistake in the fencing configuration: invalid parameter values,
+// unknown node names, and topology levels with a missing device.
 func Problems(root *etree.Element, now time.Time) []string {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
@@ -54,8 +53,7 @@ func (d *Device) problems(c *status.Cluster) []string {
 	return list
 }
 
-// unknown is a line about a name that no node has; a CIB without nodes has no
-// opinion.
+// unknown returns a warning if no node has the given name. It returns none if the CIB has no nodes yet.
 func unknown(c *status.Cluster, where, name string) []string {
 	if len(c.Nodes) == 0 || c.FindNode(name) != nil || strings.ContainsAny(name, `"'`) {
 		return nil
@@ -75,9 +73,8 @@ func whoIsThere(c *status.Cluster) string {
 	return "the nodes are " + strings.Join(names, ", ")
 }
 
-// Hint says why nothing can fence a node whatever its devices do: which nodes there are
-// where a name is none of theirs, such as the full name of a host, and which devices
-// the levels for the node lack. Else it is empty.
+// Hint explains why the configuration makes it impossible to fence a node, or returns "". If no node has the given
+// name, the hint lists the nodes. If every topology level for the node lacks a device, it lists those devices.
 func Hint(root *etree.Element, name string) string {
 	c, err := status.Unpack(root, status.Settings{})
 	switch {

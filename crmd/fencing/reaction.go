@@ -5,20 +5,19 @@ package fencing
 
 import "strings"
 
-// A Reaction is what a node does about an event that it hears.
+// A Reaction is a node's response to a fencing result.
 type Reaction int
 
-// The reactions. A node that hears of its own fencing is still running: only its
-// disks or network were cut off, or the device lied. What it runs may run elsewhere
-// by now.
+// The reactions. A node that receives the result of its own fencing is still running, because the device only cut
+// off its storage or network, or reported a false success. Other nodes may already be running its resources.
 const (
 	GoOn  Reaction = iota
-	Stop           // its cluster daemons stop, and stay stopped
+	Stop           // the node's cluster daemons stop and stay stopped
 	Panic          // the machine is reset at once
 )
 
-// React returns what the node called self does about an event; option is the value
-// of fence-reaction.
+// React returns how the node named self responds to an event. The argument option is the value of the cluster
+// option fence-reaction.
 func React(e Event, self, option string) Reaction {
 	switch {
 	case e.State != StateSuccess || e.Action == "on" || e.Back || !strings.EqualFold(e.Target, self) || e.Manual():

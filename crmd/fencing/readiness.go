@@ -17,32 +17,33 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Proof is how one node's last check of a device for one target ended.
+// A Proof is the result of one node's latest check of a device for one target.
 type Proof struct {
-	At  int64  `json:"at"`            // Unix time
-	Why string `json:"why,omitempty"` // it failed
-	// Foreign is set where it failed because the device does not know the target.
+	At  int64  `json:"at"`            // the Unix time of the check
+	Why string `json:"why,omitempty"` // the reason if the check failed
+	// Foreign is set if the check failed because the device does not know the target.
 	Foreign bool `json:"foreign,omitempty"`
 }
 
-// ProofText returns the value of a node's attribute for a device: proofs by target.
+// ProofText encodes a device's proofs, keyed by target, as the value of a node attribute.
 func ProofText(proofs map[string]Proof) string {
-	text, _ := json.Marshal(proofs) // of strings and numbers
+	text, _ := json.Marshal(proofs) // Strings and numbers always encode.
 	return string(text)
 }
 
-// Readiness is whether a node could be fenced now.
+// Readiness describes whether a node could be fenced now.
 type Readiness struct {
 	Node   string
-	Proven time.Time // zero where it is not
-	By     string    // the devices of that proof
-	// Fault says why no way is left; it is "" while one is proven or has not been tried.
+	Proven time.Time // the time of the successful check, or zero
+	By     string    // the devices that passed that check
+	// Fault says why the node cannot be fenced. It is "" if a device has passed its check or has not been checked
+	// yet.
 	Fault string
 
-	foreign bool // no device for this node was tried, so any other fault says more
+	foreign bool // no device for this node was checked, so any other fault is more informative
 }
 
-// Text is one line for people.
+// Text describes the readiness in one line.
 func (r Readiness) Text(now time.Time) string {
 	switch {
 	case r.Fault != "":
@@ -105,7 +106,7 @@ func (r Readiness) rank() int64 {
 	return max(r.Proven.Unix(), 0)
 }
 
-// levelReady is as good as the worst of its devices.
+// levelReady returns the readiness of a level, which is that of its worst device.
 func levelReady(c *status.Cluster, level []Device, target *status.Node) (worst Readiness) {
 	var by []string
 	for i, d := range level {
@@ -118,7 +119,7 @@ func levelReady(c *status.Cluster, level []Device, target *status.Node) (worst R
 	return worst
 }
 
-// deviceReady is as good as the best of the nodes that may run it.
+// deviceReady returns the readiness of a device, which is the best result among the nodes that may run it.
 func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
 	if can, _ := d.Targets(target.Name); !can {
 		return Readiness{Fault: "it is not among the hosts of " + d.ID}
@@ -136,7 +137,7 @@ func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
 			continue
 		}
 		var proofs map[string]Proof
-		_ = json.Unmarshal([]byte(n.Attrs[status.ProofPrefix+d.ID]), &proofs) // else it has not tried
+		_ = json.Unmarshal([]byte(n.Attrs[status.ProofPrefix+d.ID]), &proofs) // A node without the attribute has not checked the device.
 		p, tried := proofs[target.Name]
 		r := Readiness{Fault: p.Why, foreign: p.Foreign}
 		if tried && p.Why == "" {

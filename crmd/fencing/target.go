@@ -64,8 +64,8 @@ func (c *Coordinator) bootID(m moment, o *op) string {
 	return o.req.BootID
 }
 
-// A condition tells the node that runs a device when to withdraw the run. Whatever ends one condition also ends
-// the greater ones: a node that has recovered from an outage is not absent either.
+// A condition tells the node that runs a device when to withdraw the run. The values are ordered from the most to
+// the least lasting: a node that has recovered from an outage is no longer absent either.
 type condition int
 
 const (
@@ -106,7 +106,8 @@ func (r Request) lapsed(t Target) string {
 	return ""
 }
 
-// keepsOff reports whether somebody wants the machine switched off, whichever boot it is in.
+// keepsOff reports whether a client has asked for the machine to be switched off. Such a request applies to any
+// boot.
 func (o *op) keepsOff() bool {
 	wantsOff := func(r Request) bool { return r.Action == "off" && !r.own() }
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
@@ -119,7 +120,7 @@ func (c *Coordinator) rebooted(m moment, o *op) bool {
 	}
 	t := c.target(m, o.req.Target)
 	if t.wasUpAt(o.aimedAt) {
-		return false // The boot ID of the request may be older, if this DC had not heard from that boot yet.
+		return false // The request may name an earlier boot, if this DC had not heard from the current one yet.
 	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID
@@ -138,7 +139,7 @@ func (c *Coordinator) obsolete(m moment, o *op) string {
 	case c.rebooted(m, o) && !o.keepsOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.at > 0:
-		return "" // A level that has begun is completed.
+		return "" // Once the first step of a level has run, the level is completed.
 	}
 	t := c.target(m, o.req.Target)
 	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.lapsed(t) == "" }) {

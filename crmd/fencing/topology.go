@@ -16,12 +16,11 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// maxLevels bounds fencing-topology, as the schema does.
+// maxLevels is the highest index of a fencing level that the schema allows.
 const maxLevels = 9
 
-// Levels returns the devices to try for a target, level by level. Without a
-// topology for it each device that can is a level of its own; those that say so
-// themselves come first.
+// Levels returns the devices to try for a target, level by level. If the target has no topology, each device that
+// may be able to fence it forms its own level. Devices whose parameters list the target then come first.
 func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topology(root, devices, target); found {
 		return levels
@@ -38,8 +37,8 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	return append(sure, maybe...)
 }
 
-// LevelsTo is [Levels] for an action. A device that lets nodes in is needed for on even
-// where no usable level has it.
+// LevelsTo is like [Levels] for a given action. For "on", it adds the unfencing devices that are not part of any
+// usable level.
 func LevelsTo(action string, root *etree.Element, devices []Device, target string) [][]Device {
 	levels := Levels(root, devices, target)
 	used := slices.Concat(levels...)
@@ -52,10 +51,9 @@ func LevelsTo(action string, root *etree.Element, devices []Device, target strin
 	return levels
 }
 
-// topology returns the levels that fencing-topology has for a target, and reports
-// whether it has any. A level with a device that is missing or stopped is left out:
-// the other devices may cut off one of two power supplies only, and a node that
-// still runs would count as fenced.
+// topology returns the target's levels from fencing-topology, and reports whether any are configured. It omits a
+// level that has a missing or stopped device. The remaining devices might cut only one of two power supplies, and
+// a running node would then count as fenced.
 func topology(root *etree.Element, devices []Device, target string) ([][]Device, bool) {
 	ids := levelsFor(root, target)
 	var out [][]Device
@@ -73,9 +71,9 @@ func topology(root *etree.Element, devices []Device, target string) ([][]Device,
 	return out, len(ids) > 0
 }
 
-// levelsFor returns the ids of the devices of each level for a target, by index.
-// Elements for the target's name replace those for patterns and attributes, of which
-// the first that matches counts. Elements with the same index are one level.
+// levelsFor returns the device IDs of each level for a target, keyed by the level's index. Levels that name the
+// target take precedence over those that match a pattern or an attribute. Among the latter, only the first
+// matching pattern or attribute is used. Elements with the same index form one level.
 func levelsFor(root *etree.Element, target string) map[int][]string {
 	found := map[int][]string{}
 	kind := ""
@@ -103,7 +101,8 @@ func levelsFor(root *etree.Element, target string) map[int][]string {
 
 const byName = "name"
 
-// levelKind returns what a level is for, the same for all levels that belong together.
+// levelKind returns a key for the way in which a level selects its targets. Levels with the same key belong
+// together.
 func levelKind(l *etree.Element) string {
 	if document.Get(l, "target") != "" {
 		return byName

@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-// WatchdogAgent is the type of the device that fences by waiting: a node without quorum
-// stops feeding its watchdog.
+// WatchdogAgent is the type of the device that fences by waiting. It relies on the target to stop feeding its
+// watchdog when it has no quorum.
 const WatchdogAgent = "fence_watchdog"
 
-// What a node's state says of its watchdog.
+// The attributes of node_state that describe the node's watchdog.
 const (
-	// WatchdogTimeout is in seconds; 0 or none says that it is not armed.
+	// WatchdogTimeout is the watchdog's timeout in seconds. If it is 0 or missing, the watchdog is not armed.
 	WatchdogTimeout = "watchdog"
 	// WatchdogNote names the watchdog, or says why there is none.
 	WatchdogNote = "watchdog-note"
@@ -31,14 +31,14 @@ const (
 	WatchdogLease = "watchdog-lease-ms"
 )
 
-// WatchdogWait returns how long a lost node is waited for, 0 where watchdogs are not in use.
-// They are set to half of it.
+// WatchdogWait returns how long to wait for the watchdog of a lost node, or 0 if watchdog fencing is disabled.
+// Watchdogs are armed with half of that time.
 func WatchdogWait(o options.Cluster) time.Duration {
 	switch wait := o.Duration("stonith-watchdog-timeout"); {
 	case wait == 0 || !o.Bool("stonith-enabled"):
 		return 0
 	case wait < 0:
-		return 10 * time.Second // twice what sbd sets by default
+		return 10 * time.Second // twice the default watchdog timeout of sbd
 	default:
 		return max(wait, 4*time.Second).Truncate(2 * time.Second)
 	}
@@ -57,9 +57,9 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 	return append(list, WatchdogFor(d, wait, 0))
 }
 
-// WatchdogFor returns the watchdog device d with timeouts that suit a ring which may need reform
-// to install a new membership. The target may first have to stop feeding, be reset and leave
-// the ring, and only then does the wait for its lease and its watchdog begin.
+// WatchdogFor returns the watchdog device d with timeouts that are long enough for the ring. The argument reform
+// is how long the ring may need to install a new membership. The target may first have to stop feeding, be reset
+// and leave the ring, and only then does the wait for its lease and its watchdog begin.
 func WatchdogFor(d Device, wait, reform time.Duration) Device {
 	params := map[string]string{}
 	maps.Copy(params, d.Params)
@@ -71,7 +71,7 @@ func WatchdogFor(d Device, wait, reform time.Duration) Device {
 	return d
 }
 
-// Armed returns the timeout of a node's watchdog by its state.
+// Armed returns the watchdog timeout in a node_state element, or 0 if the watchdog is not armed.
 func Armed(state *etree.Element) time.Duration {
 	seconds, _ := strconv.ParseUint(document.Get(state, WatchdogTimeout), 10, 31)
 	return time.Duration(seconds) * time.Second
@@ -83,16 +83,17 @@ func Lease(state *etree.Element) time.Duration {
 	return time.Duration(millis) * time.Millisecond
 }
 
-// What a node's state says of its mailboxes on SBD disks, where a device uses them.
+// The attribute of node_state that describes the node's SBD watcher. It is set only if a device uses SBD disks.
 const (
-	// MailboxWatcher names the program that watches them. Earlier releases do not set it.
+	// MailboxWatcher names the program that watches the node's slots on the SBD disks. Earlier releases do not set
+	// it.
 	MailboxWatcher = "sbd"
-	// NoWatcher is its value where none does.
+	// NoWatcher is the value of [MailboxWatcher] if no program watches the slots.
 	NoWatcher = "none"
 )
 
-// SendsPills reports whether an agent fences through SBD disks. It succeeds whether or not
-// its target watches them.
+// SendsPills reports whether an agent fences by writing a poison pill to SBD disks. Such an agent succeeds even if
+// the target does not watch the disks.
 func SendsPills(agent string) bool {
 	return agent == "fence_quorate_sbd" || agent == "fence_sbd" || agent == "external/sbd"
 }

@@ -14,18 +14,17 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that is to shut down looks after its request until it has left: it
-// makes it again where the CIB has lost it, tells what it waits for, and gives up
-// after shutdown-escalation.
+// A node that is shutting down monitors its request until it has left. It repeats the request if the CIB has lost
+// it, reports what it is waiting for, and gives up after shutdown-escalation.
 
-// Times of a shutdown.
+// The intervals and limits of a shutdown.
 const (
 	drainEvery     = time.Second
 	drainTellEvery = 10 * time.Second
-	maxShutdowns   = 64 // calls that wait for the same
+	maxShutdowns   = 64 // the limit of API calls that wait for the shutdown
 )
 
-// Shutdown drains this node; the answer comes when it has left.
+// Shutdown stops this node's resources and leaves the cluster. The reply is sent once the node has left.
 func (l *Node) Shutdown(t step.Token) {
 	if len(l.shutdown) >= maxShutdowns {
 		l.Emit(step.Reply{Token: t, Err: crmd.ErrBusy})
@@ -33,13 +32,12 @@ func (l *Node) Shutdown(t step.Token) {
 	}
 	l.shutdown = append(l.shutdown, t)
 	l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + alonePatience})
-	if l.ready { // else when the executor has told what runs here
+	if l.ready { // Otherwise the shutdown begins when the executor's snapshot arrives.
 		l.drain(len(l.shutdown) == 1)
 	}
 }
 
-// drain begins to stop what runs here; first reports whether it was not asked for
-// before.
+// drain begins to stop this node's resources. The argument first is set for the first shutdown request.
 func (l *Node) drain(first bool) {
 	if first {
 		l.watchDrain()
@@ -48,13 +46,13 @@ func (l *Node) drain(first bool) {
 	case l.coldStart():
 		l.shutDownAlone()
 	case l.Member == (messaging.MemberID{}):
-		// It may be joining the others, who would take it for lost if it went now.
+		// The controller may be joining the group. If it exited now, the other nodes would consider it lost.
 	case first:
 		l.askDrain()
 	}
 }
 
-// watchDrain begins to look after a request that was just made.
+// watchDrain starts the timer that monitors a new shutdown request.
 func (l *Node) watchDrain() {
 	l.drainSince, l.drainTold = l.Now.Mono, l.Now.Mono
 	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + drainEvery})
@@ -86,7 +84,7 @@ func (l *Node) drainTick() {
 	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + drainEvery})
 }
 
-// askDrain puts the request into the CIB, where each DC finds it.
+// askDrain sets the shutdown attribute in the CIB, where any later DC finds it too.
 func (l *Node) askDrain() {
 	l.Log(step.Info, "shutdown requested", "node", l.Cfg.Name)
 	tok := l.NextToken()

@@ -15,11 +15,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// How a controller comes to its end, and whether it is about to.
+// This file has the ways in which a controller ends other than by a clean shutdown.
 
-// leaveFenced ends the controller once everything is stopped: the others see it leave in
-// good order, and start what ran here. What is not managed runs on, and they must not
-// take the node for clean then.
+// leaveFenced ends the controller of a fenced node after it has stopped its resources. The other nodes see a clean
+// exit and start those resources. If unmanaged resources are still active, the controller halts instead, so that
+// the node does not count as clean.
 func (l *Node) leaveFenced() {
 	if l.anyActive() {
 		l.halt()
@@ -28,8 +28,8 @@ func (l *Node) leaveFenced() {
 	l.leave("this node was fenced, and everything here is stopped")
 }
 
-// outlive resets a machine that was fenced, runs on and cannot stop its resources: the
-// others are about to start them.
+// outlive resets a machine that is still running after its fencing and cannot stop its resources. The other nodes
+// are about to start those resources.
 func (l *Node) outlive(why string) {
 	if l.leaving {
 		return
@@ -43,15 +43,15 @@ func (l *Node) reset() {
 	l.halt()
 }
 
-// halt ends the controller without a word to the others, who see it lost.
+// halt ends the controller without leaving the group, so that the other nodes consider it lost.
 func (l *Node) halt() {
 	l.leaving = true
 	l.Emit(step.Exit{Err: ErrFenced})
 	l.Input(fsa.InHalt, "this node was fenced")
 }
 
-// giveUpDrain ends a shutdown that cannot be completed. The group sees this
-// controller lost, not leave: what still runs here is not known to be stopped.
+// giveUpDrain ends a shutdown that cannot be completed. The controller exits without leaving the group, so that
+// the other nodes consider it lost and do not assume that its resources have stopped.
 func (l *Node) giveUpDrain(why string) {
 	l.Log(step.Error, "shutdown given up: leaving the node as it is", "why", why, "waited_for", l.drainWaitsFor())
 	l.leaving = true
@@ -63,7 +63,7 @@ func (l *Node) giveUpDrain(why string) {
 	l.Input(fsa.InHalt, why)
 }
 
-// drainWaitsFor tells in words why this node has not left yet.
+// drainWaitsFor describes what the shutdown of this node is waiting for.
 func (l *Node) drainWaitsFor() string {
 	var list []string
 	for _, r := range l.history.Resources() {

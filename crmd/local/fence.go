@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// ErrFenced ends a controller that was told of its own node's fencing.
+// ErrFenced is the exit error of a controller that has learned that its own node was fenced.
 var ErrFenced = errors.New("crmd: this node was fenced; it stays out of the cluster until it is started again")
 
-// OnFenceRun runs a device here, for the DC.
+// OnFenceRun handles the DC's order to run a fence device.
 func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	if f.To != l.Cfg.Self && !strings.EqualFold(f.Target, l.name) || from != l.DC || l.Root == nil {
 		return
@@ -95,8 +95,8 @@ func (l *Node) obsolete(run *wire.FenceRun) string {
 	return ""
 }
 
-// An earlyRun is an order to let a node in that came before the configuration that it is
-// for. With the old parameters the node would count as let in to a disk that it is not.
+// An earlyRun is an unfencing order that arrived before the configuration that it is based on. With the old
+// parameters, the device could grant access to the wrong disk, and the node would still count as unfenced.
 type earlyRun struct {
 	from  messaging.MemberID
 	run   wire.FenceRun
@@ -105,8 +105,8 @@ type earlyRun struct {
 
 const maxEarly = 256
 
-// holdEarly reports whether a run has to wait for this node's copy of the CIB. The DC times
-// out those that are never run.
+// holdEarly queues a run that has to wait for this node's CIB to catch up, and reports whether it has to wait. If
+// the run never starts, it times out on the DC.
 func (l *Node) holdEarly(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self || cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
 		return false
@@ -127,7 +127,7 @@ func (l *Node) runEarly() {
 	}
 }
 
-// FenceRan answers a RunFence.
+// FenceRan sends the result of running a device to the group.
 func (l *Node) FenceRan(id, op string, err error) {
 	ran := &wire.FenceRan{ID: id, Op: op, OK: err == nil}
 	if err != nil {
@@ -139,12 +139,12 @@ func (l *Node) FenceRan(id, op string, err error) {
 	l.Send(&wire.Message{FenceRan: ran})
 }
 
-// FencedLimit is how long a node that has heard of its own fencing may take to stop what
-// runs there. The others wait for it.
+// FencedLimit is how long a node that has learned of its own fencing may take to stop its resources. The other
+// nodes wait that long.
 const FencedLimit = 30 * time.Second
 
-// OnFenced takes in that a node was fenced. A node that learns of its own fencing stops
-// everything and stays out, or resets the machine where fence-reaction says so.
+// OnFenced handles a fencing result. A node that learns of its own fencing stops all resources and stays out of
+// the cluster, or resets the machine if fence-reaction says so.
 func (l *Node) OnFenced(e fencing.Event) {
 	l.remoteFenced(e)
 	reaction := fencing.React(e, l.Cfg.Name, l.Options.Text("fence-reaction"))

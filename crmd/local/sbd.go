@@ -20,25 +20,25 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that has lost its SBD disks cannot read a pill. It may go on while it would hear of
-// its fencing through the ring, and the controller keeps telling the executor so.
+// A node that has lost its SBD disks cannot read a poison pill. It may keep running as long as it would learn of
+// its fencing through the ring. The controller tells the executor periodically whether that is the case.
 
 const (
 	timerVouch = "vouch"
-	// vouchProofAge is the greatest age of the proof that a quorum hears this node. A pill counts
-	// as delivered after msgwait, however long the ring's timeouts are. This age, feedDelay and
-	// the timeout of the watchdog must fit into msgwait, which they do by default.
+	// vouchProofAge is the maximum age of the proof that a quorum hears this node. A pill counts as delivered
+	// after msgwait, however long the ring's timeouts are. This age, feedDelay and the timeout of the watchdog
+	// must fit into msgwait, which they do by default.
 	vouchProofAge = 3 * time.Second
 )
 
 type mailbox struct {
 	ticks    bool
-	wanted   bool          // a device sends pills
-	answered bool          // the executor
-	watcher  string        // as the node's state is to have it
-	accused  time.Duration // until when a device may be at work against this node
+	wanted   bool          // a fence device that sends poison pills is configured
+	answered bool          // the executor has answered a Vouch
+	watcher  string        // the value for the MailboxWatcher attribute of this node's node_state
+	accused  time.Duration // until when a device may be fencing this node
 	apart    time.Duration // when this node could last have missed an order to fence it
-	longest  time.Duration // that such an order takes
+	longest  time.Duration // the longest time that an SBD device may take to execute such an order
 }
 
 func (l *Node) mailboxConfigured() {
@@ -63,7 +63,7 @@ func (l *Node) longestPill() (longest time.Duration) {
 	return longest + l.Options.Duration("priority-fencing-delay")
 }
 
-// sendsPills reports whether a resource or template in e is such a device.
+// sendsPills reports whether e contains a resource or template whose agent sends poison pills.
 func sendsPills(e *etree.Element) bool {
 	switch {
 	case e == nil:
@@ -92,7 +92,7 @@ func (l *Node) vouchTick() {
 	}
 }
 
-// sound reports whether no device can be at work against this node.
+// sound reports whether it is certain that no device is fencing this node.
 func (l *Node) sound() bool {
 	m := &l.mailbox
 	l.noteApart()
@@ -102,7 +102,7 @@ func (l *Node) sound() bool {
 	return !l.fenced && l.Now.Mono > max(m.accused, m.apart+m.longest)
 }
 
-// Vouched takes in the executor's answer, and reports whether WatchesSBD has changed.
+// Vouched handles the executor's answer, and reports whether WatchesSBD has changed.
 func (l *Node) Vouched(ev step.Vouched) bool {
 	m, was := &l.mailbox, l.WatchesSBD
 	switch {
@@ -114,7 +114,8 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 	return l.WatchesSBD != was
 }
 
-// AdmitsFenceRun sees each order to run a device. It refuses to send a pill that nobody would read.
+// AdmitsFenceRun must be called for every order to run a device. It fails the run and returns false if this node
+// would send a poison pill to a target that does not watch the SBD disks.
 func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	m := &l.mailbox
 	if !m.wanted || f.Action == "on" {
@@ -135,8 +136,8 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	return true
 }
 
-// CheckedInVain returns why the device that is being checked cannot fence its target,
-// whatever it answers, or nil.
+// CheckedInVain returns an error if the device that is being checked cannot fence its target even if the check
+// succeeds.
 func (l *Node) CheckedInVain() error {
 	return l.unwatched(l.prover.round[0].Device, l.prover.round[0].Target)
 }

@@ -31,7 +31,7 @@ const (
 
 type watchdog struct {
 	ticks     bool          // timerWatchdog is set
-	exempt    bool          // the host list of a fence_watchdog leaves this node out
+	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	doomed    bool          // this node is being fenced by its watchdog
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
 	fedAt     time.Duration // when the watchdog was last fed
@@ -44,12 +44,12 @@ type watchdog struct {
 	absent map[string]time.Duration
 }
 
-// A watchdogWait is the fencing of another node.
+// A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
 	run   wire.FenceRun
-	told  messaging.MemberID // the target's controller that heard of it; another one feeds the watchdog again
+	told  messaging.MemberID // the target's controller that received the order; a new one would feed again
 	lasts time.Duration
-	away  time.Duration // since when this node has had quorum without the target, 0 for not
+	away  time.Duration // since when this node has had quorum without the target, or 0
 	until time.Duration
 }
 
@@ -64,7 +64,7 @@ func (l *Node) unsafeWatchdog() string {
 	return ""
 }
 
-// fencedByWatchdog reports whether watchdogs are in use, and no host list leaves a node out.
+// fencedByWatchdog reports whether watchdog fencing is enabled and applies to the given node.
 func (l *Node) fencedByWatchdog(node string) bool {
 	return fencing.WatchdogWait(l.Options) > 0 && slices.ContainsFunc(fencing.Registered(l.Root, l.Now.Wall, ""), func(d fencing.Device) bool {
 		can, _ := d.Targets(node)
@@ -130,7 +130,7 @@ func (l *Node) Fed(ev step.Fed) {
 	switch {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
-	case w.armed == 0 || refused || l.Now.Mono >= w.fedAt+w.armed: // else it still counts down
+	case w.armed == 0 || refused || l.Now.Mono >= w.fedAt+w.armed: // Otherwise the watchdog is still counting down.
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
@@ -138,8 +138,9 @@ func (l *Node) Fed(ev step.Fed) {
 	}
 }
 
-// showWatchdog reports whether the CIB says how the watchdog is, and else writes that. It is
-// no attribute: those of a lost node go before the wait for it ends.
+// showWatchdog reports whether the CIB shows the current state of the watchdog, and updates the CIB if not. The
+// state is kept in node_state itself, because a lost node's transient attributes are deleted before the wait for
+// its watchdog ends.
 func (l *Node) showWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
 	var lease time.Duration
@@ -175,7 +176,8 @@ func (l *Node) releaseWatchdog() bool {
 	return true
 }
 
-// byWatchdog takes in that the watchdog is to fence a node, on the target and on who waits.
+// byWatchdog handles an order to fence a node by its watchdog. The target stops feeding, and the node that runs
+// the device starts to wait.
 func (l *Node) byWatchdog(f *wire.FenceRun) {
 	n, why, lasts := l.Peers.ByName(f.Target), l.unsafeWatchdog(), fencing.WatchdogWait(l.Options)
 	switch {
@@ -184,7 +186,7 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	case !l.fencedByWatchdog(f.Target):
 		why = f.Target + " is not in the host list of " + f.Device
 	case why == "" && fencing.Armed(l.NodeState(n.UUID())) == 0 && document.Child(l.NodeState(n.UUID()), "lrm") != nil:
-		// One that has not joined since the cluster began is taken to have one.
+		// A node that has not joined since the cluster started has no history, and is assumed to have a watchdog.
 		why = f.Target + " has no watchdog that is armed"
 	}
 	if why == "" && n.ID == l.Cfg.Self {
@@ -196,7 +198,7 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	case why != "":
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
-		// The target may have other timeouts than this node, while they are being changed.
+		// While the timeouts are being changed, the target's may differ from this node's.
 		state := l.NodeState(n.UUID())
 		timeout := max(lasts/2, fencing.Armed(state))
 		lasts = max(2*timeout, max(leaseLength(l.Timeouts), fencing.Lease(state))+feedDelay+timeout)
@@ -209,8 +211,8 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	}
 }
 
-// AwaitWatchdogs ends the waits that are over. It has to see each view of the ring: a node
-// that is back for a moment feeds its watchdog.
+// AwaitWatchdogs ends the waits that have succeeded or failed. It must be called for every view of the ring,
+// because a node that returns even briefly feeds its watchdog again.
 func (l *Node) AwaitWatchdogs() {
 	l.noteApart()
 	maps.DeleteFunc(l.watchdog.absent, func(target string, _ time.Duration) bool { return !l.quorateWithout(target) })
@@ -249,8 +251,8 @@ func (l *Node) quorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
 }
 
-// noteApart notes whether another part of the cluster could order this node's fencing
-// unheard. It has to see each view of the ring.
+// noteApart records the time if another partition could order this node's fencing without its knowledge. It must
+// be called for every view of the ring.
 func (l *Node) noteApart() {
 	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
 	if rival || !l.Quorum.Quorate || !l.connected() || !l.mailbox.answered {

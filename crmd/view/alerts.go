@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// Tell has the alert agents run that the configuration wants for an event.
+// Tell runs the alert agents that are configured for an event.
 func (v *Cluster) Tell(e alerts.Event) {
 	if v.Root == nil {
 		return

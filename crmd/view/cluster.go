@@ -24,29 +24,28 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Config is what a controller is given.
+// Config holds the settings of a controller.
 type Config struct {
 	Self    messaging.NodeID
-	Name    string // of this node
-	Cluster string // cluster_name of corosync.conf, or ""
-	Version string // of the program, for dc-version
+	Name    string // the name of this node
+	Cluster string // cluster_name from corosync.conf, or ""
+	Version string // the program's version, for the dc-version property
 	// BootID identifies the current boot of the machine. It is empty if that is not known.
 	BootID string
-	// NewID makes an identifier that nobody else has: 36 characters, a UUID.
+	// NewID returns a new UUID in its 36-character form.
 	NewID func() string
-	// Grace is how long the DC waits for the controller of a node that is still in
-	// the ring to come back before the node counts as failed.
+	// Grace is how long the DC waits for a controller to be restarted while its node is in the ring. After that,
+	// the node counts as failed.
 	Grace time.Duration
-	// Isolation is how long the DC waits, where nothing will be fenced, before it
-	// acts on a node that left the ring: the node may be cut off only, and be
-	// stopping its resources because it has no quorum. It waits longer where what ran
-	// there takes longer, up to IsolationLimit.
+	// Isolation is how long the DC waits before it recovers the resources of a lost node if fencing is disabled.
+	// The node may only be partitioned, and may be stopping its resources because it has no quorum. The wait is
+	// extended for resources that are slow to stop, up to IsolationLimit.
 	Isolation, IsolationLimit time.Duration
-	// NodeLimit is the number of operations in flight on one node.
+	// NodeLimit is no longer used, because each executor limits its own load.
 	NodeLimit int
 }
 
-// DefaultConfig returns a configuration with the usual times.
+// DefaultConfig returns a configuration with the default timeouts and limits.
 func DefaultConfig(self messaging.NodeID, name string, newID func() string) Config {
 	return Config{
 		Self: self, Name: name, NewID: newID, Version: "2.1.5-quorate",
@@ -56,29 +55,30 @@ func DefaultConfig(self messaging.NodeID, name string, newID func() string) Conf
 	}
 }
 
-// A Cluster is one controller's view. Only crmd/core writes its fields.
+// A Cluster is one controller's view of the cluster. Package crmd/core maintains most of it. Package crmd/local
+// sets WatchesSBD, and crmd/dc updates parts of the node records.
 type Cluster struct {
 	Cfg     Config
-	Now     step.Time // of the present event
-	Boot    string    // names this run of the controller
+	Now     step.Time // the time of the current event
+	Boot    string    // identifies this controller process
 	Started time.Duration
 	State   fsa.State
 
-	// The group of the controllers, and the ring.
-	Member  messaging.MemberID // this controller, zero while not in the group
+	// The controllers' group and the ring.
+	Member  messaging.MemberID // this controller, or zero while it is not in the group
 	Members []messaging.MemberID
-	Ring    messaging.RingID // of the group's last configuration change
-	// RingSince is when Ring changed last.
+	Ring    messaging.RingID // the ring of the group's last configuration change
+	// RingSince is when Ring last changed.
 	RingSince  time.Duration
 	Timeouts   step.RingTimeouts // zero until the shell has reported them
 	Quorum     messaging.QuorumView
 	HaveQuorum bool
-	WatchesSBD bool // this node watches its mailboxes on SBD disks
-	WasQuorate bool // at some time since this controller joined the group
+	WatchesSBD bool // this node watches its slots on SBD disks
+	WasQuorate bool // this node has had quorum since its controller joined the group
 	Peers      *peer.Cache
 	Election   *election.Election
-	Speakers   wire.Speakers      // which version of the messages all members know
-	DC         messaging.MemberID // zero while there is none
+	Speakers   wire.Speakers      // the protocol versions that the members support
+	DC         messaging.MemberID // zero while there is no DC
 
 	// Nodes holds the lifecycle of each node. It outlives a change of the DC.
 	Nodes nodes.Registry
@@ -94,41 +94,40 @@ type Cluster struct {
 	//
 	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
 	InDoubt, Untold map[messaging.NodeID]Doubt
-	// Settled reports whether the cluster is past its cold start: a DC has computed.
+	// Settled is set once a DC has run the scheduler, which ends the cluster's cold start.
 	Settled bool
 
-	// The CIB as last seen, and what it says of the cluster's options.
+	// The latest CIB and its cluster options.
 	Root    *etree.Element
 	Version cib.Version
-	Stale   bool // the document is not watched now
+	Stale   bool // the CIB watch has failed, so Root may be out of date
 	Seen    Index
 	Options options.Cluster
 
-	// Fences is what every node knows of fencing operations.
+	// Fences is this node's log of fencing operations.
 	Fences *fencing.Log
-	// FenceAgents is what the fence agents of this node say of themselves.
+	// FenceAgents caches the metadata of the fence agents on this node.
 	FenceAgents fencing.Agents
 
 	out   []step.Action
 	token step.Token
-	told  uint64 // events that alert agents were told of
+	told  uint64 // the number of events sent to alert agents
 }
 
-// A Doubt is about a node that a device has fenced, by its own word, and that is in the
-// ring still.
+// A Doubt describes a node that is still in the ring although a device has reported that it fenced the node.
 //
 // Deprecated: The controller no longer uses this type.
 type Doubt struct {
 	Event  fencing.Event
-	Member messaging.MemberID // its controller then, which is to stop what runs there
-	Until  time.Duration      // when it ends
-	// CutsOff reports whether the device cuts nodes off from what they share, so that the
-	// machine may run on.
+	Member messaging.MemberID // the controller that has to stop the node's resources
+	Until  time.Duration      // the deadline for the node to leave
+	// CutsOff is set if the device only cuts nodes off from shared storage or the network, so that the machine may
+	// keep running.
 	CutsOff bool
-	Refuted bool // this DC has told all that the device was wrong
+	Refuted bool // this DC has announced that the device's report was wrong
 }
 
-// New makes a view in which nobody was seen yet.
+// New returns a view that has no nodes yet.
 func New(cfg Config) *Cluster {
 	c := &Cluster{
 		Cfg: cfg, State: fsa.Starting, Peers: peer.New(), Election: election.New(), Fences: fencing.NewLog(),
@@ -141,34 +140,34 @@ func New(cfg Config) *Cluster {
 	return c
 }
 
-// Take returns the actions since the last call.
+// Take returns the actions that were emitted since the last call.
 func (c *Cluster) Take() []step.Action {
 	out := c.out
 	c.out = nil
 	return out
 }
 
-// Emit asks the shell for an action.
+// Emit queues an action for the shell.
 func (c *Cluster) Emit(a step.Action) { c.out = append(c.out, a) }
 
-// Log writes a line into the log.
+// Log emits a log message.
 func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
 	c.Emit(step.Log{Level: l, Msg: msg, Attrs: attrs})
 }
 
-// Send multicasts a message to all controllers, this one included.
+// Send multicasts a message to all controllers, including this one.
 func (c *Cluster) Send(m *wire.Message) {
 	m.V = c.Speakers.Version()
 	c.Emit(step.Send{Msg: m})
 }
 
-// NextToken returns a token that no other action has.
+// NextToken returns a new, unique token.
 func (c *Cluster) NextToken() step.Token {
 	c.token++
 	return c.token
 }
 
-// Input steps the state machine.
+// Input applies an input to the controller's state machine.
 func (c *Cluster) Input(in fsa.Input, cause string) {
 	next, ok := fsa.Next(c.State, in)
 	if !ok || next == c.State {
@@ -178,10 +177,11 @@ func (c *Cluster) Input(in fsa.Input, cause string) {
 	c.State = next
 }
 
-// ReadOptions reads the cluster's options from the document again.
+// ReadOptions rereads the cluster options from the CIB.
 func (c *Cluster) ReadOptions() { c.Options = options.Read(c.Root, c.Now.Wall) }
 
-// Devices lists the fence devices as they are configured for a node, or for none in particular.
+// Devices returns the fence devices with their parameters for the node named on, or for no particular node if on
+// is "".
 func (c *Cluster) Devices(on string) []fencing.Device {
 	devices := c.FenceAgents.Devices(c.Root, c.Now.Wall, on)
 	for i, d := range devices {
@@ -192,10 +192,10 @@ func (c *Cluster) Devices(on string) []fencing.Device {
 	return devices
 }
 
-// UUID is the id that the CIB knows this node by.
+// UUID returns this node's ID in the CIB.
 func (c *Cluster) UUID() string { return strconv.FormatUint(uint64(c.Cfg.Self), 10) }
 
-// Runs reports whether something runs on a node, or may, as far as the CIB knows.
+// Runs reports whether the CIB shows a resource that is or may be active on a node.
 func (c *Cluster) Runs(uuid string) bool {
 	for r := range document.All(c.NodeState(uuid), "lrm_resource") {
 		if history.Runs(history.Last(r)) {
@@ -205,7 +205,7 @@ func (c *Cluster) Runs(uuid string) bool {
 	return false
 }
 
-// NodeState finds a node's entry in the status section, nil where there is none.
+// NodeState returns a node's node_state element, or nil if it has none.
 func (c *Cluster) NodeState(uuid string) *etree.Element {
 	if c.Root == nil {
 		return nil
@@ -217,7 +217,7 @@ func (c *Cluster) NodeState(uuid string) *etree.Element {
 	return document.ChildWith(status, "node_state", "id", uuid)
 }
 
-// TellFencings sends this node's history of fencing to all.
+// TellFencings sends this node's fencing history to all controllers.
 func (c *Cluster) TellFencings() {
 	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{
 		Events:      wireEvents(c.Fences.History("")),
@@ -227,8 +227,7 @@ func (c *Cluster) TellFencings() {
 	}})
 }
 
-// CutsOff reports whether a device cuts nodes off from disks or network, and leaves them
-// running.
+// CutsOff reports whether a device only cuts nodes off from storage or the network, and leaves them running.
 func (c *Cluster) CutsOff(device string) bool {
 	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.Unfences })
 }

@@ -10,15 +10,14 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// NoSuch reports whether an error says only that what was to be deleted is not
-// there.
+// NoSuch reports whether an error means that the element to be deleted does not exist.
 func NoSuch(err error) bool {
 	var e *cib.Error
 	return errors.As(err, &e) && e.Code == cib.CodeNoSuch
 }
 
-// ClearFailures returns the updates that forget failures of a resource: of one
-// operation, or of all where op is "".
+// ClearFailures returns the attribute updates that clear a resource's failures on a node. If op is "", they clear
+// the failures of all operations.
 func ClearFailures(node, rsc, op, intervalMS string) []cib.AttrUpdate {
 	suffix := "#.*"
 	if op != "" {

@@ -13,37 +13,37 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-// An Index is what was last seen in the document, as far as changes of it matter.
+// An Index remembers the parts of the CIB whose changes the controller has to detect.
 type Index struct {
-	nodes  map[string]*nodeIndex // by node uuid
-	config string                // digest of the configuration, of snapshots
-	// noResults: records of operations are not looked at.
+	nodes  map[string]*nodeIndex // keyed by node ID
+	config string                // the digest of the configuration in the last snapshot
+	// noResults is set if operation records are not indexed.
 	noResults bool
 }
 
-// IgnoreResults leaves records of operations out of the differences from now on. Only the
-// DC needs them, and they are most of what changes.
+// IgnoreResults stops reporting changes of operation records. Only the DC needs them, and they make up most of the
+// changes.
 func (x *Index) IgnoreResults() { x.noResults = true }
 
-// FollowResults ends that, from the document that was seen last.
+// FollowResults resumes reporting changes of operation records, starting from the given document.
 func (x *Index) FollowResults(root *etree.Element) {
 	x.noResults = false
 	x.Update(root, Scope{all: true})
 }
 
 type nodeIndex struct {
-	ops   map[string]map[string]string // by resource and record: the run that it tells of
+	ops   map[string]map[string]string // the runOf value of each record, by resource and record ID
 	attrs map[string]string            // transient attributes
 }
 
-// An OpID names a record: its resource, and its own id.
+// An OpID identifies an operation record by its resource and its own ID.
 type OpID struct{ Resource, Record string }
 
-// A Difference is what changed in the status of one node.
+// A Difference lists the changes in the status of one node.
 type Difference struct {
 	UUID      string
 	Ops       []*etree.Element // new or changed records
-	Resources []string         // those of the records
+	Resources []string         // the resource of each record in Ops
 	GoneOps   []OpID
 	Attrs     []string // names of attributes that are new or changed
 	GoneAttrs []string
@@ -52,30 +52,30 @@ type Difference struct {
 // A Scope is the part of the document that a change touches.
 type Scope struct {
 	Config, Tickets bool
-	// Routine: no more than results of operations, notes of agents and the version differ.
+	// Routine is set if only operation results, agents' private properties and the version have changed.
 	Routine bool
-	// foreign: the configuration differs in nothing that the cluster reads.
+	// foreign is set if a cluster property that is not a cluster option has changed.
 	foreign bool
-	all     bool // every node_state
+	all     bool // any node_state may have changed
 	parts   []part
 }
 
-// A part is a node_state, or less of it.
+// A part is a node_state element or a section of one.
 type part struct {
 	uuid     string
-	resource string // only the history of this one
+	resource string // if set, only the history of this resource
 	attrs    bool   // only the transient attributes
 }
 
-// partOf reads from a change below a node_state what it touches. A result is to cost the
-// same however many resources its node knows.
+// partOf returns the part of a node_state that a change touches. Narrowing it down keeps the cost of a result
+// independent of the number of resources on the node.
 func partOf(uuid string, change *etree.Element) part {
 	p := part{uuid: uuid}
 	path := document.Get(change, "path")
 	_, below, _ := strings.Cut(path, "']")
 	_, resource, inHistory := strings.Cut(below, "/lrm_resources/lrm_resource[")
 	switch {
-	case strings.Contains(path, "&"): // an id with escapes
+	case strings.Contains(path, "&"): // An ID with XML escapes is not parsed, so the whole node_state counts.
 	case strings.HasPrefix(below, "/transient_attributes"):
 		p.attrs = true
 	case inHistory:
@@ -86,7 +86,7 @@ func partOf(uuid string, change *etree.Element) part {
 	return p
 }
 
-// ScopeOf reads from a patchset what it touches.
+// ScopeOf returns the parts of the document that a patchset touches.
 func ScopeOf(patch *etree.Element) Scope {
 	s := Scope{Routine: true}
 	for ch := range document.Children(patch, "change") {
@@ -111,11 +111,11 @@ func ScopeOf(patch *etree.Element) Scope {
 			switch uuid, ok := quoted(path); {
 			case !ok:
 				s.all = true
-			case document.At(ch, "change-result", "node_state") == nil: // its own attributes are not indexed
+			case document.At(ch, "change-result", "node_state") == nil: // The attributes of node_state itself are not indexed.
 				s.parts = append(s.parts, partOf(uuid, ch))
 			}
 		case path == "/cib" && document.Get(ch, "operation") == "modify":
-			// Versions, quorum and the like.
+			// Attributes such as the version and have-quorum are not indexed.
 		default:
 			s.all, s.Config = true, s.Config || !strings.HasPrefix(path, "/cib/status")
 		}
@@ -123,7 +123,7 @@ func ScopeOf(patch *etree.Element) Scope {
 	return s
 }
 
-// isStamp reports whether a change only says when and by whom its element was written.
+// isStamp reports whether a change only updates an element's version, timestamp or author.
 func isStamp(change *etree.Element) bool {
 	for a := range document.Children(document.Child(change, "change-list"), "change-attr") {
 		switch document.Get(a, "name") {
@@ -135,8 +135,8 @@ func isStamp(change *etree.Element) bool {
 	return document.Get(change, "operation") == "modify"
 }
 
-// isForeign reports whether a change of the cluster's properties is another value of one
-// that is no option. Agents of databases keep their own notes there, and write them often.
+// isForeign reports whether a change only modifies the value of a cluster property that is not a cluster option.
+// Database agents keep their own state in such properties and update it often.
 func isForeign(change *etree.Element) bool {
 	nv := document.At(change, "change-result", "nvpair")
 	if nv == nil || document.Get(change, "operation") != "modify" {
@@ -151,7 +151,7 @@ func isForeign(change *etree.Element) bool {
 	return !known
 }
 
-// quoted takes the id out of the first […@id='…'] of a path.
+// quoted returns the ID in the first [@id='…'] predicate of an XPath.
 func quoted(path string) (string, bool) {
 	_, rest, ok := strings.Cut(path, "@id='")
 	if !ok {
@@ -161,8 +161,8 @@ func quoted(path string) (string, bool) {
 	return id, ok
 }
 
-// Replace takes in a document that replaced the one before. It reports whether
-// the configuration is another one, and what differs in the status.
+// Replace indexes a document that replaces the previous one. It reports whether the configuration has changed, and
+// returns the changes in the status.
 func (x *Index) Replace(root *etree.Element) (configured bool, list []Difference) {
 	digest := ""
 	if conf := document.Child(root, "configuration"); conf != nil {
@@ -173,13 +173,13 @@ func (x *Index) Replace(root *etree.Element) (configured bool, list []Difference
 	return configured, x.Update(root, Scope{all: true})
 }
 
-// Update brings the index up to date within the scope and returns what differs.
+// Update reindexes the given scope of the document and returns the changes.
 func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	if x.nodes == nil {
 		x.nodes = map[string]*nodeIndex{}
 	}
 	if s.Config || s.foreign {
-		x.config = "" // computed where a snapshot is compared with it
+		x.config = "" // The digest is computed only for snapshots, so the next one counts as a change.
 	}
 	status := document.Section(root, "status")
 	touched := map[part]bool{}
@@ -241,7 +241,8 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 	return d
 }
 
-// updateOps indexes the records of the resources that were taken out into was, or of all.
+// updateOps reindexes the records of the resources in was, which holds their previous entries. If all is set, it
+// reindexes every resource.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)
@@ -286,7 +287,7 @@ func (n *nodeIndex) updateAttrs(state *etree.Element, d *Difference) {
 	slices.Sort(d.GoneAttrs)
 }
 
-// runOf names the run that a record tells of.
+// runOf returns a string that identifies the execution that a record describes.
 func runOf(o *etree.Element) string {
 	return strings.Join([]string{
 		document.Get(o, "transition-magic"), document.Get(o, "call-id"), document.Get(o, "last-rc-change"),
@@ -306,7 +307,7 @@ func transientAttrs(state *etree.Element) map[string]string {
 	return m
 }
 
-// Attr returns a transient attribute of a node, "" where it is not set.
+// Attr returns a transient attribute of a node, or "" if it is not set.
 func (x *Index) Attr(uuid, name string) string {
 	if n := x.nodes[uuid]; n != nil {
 		return n.attrs[name]

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// Remotes lists the remote and guest nodes that have a state. Their names are their ids.
+// Remotes returns the remote and guest nodes that have a node_state. The name of such a node is also its ID.
 func (c *Cluster) Remotes() []string {
 	var names []string
 	for state := range document.Children(document.Section(c.Root, "status"), "node_state") {
@@ -25,8 +25,8 @@ func (c *Cluster) Remotes() []string {
 	return names
 }
 
-// Remote returns the name of a remote or guest node as the CIB spells it, "" where it has
-// no such node. A remote node that has never been connected is known only by its connection resource.
+// Remote returns the name of a remote or guest node as the CIB spells it, or "" if there is no such node. A remote
+// node that has never been connected is known only by its connection resource.
 func (c *Cluster) Remote(name string) string {
 	names := c.Remotes()
 	for n := range document.Children(document.Section(c.Root, "nodes"), "node") {
@@ -56,24 +56,24 @@ func isConnection(resources, primitive *etree.Element) bool {
 		document.Get(agent, "type") == "remote"
 }
 
-// Holders lists the members on which the connection of a remote node runs, or may.
+// Holders returns the members on which the connection to a remote node is or may be active.
 func (c *Cluster) Holders(remote string) []*peer.Node {
 	return slices.DeleteFunc(c.Peers.All(), func(n *peer.Node) bool {
 		return !n.Online() || !history.Runs(history.Last(c.HistoryOf(n.UUID(), remote)))
 	})
 }
 
-// HistoryOf finds the <lrm_resource> element of a resource on a node, or nil.
+// HistoryOf returns the lrm_resource element of a resource on a node, or nil.
 func (c *Cluster) HistoryOf(uuid, rsc string) *etree.Element {
 	return document.ChildWith(document.At(c.NodeState(uuid), "lrm", "lrm_resources"), "lrm_resource", "id", rsc)
 }
 
-// RemoteState returns the <node_state> element of a remote node with more attributes.
+// RemoteState returns a node_state element for a remote node, with the given additional attributes.
 func RemoteState(name string, attrs ...string) *etree.Element {
 	return document.New("node_state", append([]string{"id", name, "uname", name, "remote_node", "true"}, attrs...)...)
 }
 
-// StatePath returns the XPath of a part of a node's state.
+// StatePath returns the XPath of a child of a node's node_state.
 func StatePath(uuid, part string) string { return "/cib/status/node_state[@id='" + uuid + "']/" + part }
 
 // HistoryPath returns the XPath of the history of a resource on a node.
@@ -81,7 +81,7 @@ func HistoryPath(uuid, rsc string) string {
 	return StatePath(uuid, "lrm/lrm_resources/lrm_resource[@id='"+rsc+"']")
 }
 
-// RecordPath returns the XPath of one record in it.
+// RecordPath returns the XPath of one operation record of a resource on a node.
 func RecordPath(uuid, rsc, id string) string {
 	return HistoryPath(uuid, rsc) + "/lrm_rsc_op[@id='" + id + "']"
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// ringNotices is the least time that the ring gets to notice that a machine was switched off.
+// ringNotices is the minimum time that the ring is given to notice that a machine was switched off.
 const ringNotices = 10 * time.Second
 
 // ringLimit returns how long the ring may take to notice that a machine was switched off. That takes a token
@@ -69,7 +69,8 @@ func (c *Core) reportOf(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLate reports whether a result that arrived after a node had rebooted has just been found to cover it.
+// confirmLate marks a lost node as fenced if a result that arrived after its reboot covers it, and reports whether
+// it did.
 func (c *Core) confirmLate(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -108,7 +109,7 @@ func (c *Core) reviewReports() {
 		}
 	}
 	if next.Set {
-		v.Emit(step.SetTimer{Name: timerDoubt, At: next.At})
+		v.Emit(step.SetTimer{Name: timerReports, At: next.At})
 	}
 }
 
@@ -130,7 +131,7 @@ func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
 	c.view.Send(&wire.Message{FenceEvent: &e})
 }
 
-// noteCutOff notifies the local half if a peer reports that this node was cut off and has not been unfenced.
+// noteCutOff notifies the local node if a peer reports that this node was cut off and has not been unfenced.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	if !h.ListsCutOff {
 		c.node.OnFenceHistory()
