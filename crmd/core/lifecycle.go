@@ -74,9 +74,12 @@ func (c *Core) noteMissedJoins() {
 	if !c.dcSays.Idle {
 		return
 	}
-	for _, n := range c.view.Peers.All() {
-		if r := c.view.Record(n); r.Away() && r.Working() {
-			r.Joined(c.view.Now.Mono)
+	v := c.view
+	own := v.Nodes.Get(v.UUID())
+	for _, n := range v.Peers.All() {
+		// The DC may not have seen a newer controller yet when it announced that it was idle.
+		if r := v.Record(n); r.Away() && r.Working() && r.StartedBeforeJoinOf(own) {
+			r.Joined(v.Now.Mono)
 		}
 	}
 }

@@ -126,6 +126,7 @@ func (l *Node) OnEcho(a *wire.Ask) {
 // Fed records the result of feeding the watchdog.
 func (l *Node) Fed(ev step.Fed) {
 	w := &l.watchdog
+	wasArmed := w.armed
 	refused := ev.Timeout != 0 && ev.Timeout != w.armed // The executor disarms a device that refuses a timeout.
 	switch {
 	case ev.Err == nil:
@@ -135,6 +136,9 @@ func (l *Node) Fed(ev step.Fed) {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
 		w.armed, w.note = 0, ev.Err.Error()
+	}
+	if w.armed != wasArmed && !l.leaving {
+		l.showWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
 	}
 }
 

@@ -74,6 +74,11 @@ func (r *Record) Joined(now time.Duration) {
 	r.crashes.joined()
 }
 
+// StartedBeforeJoinOf reports whether the node's controller was in the group when another node last completed a join.
+func (r *Record) StartedBeforeJoinOf(other *Record) bool {
+	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
+}
+
 // Away reports whether the node has left the cluster and has not completed a join since.
 func (r *Record) Away() bool { return r.identity.away }
 
