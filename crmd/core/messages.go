@@ -97,6 +97,7 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 			c.view.Settled = c.view.Settled || m.Offer.Settled
 		}
 		c.node.OnOffer(from, m.Offer)
+		c.node.ArmWatchdog()
 	case m.JoinAck != nil:
 		c.node.OnJoinAck(from, m.JoinAck)
 	case m.Invoke != nil:

@@ -116,6 +116,14 @@ func (l *Node) onProbation() bool {
 	return l.watchdog.inherited && l.Quorum.Quorate && !electionStalls
 }
 
+// ArmWatchdog tries to arm the watchdog without waiting for the next tick. A joining node calls it, because it may
+// be given resources within milliseconds and cannot be fenced until its watchdog is armed.
+func (l *Node) ArmWatchdog() {
+	if l.watchdog.ticks && l.watchdog.armed == 0 && !l.leaving {
+		l.watchdogTick()
+	}
+}
+
 // OnEcho handles an echo of this node's request, and feeds at once if it makes the lease valid.
 func (l *Node) OnEcho(a *wire.Ask) {
 	if l.renewLease(a) {

@@ -62,7 +62,7 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 		id.runBefore = id.run
 	}
 	if rebooted {
-		r.crashes = crashes{}
+		r.crashes = crashes{startedAt: r.crashes.startedAt}
 		r.Apply(Rebooted, now)
 	}
 }

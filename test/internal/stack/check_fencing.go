@@ -123,9 +123,10 @@ func (w *world) leftInOrder(b *bus) {
 	m := b.m
 	w.suspect(m, "its controller has left")
 	m.standing.ghosts = nil
-	// A node without a CIB daemon cannot report its last stops, so the others cannot know of them.
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
-	if len(m.services)+len(m.holds) == 0 && m.standing.guilt == "" && m.procs[cibDaemon].running() {
+	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
+	// A node without a CIB daemon cannot report its last stops, so the others cannot know of them.
+	if len(m.services) == 0 && !connected && m.standing.guilt == "" && m.procs[cibDaemon].running() {
 		w.witness(m, b, "it was shut down in an orderly way")
 	}
 }
