@@ -191,7 +191,8 @@ func (m *machine) kill(d daemon) {
 	m.w.suspect(m, d.String()+" died")
 	m.procs[d].exit()
 	m.startLater(d, restartDelay+m.w.between(10*time.Millisecond, 100*time.Millisecond))
-	if d == controllerDaemon && m.stopping {
+	// An orderly stop waits for the controller, or on a remote node for its only daemon.
+	if m.stopping && (d == controllerDaemon || m.remote != nil) {
 		m.stopDaemons()
 	}
 }
