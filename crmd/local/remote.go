@@ -45,11 +45,12 @@ var errNotConnected = errors.New("the remote node is not connected")
 // until its connection is stopped.
 type remote struct {
 	*machine
-	guest   bool
-	live    bool           // there is a session
-	shown   bool           // the CIB has its state
-	held    []lrmd.Result  // of its connection; they count once it is shown
-	waiting []*wire.Invoke // for the first snapshot
+	guest     bool
+	shutsDown bool           // its daemon has asked to shut down
+	live      bool           // there is a session
+	shown     bool           // the CIB has its state
+	held      []lrmd.Result  // of its connection; they count once it is shown
+	waiting   []*wire.Invoke // for the first snapshot
 }
 
 // reach returns the attachment for a connection that runs here, else nil.
@@ -236,8 +237,12 @@ func (l *Node) beforeConnection(name, action string) {
 		l.detach(r, "its connection stops")
 		delete(l.remotes, name)
 		state := view.RemoteState(name, "in_ccm", "false")
-		if l.Seen.Attr(name, "shutdown") != "" && r.ready && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active) {
+		drained := l.Seen.Attr(name, "shutdown") != ""
+		idle := r.ready && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
+		if idle && (drained || r.shutsDown) {
 			document.Set(state, "absent", "true")
+		}
+		if idle && drained {
 			l.replicaEnds(r)
 		}
 		l.ownWrite(update(state), nil)
@@ -392,6 +397,7 @@ func (l *Node) remoteFenced(e fencing.Event) {
 // drainRemote has the DC empty a remote node that wants to shut down. Where the DC may not
 // stop the connection, the node goes as it is.
 func (l *Node) drainRemote(r *remote) {
+	r.shutsDown = true
 	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
 		return
 	}
