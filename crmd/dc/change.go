@@ -143,6 +143,10 @@ func effective(rc int) int {
 
 func (t *transitions) onEvent(e event) {
 	r, id := t.find(e.key)
+	if r == nil && e.interval == "0" && !e.timeout && !e.refresh {
+		// Actions of this DC may have been queued behind the operation.
+		t.noteProgress(attrs.NodeName(t.Root, e.uuid))
+	}
 	switch {
 	case e.timeout:
 		return // written by the DC itself

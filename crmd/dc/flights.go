@@ -92,14 +92,19 @@ func (t *transitions) confirmIn(key graph.Key, err error) {
 func (t *transitions) noteCompletion(f *flight, failed bool) {
 	switch {
 	case f.action.Kind == graph.RscOp:
-		if t.progress == nil {
-			t.progress = map[string]time.Duration{}
-		}
-		t.progress[f.action.OnNode] = t.Now.Mono
+		t.noteProgress(f.action.OnNode)
 	case f.action.Operation == "stonith" && !failed && t.Options.Bool("shutdown-lock"):
 		// The locks of a fenced node are erased with its history.
 		t.schedule("fencing has ended the shutdown locks of " + f.action.OnNode)
 	}
+}
+
+// noteProgress notes that the executor of a node has finished an operation.
+func (t *transitions) noteProgress(node string) {
+	if t.progress == nil {
+		t.progress = map[string]time.Duration{}
+	}
+	t.progress[node] = t.Now.Mono
 }
 
 // confirmLater returns a function that confirms an action in flight. Use it in callbacks:

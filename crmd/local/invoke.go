@@ -105,8 +105,8 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
 }
 
-// recordRunning restores the pending records of a forgotten resource. An agent that is running
-// goes on, and a new DC can learn of it only from its record.
+// recordRunning restores the pending records of a resource after they were deleted or replaced.
+// The DC can learn of an operation that it did not order only from such a record.
 func (l *machine) recordRunning(rsc string) {
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
 		op, oneShot := l.ahead[key]

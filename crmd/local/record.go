@@ -117,6 +117,10 @@ func (l *machine) record(res lrmd.Result) {
 	l.Log(step.Info, fmt.Sprintf("Result of %s operation for %s on %s: %d", res.Op.Action, res.Op.Resource, l.name, res.ExitCode),
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
+	if res.Op.Interval == 0 && res.Op.Action != "notify" {
+		// The result has replaced the pending record of any operation that is queued behind it.
+		l.recordRunning(res.Op.Resource)
+	}
 	if l.afterRecord != nil {
 		l.afterRecord(res)
 	}
