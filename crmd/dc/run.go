@@ -159,6 +159,9 @@ func (t *transitions) runDone(r *run, done transition.Done) {
 	if done.Follow == transition.FollowRestart && t.deferred == 0 {
 		t.schedule(done.Why)
 	}
+	if !r.leaves {
+		t.followUp(r)
+	}
 	if r.leaves && !t.pending {
 		t.Log(step.Info, "everything here is stopped, and this node is the dc: it leaves last")
 		t.released = true

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition"
 )
 
@@ -111,5 +112,28 @@ func (t *transitions) halt(why string) {
 func (t *transitions) recheck() {
 	if t.run == nil {
 		t.schedule("cluster recheck interval passed")
+	}
+}
+
+// maxFollowUps bounds the consecutive runs of [transitions.followUp], in case a placement never settles.
+const maxFollowUps = 3
+
+// followUp requests another scheduler run after a transition that started an instance of a globally
+// unique clone. Like Pacemaker's, the scheduler may need several runs to gather such instances
+// where a colocated resource prefers to be. Without the extra run, the remaining moves would restart that
+// resource at some later time, after an unrelated event.
+func (t *transitions) followUp(r *run) {
+	started := false
+	for id, a := range r.actions { // any order: one match is enough
+		if a.Operation == "start" && a.Attr("CRM_meta_globally_unique") == "true" && r.ledger.State(id) == replan.Done {
+			started = true
+		}
+	}
+	switch {
+	case !started:
+		t.followUps = 0
+	case t.followUps < maxFollowUps && t.deferred == 0:
+		t.followUps++
+		t.schedule("an instance of a unique clone has started")
 	}
 }

@@ -40,6 +40,7 @@ type transitions struct {
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
 
 	terminated int // the number of consecutive transitions that left actions undone without an abort
+	followUps  int // the number of consecutive scheduler runs that followUp has requested
 
 	computing  step.Token // the scheduler run in progress, or 0
 	stale      bool       // that run was canceled
