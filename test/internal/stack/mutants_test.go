@@ -10,9 +10,9 @@ type edit struct{ file, old, replacement string }
 
 // Edits that several mutants need, because the product guards against a fault more than once.
 var (
-	ignoreTerms     = edit{"cib/replica/meeting.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
+	ignoreTerms     = edit{"cib/replica/sync.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
 	trustQuorumFlag = edit{
-		"cib/replica/meeting.go", "c.claimsQuorum(sameGroup)",
+		"cib/replica/sync.go", "c.claimsQuorum(sameGroup)",
 		`$0 || MUTANT && c.lineage != "" && !c.cut && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
 	}
 	inheritNothing = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}

@@ -33,13 +33,6 @@ const (
 	shortSeeds = 60
 )
 
-// openFaults are the seeds of the quick share that fail because of a known fault of the
-// product. The test logs them. A run with -seeds reports them as failures like any other.
-var openFaults = map[uint64]string{
-	360: "a fencing is repeated if the target reports a new boot while the fence agent runs",
-	436: "a fencing is repeated if the target reports a new boot while the fence agent runs",
-}
-
 type failedSeed struct {
 	seed    uint64
 	failure *Failure
@@ -59,10 +52,6 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	perSeed := (cpuTime(t) - began) / time.Duration(count)
 	groups := map[string][]failedSeed{}
 	for _, f := range failed {
-		if why := openFaults[f.seed]; why != "" && *seedCount == 0 {
-			t.Logf("seed %d fails because of a known fault (%s): %v", f.seed, why, f.failure)
-			continue
-		}
 		groups[f.failure.Signature()] = append(groups[f.failure.Signature()], f)
 	}
 	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed",
