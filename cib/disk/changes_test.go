@@ -255,3 +255,15 @@ func BenchmarkAdd(b *testing.B) {
 		i++
 	}
 }
+
+func TestLogKeepsAChangeOfOnlyRootAttributes(t *testing.T) {
+	s, before := open(t, t.TempDir()), doc(1)
+	add(t, s, before)
+	after := document.Clone(before)
+	document.Set(after, "remote-tls-port", "1234")
+	add(t, s, after)
+	if s.Ahead() == 0 {
+		t.Error("the change was not written to the log")
+	}
+	holds(t, copied(t, s.dir), after)
+}

@@ -5,6 +5,7 @@ package operation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -38,8 +39,8 @@ const WrittenLayout = "Mon Jan _2 15:04:05 2006"
 // An Outcome is the result of applying a write to a document.
 type Outcome struct {
 	Root *etree.Element // the resulting document; the input document if nothing changed
-	// Changed reports whether anything changed. Config reports whether the configuration, the epochs or the
-	// schema changed.
+	// Changed reports whether anything changed. Config reports whether the change must be stored: it
+	// affects the configuration, the epochs, the schema or the ports for remote access.
 	Changed, Config bool
 	Result          cib.Result
 }
@@ -216,7 +217,7 @@ func (w *writer) finish() (Outcome, error) {
 	}
 	a, e, n := document.Versions(w.root)
 	oa, oe, on := document.Versions(w.old)
-	moved := a != oa || e != oe || document.Get(w.root, "validate-with") != document.Get(w.old, "validate-with")
+	moved := a != oa || e != oe || w.rootSettingChanged()
 	if config || !w.sameRoot() {
 		if err := w.validate(); err != nil {
 			return Outcome{}, err
@@ -229,6 +230,17 @@ func (w *writer) finish() (Outcome, error) {
 		return w.outcome(w.old, false, false), nil
 	}
 	return w.outcome(w.root, true, config || moved), nil
+}
+
+// rootSettings are the attributes of the root element that administrators set. A change to one of them
+// must be stored like a configuration change, although it does not increment the epoch.
+var rootSettings = []string{"validate-with", "remote-tls-port", "remote-clear-port"}
+
+// rootSettingChanged reports whether the write changed one of rootSettings.
+func (w *writer) rootSettingChanged() bool {
+	return slices.ContainsFunc(rootSettings, func(name string) bool {
+		return document.Get(w.root, name) != document.Get(w.old, name)
+	})
 }
 
 // sameRoot reports whether the root element has the same number of children as before and, apart from the

@@ -64,3 +64,16 @@ func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestChangedRemotePortIsStoredWithoutNewEpoch(t *testing.T) {
+	for name, stored := range map[string]bool{"remote-tls-port": true, "remote-clear-port": true, "dc-uuid": false} {
+		data := document.Compact(document.New("cib", name, "1234"))
+		out, err := Apply(document.Empty(""), cib.Request{Op: cib.OpModify, Data: data}, meta())
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if version := out.Result.Version.String(); out.Config != stored || version != "0.1.1" {
+			t.Errorf("%s: Config is %t at version %s, want %t at 0.1.1", name, out.Config, version, stored)
+		}
+	}
+}
