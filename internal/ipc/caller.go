@@ -13,26 +13,27 @@ import (
 	"sync"
 )
 
-// A Caller is the person in whose name something is asked, for access control lists.
+// A Caller is the user on whose behalf a request is made. ACLs are evaluated for this
+// user.
 type Caller struct {
 	Name   string
 	Groups []string
 }
 
-// groupFile has the names of groups.
+// groupFile is the file that maps group IDs to names.
 const groupFile = "/etc/group"
 
-// daemonsUser is the uid of UserName.
+// daemonsUser returns the UID of UserName.
 var daemonsUser = sync.OnceValues(func() (uint32, bool) { return lookupUser(UserName) })
 
-// CallerOf returns in whose name the request that ctx belongs to is made. That is the
-// user at the other end of the socket; root and the daemons' user may name another.
-// Users and groups that the machine's own files do not have are known by their
-// numbers.
+// CallerOf returns the user on whose behalf the request in ctx is made. That is the user
+// at the other end of the socket, except that root and the daemons' user may act as the
+// named user. Users and groups that are not in the local passwd and group files are
+// identified by number.
 func CallerOf(ctx context.Context, named string) Caller {
 	cred, ok := PeerCred(ctx)
 	if !ok {
-		return Caller{Name: "nobody"} // no server of ours lets such a request in
+		return Caller{Name: "nobody"} // cannot happen: the server rejects requests without credentials
 	}
 	own := ""
 	daemons, known := daemonsUser()
@@ -40,7 +41,7 @@ func CallerOf(ctx context.Context, named string) Caller {
 	case cred.UID == 0:
 		own = "root"
 	case known && cred.UID == daemons, cred.UID == uint32(os.Geteuid()):
-		own = UserName // also where a user runs all daemons himself
+		own = UserName // also if an ordinary user runs all the daemons
 	}
 	switch {
 	case own != "" && named != "":
@@ -56,7 +57,7 @@ func CallerOf(ctx context.Context, named string) Caller {
 	return c
 }
 
-// CallerNamed returns a user with the groups that the machine's files have him in.
+// CallerNamed returns the named user, with the groups listed in the local group file.
 func CallerNamed(name string) Caller {
 	c := Caller{Name: name}
 	if name == "root" || name == UserName {
@@ -80,10 +81,10 @@ func CallerNamed(name string) Caller {
 	return c
 }
 
-// groupNames returns the names of groups, sorted, and the numbers of those without
-// one.
+// groupNames returns the sorted names of the groups. A group without a name is
+// represented by its number.
 func groupNames(gids []uint32) []string {
-	text, _ := os.ReadFile(groupFile) // without it all are numbers
+	text, _ := os.ReadFile(groupFile) // if the file is unreadable, all groups are numeric
 	return namesIn(string(text), gids)
 }
 

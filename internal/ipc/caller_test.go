@@ -12,13 +12,13 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// calling is the context of a request from a process.
+// calling returns the context of a request from a process with the given credentials.
 func calling(c Cred) context.Context {
 	return peer.NewContext(context.Background(), &peer.Peer{AuthInfo: authInfo{Cred: c}})
 }
 
-func TestWhoAsksIsWhoTheKernelSays(t *testing.T) {
-	const stranger = 4_000_000_001 // no file has this number
+func TestCallerComesFromPeerCredentials(t *testing.T) {
+	const stranger = 4_000_000_001 // not in the passwd or group file
 	for _, tt := range []struct {
 		ctx         context.Context
 		named, want string
@@ -37,12 +37,12 @@ func TestWhoAsksIsWhoTheKernelSays(t *testing.T) {
 	}
 	if own := uint32(os.Geteuid()); own != 0 {
 		if got := CallerOf(calling(Cred{UID: own}), ""); got.Name != UserName {
-			t.Errorf("who runs the daemons is %q", got.Name)
+			t.Errorf("the user who runs the daemons is called %q", got.Name)
 		}
 	}
 }
 
-func TestGroupsByNameElseByNumber(t *testing.T) {
+func TestUnnamedGroupsAreNumeric(t *testing.T) {
 	const file = "root:x:0:\nhaclient:x:189:alice,bob\nops:x:1001:alice\nbad line\ntwin:x:1001:\n"
 	got := namesIn(file, []uint32{189, 1001, 5000, 189})
 	if want := []string{"5000", "haclient", "ops"}; !slices.Equal(got, want) {

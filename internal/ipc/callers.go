@@ -10,12 +10,12 @@ import (
 	"sync"
 )
 
-// maxPerUser bounds the connections of one user, so that nobody locks the others
-// out. Root and the daemons' own user are not bounded.
+// maxPerUser limits the connections of one user, so that no user can lock out the others.
+// Root and the daemons' user are exempt.
 const maxPerUser = 256
 
-// callers is a listener that counts connections by user, from the moment when they are
-// accepted: silent ones and direct streams count as well.
+// callers is a listener that counts connections per user. A connection counts from the
+// moment it is accepted, so idle connections and direct streams are included.
 type callers struct {
 	net.Listener
 	log    *slog.Logger
@@ -23,14 +23,14 @@ type callers struct {
 
 	mu      sync.Mutex
 	open    map[uint32]int  // guarded by mu
-	refused map[uint32]bool // guarded by mu; logged since the user last had none open
+	refused map[uint32]bool // guarded by mu; a refusal was logged since the user last had no connections
 }
 
 func newCallers(lis net.Listener, log *slog.Logger, exempt func(Cred) bool) *callers {
 	return &callers{Listener: lis, log: log, exempt: exempt, open: map[uint32]int{}, refused: map[uint32]bool{}}
 }
 
-// Accept returns the next connection of a user who may have one more.
+// Accept returns the next connection from a user who is below the limit.
 func (l *callers) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
@@ -46,11 +46,11 @@ func (l *callers) Accept() (net.Conn, error) {
 		case l.admit(info.UID):
 			return &countedConn{UnixConn: socket, leave: sync.OnceFunc(func() { l.leave(info.UID) })}, nil
 		}
-		_ = c.Close() // that is the answer
+		_ = c.Close() // refuse the connection
 	}
 }
 
-// admit reports whether a user may have one more connection, and counts it.
+// admit counts a new connection for a user, or returns false if the user is at the limit.
 func (l *callers) admit(uid uint32) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,7 +68,8 @@ func (l *callers) admit(uid uint32) bool {
 func (l *callers) leave(uid uint32) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.open[uid]--; l.open[uid] == 0 {
+	l.open[uid]--
+	if l.open[uid] == 0 {
 		delete(l.open, uid)
 		delete(l.refused, uid)
 	}
@@ -84,7 +85,7 @@ func (c *countedConn) Close() error {
 	return c.UnixConn.Close()
 }
 
-// socketOf returns the Unix socket that a connection is.
+// socketOf returns the Unix socket underlying a connection.
 func socketOf(c net.Conn) (*net.UnixConn, bool) {
 	if counted, ok := c.(*countedConn); ok {
 		return counted.UnixConn, true

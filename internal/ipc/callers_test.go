@@ -13,7 +13,7 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 )
 
-func TestOneUserDoesNotLockTheOthersOut(t *testing.T) {
+func TestOneUserCannotLockOutOthers(t *testing.T) {
 	for name, first := range map[string][]byte{"silent": nil, "direct": greet(echoMethod), "gRPC": []byte("PRI")} {
 		t.Run(name, func(t *testing.T) {
 			var another atomic.Bool
@@ -26,14 +26,14 @@ func TestOneUserDoesNotLockTheOthersOut(t *testing.T) {
 					t.Fatal(err)
 				}
 				t.Cleanup(func() { _ = c.Close() })
-				_, _ = c.Write(text) // it may be closed already
+				_, _ = c.Write(text) // the server may have closed the connection already
 				return c
 			}
 			for range maxPerUser {
 				dial(first)
 			}
 			if answer, _ := io.ReadAll(dial(greet("/no/such"))); len(answer) > 0 {
-				t.Errorf("one more was answered: %q", answer)
+				t.Errorf("a connection beyond the limit got a reply: %q", answer)
 			}
 			another.Store(true)
 			s := open(t, path)
@@ -47,16 +47,16 @@ func TestOneUserDoesNotLockTheOthersOut(t *testing.T) {
 	}
 }
 
-func TestAConnectionThatEndsMakesRoomForOne(t *testing.T) {
+func TestClosingConnectionFreesOneSlot(t *testing.T) {
 	l := newCallers(nil, slog.New(slog.DiscardHandler), nil)
 	for range maxPerUser {
 		l.admit(1000)
 	}
 	if l.admit(1000) || !l.admit(1001) {
-		t.Fatal("users are not counted each by himself")
+		t.Fatal("the limit is not per user")
 	}
 	l.leave(1000)
 	if !l.admit(1000) || l.admit(1000) {
-		t.Error("there is not room for exactly one")
+		t.Error("closing a connection did not free exactly one slot")
 	}
 }

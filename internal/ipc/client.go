@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/experimental"
 )
 
-// Reconnection of a client. A daemon that died is back within moments, and what
-// waits for it is failover; so the delays are short and bounded low.
+// Backoff parameters for reconnecting. The delays are short, because a crashed daemon
+// restarts within moments and a failover may be waiting for it.
 const (
 	dialBase    = 10 * time.Millisecond
 	dialMax     = 250 * time.Millisecond
@@ -27,11 +27,11 @@ const (
 // An opener connects to the Unix socket at a path.
 type opener = func(ctx context.Context, path string) (net.Conn, error)
 
-// A DialOption tunes a client.
+// A DialOption configures a client.
 type DialOption func(*opener)
 
-// Through has a client get its sockets from open. The daemon takes the caller to be
-// whoever connected them, which may be another process.
+// Through makes a client use open to connect to the socket. The daemon sees the
+// credentials of the process that made the connection, which may be a different process.
 func Through(open func(ctx context.Context, path string) (net.Conn, error)) DialOption {
 	return func(o *opener) { *o = open }
 }
@@ -44,10 +44,10 @@ func openerOf(options []DialOption) opener {
 	return open
 }
 
-// Dial returns a connection to the daemon at a Unix socket. It connects at the
-// first call and again whenever the daemon has gone; a call while the daemon is
-// away fails at once with Unavailable. The server must run as root, as the
-// daemons' user or as the caller's.
+// Dial returns a connection to the daemon at a Unix socket. It connects on the first call
+// and reconnects after the daemon restarts. While the daemon is down, calls fail
+// immediately with Unavailable. The server must run as root, as the daemons' user or as
+// the caller's user.
 func Dial(path string, options ...DialOption) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+path,
 		grpc.WithContextDialer(openerOf(options)),

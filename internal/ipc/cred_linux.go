@@ -16,19 +16,18 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// A Cred is what the kernel knows of the process at the other end of a
-// connection, as of the moment when the connection was made.
+// A Cred holds the credentials that the peer process had when the connection was made, as
+// reported by the kernel.
 type Cred struct {
 	UID, GID uint32
 	PID      int32
 	Groups   []uint32 // supplementary groups
 }
 
-// maxGroups bounds the supplementary groups that are read; the kernel allows
-// 65536.
+// maxGroups is the kernel's limit on the number of supplementary groups.
 const maxGroups = 65536
 
-// PeerCred returns the credentials of the caller whose request ctx belongs to.
+// PeerCred returns the credentials of the process that sent the request in ctx.
 func PeerCred(ctx context.Context) (Cred, bool) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -45,7 +44,8 @@ type authInfo struct {
 
 func (authInfo) AuthType() string { return "unix-peercred" }
 
-// readCred asks the kernel about the peer of c, which must be a Unix socket or tunneled.
+// readCred returns the credentials of c's peer. c must be a Unix socket or a tunneled
+// connection.
 func readCred(c net.Conn) (authInfo, error) {
 	if _, ok := c.(tunneled); ok {
 		return authInfo{Cred: Cred{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid())}}, nil
@@ -56,7 +56,7 @@ func readCred(c net.Conn) (authInfo, error) {
 	}
 	rc, err := u.SyscallConn()
 	if err != nil {
-		return authInfo{}, fmt.Errorf("ipc: reach socket: %w", err)
+		return authInfo{}, fmt.Errorf("ipc: access the raw socket: %w", err)
 	}
 	var cred Cred
 	var inner error
@@ -77,8 +77,8 @@ func readCred(c net.Conn) (authInfo, error) {
 	}, nil
 }
 
-// peerGroups reads SO_PEERGROUPS, for which x/sys has no wrapper. The kernel
-// answers ERANGE and the size it needs when the buffer is too small.
+// peerGroups reads SO_PEERGROUPS, for which x/sys has no wrapper. If the buffer is too
+// small, the kernel returns ERANGE and the required size.
 func peerGroups(fd uintptr) ([]uint32, error) {
 	buf := make([]uint32, 64)
 	for {
@@ -97,10 +97,12 @@ func peerGroups(fd uintptr) ([]uint32, error) {
 	}
 }
 
-// peerTransport is the transport security of both sides: none on the wire,
-// which is inside the kernel, but each side knows the other.
+// peerTransport implements gRPC transport credentials for Unix sockets. It does not
+// encrypt, because the data never leaves the kernel, but it identifies the peer on both
+// sides.
 type peerTransport struct {
-	// trusted tells a client whether a server may run as uid; nil on a server.
+	// trusted reports whether a client accepts a server that runs as uid. It is nil on a
+	// server.
 	trusted func(uid uint32) bool
 }
 
@@ -125,7 +127,7 @@ func (t peerTransport) Clone() credentials.TransportCredentials { return t }
 
 func (t peerTransport) OverrideServerName(string) error { return nil }
 
-// trustedServer accepts root, the daemons' user and the caller's own user.
+// trustedServer reports whether uid is root, the daemons' user or the current user.
 func trustedServer(uid uint32) bool {
 	if uid == 0 || uid == uint32(os.Geteuid()) {
 		return true

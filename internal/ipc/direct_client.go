@@ -16,46 +16,37 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 )
 
-// maxDirect bounds the direct connections of one client: each costs both sides a
-// descriptor. Streams beyond it share the gRPC connection.
+// maxDirect limits the direct connections of one client, because each uses a file
+// descriptor on both sides. Further streams share the gRPC connection.
 const maxDirect = 32
 
-// A DirectConn is a connection whose streams in both directions have sockets of
-// their own, which costs a fraction of what gRPC's framing does; all else goes
-// over gRPC, a call that comes alone by a [line].
+// A DirectConn is a client connection that gives each bidirectional stream its own
+// socket, which is much cheaper than gRPC's HTTP/2 framing. All other calls use gRPC.
 type DirectConn struct {
 	path string
 	dial opener
 	open atomic.Int32
 
-	life context.Context //nolint:containedctx // ends with Close
-	end  context.CancelFunc
-
-	turn sync.Mutex // held for a whole call
-	line *line      // guarded by turn
-
-	mu   sync.Mutex
-	conn *grpc.ClientConn // guarded by mu; most tools never need it
+	mu     sync.Mutex
+	conn   *grpc.ClientConn // guarded by mu; nil until first use
+	closed bool             // guarded by mu
 }
 
-// DialDirect is [Dial] for a daemon with streams or calls that must be fast.
+// DialDirect is like [Dial], but returns a [DirectConn].
 func DialDirect(path string, options ...DialOption) (*DirectConn, error) {
-	life, end := context.WithCancel(context.Background())
-	return &DirectConn{path: path, dial: openerOf(options), life: life, end: end}, nil
+	return &DirectConn{path: path, dial: openerOf(options)}, nil
 }
 
 var errClosing = status.Error(codes.Canceled, "ipc: the client is closed")
 
-// shared returns the connection that takes any number of calls at a time.
+// shared returns the gRPC connection, creating it if necessary.
 func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.life.Err() != nil {
+	if c.closed {
 		return nil, errClosing
 	}
 	if c.conn == nil {
@@ -64,82 +55,24 @@ func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
 	return c.conn, err
 }
 
-// Close ends the calls under way. Direct streams end with their contexts.
+// Close cancels the gRPC calls in progress. Direct streams end when their contexts do.
 func (c *DirectConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.end(); c.conn != nil {
+	c.closed = true
+	if c.conn != nil {
 		return c.conn.Close()
 	}
 	return nil
 }
 
-// Invoke makes a call.
+// Invoke performs a unary call.
 func (c *DirectConn) Invoke(ctx context.Context, method string, req, reply any, opts ...grpc.CallOption) error {
-	if err := c.invokeAlone(ctx, method, req, reply, opts); !errors.Is(err, errNotTaken) {
-		return err
-	}
 	conn, err := c.shared()
 	if err != nil {
 		return err
 	}
 	return conn.Invoke(ctx, method, req, reply, opts...)
-}
-
-// invokeAlone makes a call over the line, or returns errNotTaken.
-func (c *DirectConn) invokeAlone(ctx context.Context, method string, req, reply any, opts []grpc.CallOption) error {
-	server := new(peer.Peer)
-	for _, o := range opts {
-		if p, ok := o.(grpc.PeerCallOption); ok {
-			server = p.PeerAddr
-		} else if matters(o) {
-			return errNotTaken
-		}
-	}
-	if m, ok := req.(proto.Message); !ok || proto.Size(m) > maxLineRequest || ctx.Err() != nil || c.life.Err() != nil || !c.turn.TryLock() {
-		return errNotTaken
-	}
-	defer c.turn.Unlock()
-	if c.line == nil {
-		l, err := c.openLine(ctx)
-		if err != nil {
-			return errNotTaken // the other connection tells why
-		}
-		c.line = l
-	}
-	answer, err := c.line.call(ctx, method, req, reply)
-	if !errors.Is(err, errNotTaken) {
-		server.Addr = c.line.conn.RemoteAddr()
-	}
-	if err != nil || !c.line.usable() {
-		c.line.close()
-		c.line = nil
-	}
-	switch {
-	case err == nil:
-		return answer.Err()
-	case errors.Is(err, errNotTaken):
-		return err
-	case ctx.Err() != nil:
-		return status.FromContextError(ctx.Err()).Err()
-	case c.life.Err() != nil:
-		return errClosing
-	}
-	return status.Error(codes.Unavailable, "ipc: connection ended: "+err.Error())
-}
-
-func (c *DirectConn) openLine(ctx context.Context) (*line, error) {
-	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
-	defer cancel()
-	conn, err := c.dial(dialing, c.path)
-	if err != nil {
-		return nil, err
-	}
-	l, err := newLine(c.life, conn)
-	if err != nil {
-		return nil, errors.Join(err, conn.Close())
-	}
-	return l, nil
 }
 
 func (c *DirectConn) sharedStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
@@ -150,9 +83,9 @@ func (c *DirectConn) sharedStream(ctx context.Context, desc *grpc.StreamDesc, me
 	return conn.NewStream(ctx, desc, method, opts...)
 }
 
-// NewStream begins a stream.
+// NewStream starts a stream, on its own socket if possible.
 func (c *DirectConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	if !desc.ClientStreams || !desc.ServerStreams || slices.ContainsFunc(opts, matters) {
+	if !desc.ClientStreams || !desc.ServerStreams || slices.ContainsFunc(opts, affectsStream) {
 		return c.sharedStream(ctx, desc, method, opts...)
 	}
 	if c.open.Add(1) > maxDirect {
@@ -167,9 +100,9 @@ func (c *DirectConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, metho
 	return s, nil
 }
 
-// matters tells whether an option changes what a stream does. Generated code sets
-// one that does not.
-func matters(o grpc.CallOption) bool {
+// affectsStream reports whether a call option changes a stream's behavior. Generated code
+// always passes StaticMethod, which does not.
+func affectsStream(o grpc.CallOption) bool {
 	_, hint := o.(grpc.StaticMethodCallOption)
 	return !hint
 }
@@ -193,10 +126,10 @@ func (c *DirectConn) openDirect(ctx context.Context, method string) (*DirectStre
 	return s, nil
 }
 
-// A DirectStream is a client's stream with a connection of its own. One goroutine
+// A DirectStream is the client side of a stream that has its own socket. One goroutine
 // may receive while others send.
 type DirectStream struct {
-	ctx     context.Context //nolint:containedctx // as grpc.ClientStream has it
+	ctx     context.Context //nolint:containedctx // required by grpc.ClientStream
 	conn    *net.UnixConn
 	r       frameReader
 	w       *frameWriter
@@ -214,14 +147,14 @@ func newDirectStream(ctx context.Context, nc net.Conn, method string) (*DirectSt
 	}
 	conn, ok := nc.(*net.UnixConn)
 	if !ok {
-		return nil, fmt.Errorf("ipc: %s is no unix socket", info.AuthType())
+		return nil, fmt.Errorf("ipc: %s is not a unix socket", info.AuthType())
 	}
 	quick, err := newQuickConn(conn)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := conn.Write(greet(method)); err != nil {
-		return nil, fmt.Errorf("ipc: greet: %w", err)
+		return nil, fmt.Errorf("ipc: send greeting: %w", err)
 	}
 	s := &DirectStream{ctx: ctx, conn: conn, r: newFrameReader(quick), w: newFrameWriter(quick)}
 	go s.w.run()
@@ -232,29 +165,29 @@ func newDirectStream(ctx context.Context, nc net.Conn, method string) (*DirectSt
 func (s *DirectStream) end() {
 	s.once.Do(func() {
 		close(s.w.stop)
-		_ = s.conn.Close() // whoever uses it learns it there
+		_ = s.conn.Close() // pending reads and writes report the error
 		s.release()
 	})
 }
 
-// Header is empty: direct streams carry no metadata.
+// Header returns nil, because direct streams carry no metadata.
 func (s *DirectStream) Header() (metadata.MD, error) { return nil, nil }
 
-// Trailer is empty.
+// Trailer returns nil, because direct streams carry no metadata.
 func (s *DirectStream) Trailer() metadata.MD { return nil }
 
-// Context is the stream's context.
+// Context returns the stream's context.
 func (s *DirectStream) Context() context.Context { return s.ctx }
 
-// CloseSend tells the server that no more messages come.
+// CloseSend tells the server that the client will send no more messages.
 func (s *DirectStream) CloseSend() error { return s.w.send(s.ctx, frameDone, nil) }
 
-// SendMsg sends a message. As with gRPC, io.EOF says that the stream has ended
-// and RecvMsg knows why.
+// SendMsg sends a message. As in gRPC, io.EOF means that the stream has ended and that
+// RecvMsg returns the reason.
 func (s *DirectStream) SendMsg(m any) error { return s.SendContext(s.ctx, m) }
 
-// SendContext is SendMsg with a context for this message alone: when that ends
-// while the connection is full, nothing was sent.
+// SendContext is like SendMsg, but takes a context for this one message. If ctx is done
+// while the send buffer is full, the message is not sent.
 func (s *DirectStream) SendContext(ctx context.Context, m any) error {
 	err := s.w.send(ctx, frameMessage, m)
 	if err == nil || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
@@ -266,7 +199,8 @@ func (s *DirectStream) SendContext(ctx context.Context, m any) error {
 	return io.EOF
 }
 
-// RecvMsg receives a message; io.EOF or a status ends the stream.
+// RecvMsg receives a message. At the end of the stream, it returns io.EOF or a status
+// error.
 func (s *DirectStream) RecvMsg(m any) error {
 	err := s.r.next(m)
 	if err == nil {

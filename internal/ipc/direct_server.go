@@ -20,27 +20,27 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Bounds of a server's connections.
+// Limits on a server's connections.
 const (
-	// greetPatience bounds the wait for the first bytes of a connection.
-	greetPatience = 5 * time.Second
-	maxDirectIn   = 2048 // direct connections
-	acceptPause   = 50 * time.Millisecond
+	// greetTimeout limits the wait for the first bytes of a connection.
+	greetTimeout = 5 * time.Second
+	maxDirectIn  = 2048 // maximum number of direct connections
+	acceptPause  = 50 * time.Millisecond
 )
 
-// A Server answers calls over gRPC, and its streams in both directions directly
-// as well (see [DirectConn]). The same handlers, the same table of access and the
-// same table of errors serve both.
+// A Server serves calls over gRPC, and also serves bidirectional streams over direct
+// connections (see [DirectConn]). Both use the same handlers, access table and error
+// table.
 type Server struct {
 	*grpc.Server
 	guard   *guard
 	errs    ErrorTable
 	streams map[string]directMethod
-	// unbounded reports whether a caller may have any number of connections.
+	// unbounded reports whether a caller is exempt from the per-user connection limit.
 	unbounded func(Cred) bool
 
 	mu    sync.Mutex
-	conns map[net.Conn]bool // guarded by mu; direct ones
+	conns map[net.Conn]bool // guarded by mu; the open direct connections
 	ended bool              // guarded by mu
 	wg    sync.WaitGroup
 }
@@ -50,7 +50,7 @@ type directMethod struct {
 	desc *grpc.StreamDesc
 }
 
-// RegisterService registers a service, as generated code does.
+// RegisterService implements grpc.ServiceRegistrar.
 func (s *Server) RegisterService(desc *grpc.ServiceDesc, impl any) {
 	s.Server.RegisterService(desc, impl)
 	for i := range desc.Streams {
@@ -60,8 +60,9 @@ func (s *Server) RegisterService(desc *grpc.ServiceDesc, impl any) {
 	}
 }
 
-// A door accepts connections and sorts them by their first byte.
-type door struct {
+// A dispatcher accepts connections and routes each to gRPC or to the direct protocol,
+// depending on its first byte.
+type dispatcher struct {
 	net.Listener
 	srv     *Server
 	forGRPC chan net.Conn
@@ -69,14 +70,14 @@ type door struct {
 	once    sync.Once
 }
 
-func (s *Server) openDoor(lis net.Listener) *door {
-	d := &door{Listener: lis, srv: s, forGRPC: make(chan net.Conn), closed: make(chan struct{})}
+func (s *Server) newDispatcher(lis net.Listener) *dispatcher {
+	d := &dispatcher{Listener: lis, srv: s, forGRPC: make(chan net.Conn), closed: make(chan struct{})}
 	go d.accept()
 	return d
 }
 
-// Accept gives gRPC its connections.
-func (d *door) Accept() (net.Conn, error) {
+// Accept returns the next gRPC connection.
+func (d *dispatcher) Accept() (net.Conn, error) {
 	select {
 	case c := <-d.forGRPC:
 		return c, nil
@@ -85,20 +86,20 @@ func (d *door) Accept() (net.Conn, error) {
 	}
 }
 
-// Close stops accepting.
-func (d *door) Close() error {
+// Close stops accepting connections.
+func (d *dispatcher) Close() error {
 	d.once.Do(func() { close(d.closed) })
 	return d.Listener.Close()
 }
 
-func (d *door) accept() {
+func (d *dispatcher) accept() {
 	for {
 		c, err := d.Listener.Accept()
 		if err == nil {
-			go d.sort(c)
+			go d.route(c)
 			continue
 		}
-		// What is not the end, such as too many descriptors, passes.
+		// Retry after a temporary error, such as running out of file descriptors.
 		select {
 		case <-d.closed:
 			return
@@ -107,19 +108,20 @@ func (d *door) accept() {
 	}
 }
 
-// sort looks at the first byte of a connection without taking it.
-func (d *door) sort(c net.Conn) {
+// route peeks at the first byte of a connection and passes the connection to the right
+// handler.
+func (d *dispatcher) route(c net.Conn) {
 	first, err := peek(c)
 	switch {
 	case err != nil:
-		_ = c.Close() // it said nothing
+		_ = c.Close() // the client sent nothing
 	case first == directMagic[0]:
 		d.srv.serveDirect(c)
 	default:
 		select {
 		case d.forGRPC <- c:
 		case <-d.closed:
-			_ = c.Close() // as gRPC would
+			_ = c.Close() // the server is shutting down
 		}
 	}
 }
@@ -129,12 +131,12 @@ func peek(c net.Conn) (byte, error) {
 	if !ok {
 		return 0, errors.New("ipc: not a unix socket")
 	}
-	if err := u.SetReadDeadline(time.Now().Add(greetPatience)); err != nil {
+	if err := u.SetReadDeadline(time.Now().Add(greetTimeout)); err != nil {
 		return 0, fmt.Errorf("ipc: set deadline: %w", err)
 	}
 	rc, err := u.SyscallConn()
 	if err != nil {
-		return 0, fmt.Errorf("ipc: reach socket: %w", err)
+		return 0, fmt.Errorf("ipc: access the raw socket: %w", err)
 	}
 	var b [1]byte
 	n, failed := 0, error(nil)
@@ -151,15 +153,15 @@ func peek(c net.Conn) (byte, error) {
 	return b[0], u.SetReadDeadline(time.Time{})
 }
 
-// enter counts a direct connection; leave ends it.
+// enter registers a direct connection, and leave unregisters it.
 func (s *Server) enter(c net.Conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
-		return status.Error(codes.Unavailable, "ipc: the daemon ends")
+		return status.Error(codes.Unavailable, "ipc: the daemon is shutting down")
 	}
 	if len(s.conns) >= maxDirectIn {
-		return status.Errorf(codes.ResourceExhausted, "ipc: %d direct connections are open", len(s.conns))
+		return status.Errorf(codes.ResourceExhausted, "ipc: too many direct connections (%d)", len(s.conns))
 	}
 	s.conns[c] = true
 	s.wg.Add(1)
@@ -173,8 +175,8 @@ func (s *Server) leave(c net.Conn) {
 	s.wg.Done()
 }
 
-// endDirect lets the streams under way end by themselves within grace, then
-// by force.
+// endDirect waits up to grace for the direct streams to end, and then closes their
+// connections.
 func (s *Server) endDirect(grace time.Duration) {
 	s.mu.Lock()
 	s.ended = true
@@ -183,16 +185,16 @@ func (s *Server) endDirect(grace time.Duration) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for c := range s.conns {
-			_ = c.Close() // its handler learns it there
+			_ = c.Close() // makes the stream's handler return
 		}
 	})
 	s.wg.Wait()
 	force.Stop()
 }
 
-// serveDirect answers one stream.
+// serveDirect serves one direct stream.
 func (s *Server) serveDirect(c net.Conn) {
-	defer func() { _ = c.Close() }() // the client knows the status, or is gone
+	defer func() { _ = c.Close() }() // the client already has the status or is gone
 	quick, err := newQuickConn(c)
 	if err != nil {
 		return
@@ -216,7 +218,7 @@ func (s *Server) serveDirect(c net.Conn) {
 }
 
 func (s *Server) handle(st *serverStream) error {
-	if err := st.conn.SetReadDeadline(time.Now().Add(greetPatience)); err != nil {
+	if err := st.conn.SetReadDeadline(time.Now().Add(greetTimeout)); err != nil {
 		return status.Error(codes.Unavailable, err.Error())
 	}
 	name, err := readGreeting(st.r.r)
@@ -242,26 +244,26 @@ func (s *Server) handle(st *serverStream) error {
 		func(srv any, ss grpc.ServerStream) error { return s.errs.ToStatus(m.desc.Handler(srv, ss)) })
 }
 
-// A serverStream is the daemon's side of a direct stream. One goroutine may
-// receive while another sends.
+// A serverStream is the server side of a direct stream. One goroutine may receive while
+// another sends.
 type serverStream struct {
-	ctx   context.Context //nolint:containedctx // as grpc.ServerStream has it
+	ctx   context.Context //nolint:containedctx // required by grpc.ServerStream
 	conn  net.Conn
-	quick *quickConn // the same
+	quick *quickConn // wraps conn
 	r     frameReader
 	out   []byte
 }
 
 var _ grpc.ServerStream = (*serverStream)(nil)
 
-// IsDirect tells whether a stream has a connection of its own, and so takes
-// [Framed] messages.
+// IsDirect reports whether a stream has its own connection and therefore accepts [Framed]
+// messages.
 func IsDirect(s grpc.ServerStream) bool {
 	_, ok := s.(*serverStream)
 	return ok
 }
 
-// SetHeader does nothing: direct streams carry no metadata.
+// SetHeader does nothing, because direct streams carry no metadata.
 func (s *serverStream) SetHeader(metadata.MD) error { return nil }
 
 // SendHeader does nothing.
@@ -270,10 +272,10 @@ func (s *serverStream) SendHeader(metadata.MD) error { return nil }
 // SetTrailer does nothing.
 func (s *serverStream) SetTrailer(metadata.MD) {}
 
-// Context is the stream's context.
+// Context returns the stream's context.
 func (s *serverStream) Context() context.Context { return s.ctx }
 
-// SendMsg sends a message; it waits while the client does not read.
+// SendMsg sends a message. It blocks if the client is not reading.
 func (s *serverStream) SendMsg(m any) error {
 	var err error
 	if s.out, err = appendFrame(s.out[:0], frameMessage, m); err != nil {
@@ -288,12 +290,13 @@ func (s *serverStream) SendMsg(m any) error {
 
 func (s *serverStream) write(b []byte) error {
 	if _, err := s.quick.Write(b); err != nil {
-		return status.Error(codes.Canceled, "ipc: client gone: "+err.Error())
+		return status.Error(codes.Canceled, "ipc: client disconnected: "+err.Error())
 	}
 	return nil
 }
 
-// RecvMsg receives a message; io.EOF says that the client sends no more.
+// RecvMsg receives a message. It returns io.EOF after the client has closed its sending
+// side.
 func (s *serverStream) RecvMsg(m any) error {
 	err := s.r.next(m)
 	switch {
@@ -302,5 +305,5 @@ func (s *serverStream) RecvMsg(m any) error {
 	case errors.Is(err, errEnd):
 		return io.EOF
 	}
-	return status.Error(codes.Canceled, "ipc: client gone: "+err.Error())
+	return status.Error(codes.Canceled, "ipc: client disconnected: "+err.Error())
 }

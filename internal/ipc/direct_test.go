@@ -27,8 +27,8 @@ import (
 
 const echoMethod = "/test.Echo/Echo"
 
-// echo answers each request with a response for each byte of its service's name;
-// some names have a meaning.
+// echo is a service that sends each request back. The request "missing" makes it return
+// errMissing instead.
 var echo = grpc.ServiceDesc{
 	ServiceName: "test.Echo",
 	HandlerType: (*any)(nil),
@@ -39,7 +39,7 @@ var echo = grpc.ServiceDesc{
 		for {
 			var req healthpb.HealthCheckRequest
 			if err := s.RecvMsg(&req); err != nil {
-				if err == io.EOF { //nolint:errorlint // as gRPC documents it
+				if err == io.EOF { //nolint:errorlint // gRPC returns io.EOF unwrapped
 					return nil
 				}
 				return err
@@ -87,7 +87,7 @@ func open(t *testing.T, path string) grpc.ClientStream {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	// As generated code does.
+	// Pass the same option as generated code.
 	s, err := conn.NewStream(t.Context(), &echo.Streams[0], echoMethod, grpc.StaticMethod())
 	if err != nil {
 		t.Fatal(err)
@@ -109,7 +109,7 @@ func TestDirectStreamKeepsOrderAndContents(t *testing.T) {
 	for i := range 2000 {
 		texts = append(texts, strings.Repeat(string(rune('a'+i%26)), i*i%70_000))
 	}
-	texts = append(texts, strings.Repeat("x", 5<<20)) // more than sockets and buffers take at once
+	texts = append(texts, strings.Repeat("x", 5<<20)) // larger than the socket and read buffers
 	go func() {
 		for _, x := range texts {
 			if err := s.SendMsg(say(x)); err != nil {
@@ -126,7 +126,7 @@ func TestDirectStreamKeepsOrderAndContents(t *testing.T) {
 			t.Fatalf("answer %d: %d bytes, %v; want %d bytes", i, len(got.GetService()), err, len(x))
 		}
 	}
-	if err := s.RecvMsg(&got); err != io.EOF { //nolint:errorlint // exactly io.EOF
+	if err := s.RecvMsg(&got); err != io.EOF { //nolint:errorlint // must be exactly io.EOF
 		t.Fatalf("after the last: %v", err)
 	}
 }
@@ -141,7 +141,7 @@ func TestDirectStreamHasTheSameErrorsAndAccess(t *testing.T) {
 	if !errors.Is(err, errMissing) {
 		t.Errorf("not the layer's error: %v", err)
 	}
-	path, _ = serveEcho(t, MethodTable{}) // nobody may
+	path, _ = serveEcho(t, MethodTable{}) // an empty table denies every method
 	err = open(t, path).RecvMsg(say(""))
 	if status.Code(err) != codes.PermissionDenied {
 		t.Errorf("not denied: %v", err)
@@ -179,12 +179,12 @@ func TestDirectStreamEndsWithItsContextAndItsServer(t *testing.T) {
 	if !errors.Is(err, ErrUnavailable) && !errors.Is(err, context.Canceled) {
 		t.Errorf("after the server ended: %v", err)
 	}
-	if err := s.SendMsg(say("x")); err != io.EOF { //nolint:errorlint // as gRPC documents it
+	if err := s.SendMsg(say("x")); err != io.EOF { //nolint:errorlint // gRPC returns io.EOF unwrapped
 		t.Errorf("send after the end: %v", err)
 	}
 }
 
-// A sender whose peer does not read waits, and only as long as its context.
+// If the peer does not read, a sender blocks, but only until its context is done.
 func TestDirectSendIsBounded(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s, ok := open(t, path).(*DirectStream)
@@ -194,22 +194,22 @@ func TestDirectSendIsBounded(t *testing.T) {
 	part := say(strings.Repeat("x", 256<<10))
 	done, cancel := context.WithCancel(t.Context())
 	cancel()
-	const most = 200 // far more than both sockets, their buffers and the echo hold
+	const most = 200 // far more than all buffers on the path can hold
 	for range most {
 		if err := s.SendContext(done, part); errors.Is(err, context.Canceled) {
 			var got healthpb.HealthCheckRequest
 			if err := s.RecvMsg(&got); err != nil || len(got.GetService()) != 256<<10 {
-				t.Fatalf("what was sent before does not come: %v", err)
+				t.Fatalf("earlier messages were not delivered: %v", err)
 			}
 			return
 		} else if err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Errorf("%d messages were taken and nobody reads", most)
+	t.Errorf("%d messages were accepted although the peer is not reading", most)
 }
 
-func TestStreamsBeyondTheBoundShareOneConnection(t *testing.T) {
+func TestStreamsBeyondLimitShareGRPCConnection(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	conn, err := DialDirect(path)
 	if err != nil {
@@ -238,7 +238,7 @@ func TestStreamsBeyondTheBoundShareOneConnection(t *testing.T) {
 	}
 }
 
-// Bad greetings get an answer or an end, and the server goes on.
+// An invalid greeting ends its own connection and does not affect the server.
 func TestBadGreetings(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	for _, g := range []string{"QRT1\x00\x05/none", "QRT1\xff\xffx", "QXXX\x00\x00", "Q"} {
@@ -253,8 +253,8 @@ func TestBadGreetings(t *testing.T) {
 			_ = u.CloseWrite()
 		}
 		var m healthpb.HealthCheckRequest
-		if err := newFrameReader(c).next(&m); status.Code(err) == codes.OK || err == errEnd { //nolint:errorlint // exactly
-			t.Errorf("greeting %q was taken", g)
+		if err := newFrameReader(c).next(&m); status.Code(err) == codes.OK || err == errEnd { //nolint:errorlint // errEnd is never wrapped
+			t.Errorf("greeting %q was accepted", g)
 		}
 		_ = c.Close()
 	}
@@ -267,8 +267,9 @@ func TestBadGreetings(t *testing.T) {
 	}
 }
 
-// Frames of several senders, alone and in bursts, neither mix nor stay behind.
-func TestDirectSendersDoNotMix(t *testing.T) {
+// Frames from concurrent senders must arrive intact and in order, whether they are sent
+// singly or in bursts.
+func TestConcurrentSendersDoNotInterleaveFrames(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s := open(t, path)
 	const senders, each = 4, 3000
@@ -279,7 +280,7 @@ func TestDirectSendersDoNotMix(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				for range i % 7 * 50 { // some alone, some in a burst
+				for range i % 7 * 50 { // vary the gaps between messages
 					runtime.Gosched()
 				}
 			}
@@ -304,18 +305,18 @@ func TestDirectSendersDoNotMix(t *testing.T) {
 	}
 }
 
-// TestAFrameIsNotBelievedItsSize: whoever may connect shall not take a server's
-// memory with five bytes.
-func TestAFrameIsNotBelievedItsSize(t *testing.T) {
+// A client must not be able to make the server allocate a lot of memory by sending only a
+// five-byte header.
+func TestFrameHeaderCannotForceLargeAllocation(t *testing.T) {
 	const size = MaxMessage - 1
 	frame := binary.BigEndian.AppendUint32([]byte{frameMessage}, size)
-	text := bytes.Repeat([]byte("x"), 3*believed)
+	text := bytes.Repeat([]byte("x"), 3*maxPrealloc)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	err := newFrameReader(bytes.NewReader(append(frame, text...))).next(say(""))
 	runtime.ReadMemStats(&after)
-	if taken := after.TotalAlloc - before.TotalAlloc; err != io.ErrUnexpectedEOF || taken > size/2 { //nolint:errorlint // as Peek gives it
-		t.Errorf("%d bytes taken for a frame of %d: %v", taken, len(text), err)
+	if taken := after.TotalAlloc - before.TotalAlloc; err != io.ErrUnexpectedEOF || taken > size/2 { //nolint:errorlint // the error is not wrapped
+		t.Errorf("%d bytes allocated for a frame of %d: %v", taken, len(text), err)
 	}
 
 	big := say(string(text))

@@ -1,22 +1,21 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package ipc carries calls between the processes of one node: gRPC on Unix
-// sockets, with the kernel's word on who is at the other end.
+// Package ipc carries calls between the processes of one node. It uses gRPC over Unix
+// sockets, and the kernel identifies the peer.
 //
-// Who may call what passes three gates here: the mode of the socket, the peer's
-// credentials (SO_PEERCRED, read once when the connection is made), and a table
-// from full method to the access it needs. A method that is not in the table is
-// refused. A client looks at its server in the same way, so that a process that
-// squats on a socket's path gets no requests.
+// Access is checked in three steps: the socket's file mode, the peer's credentials
+// (SO_PEERCRED, read once when the connection is made), and a table that maps each method
+// to the access level it requires. A method that is not in the table is denied. A client
+// checks the server's credentials in the same way, so a process that has taken over a
+// socket path receives no requests.
 //
-// Errors cross as gRPC statuses: an [ErrorTable] names the sentinels of a
-// layer, and errors.Is works on both sides. A daemon that does not answer is
+// Errors are sent as gRPC statuses. An [ErrorTable] lists a layer's sentinel errors, so
+// that errors.Is works on both sides. If the daemon does not respond, the error is
 // [ErrUnavailable].
 //
-// Streams in both directions may have connections of their own, without HTTP/2
-// below them: see [DirectConn], which also has a light gRPC client for single calls.
+// Bidirectional streams can use their own connections without HTTP/2. See [DirectConn].
 //
-// This package and the server and client folders are the only places that know
-// gRPC; it knows no layer.
+// Only this package and the server and client packages of each layer import gRPC. This
+// package does not depend on any layer.
 package ipc

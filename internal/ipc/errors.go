@@ -12,30 +12,30 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Errors that any client can meet.
+// Errors that any client can return.
 var (
-	// ErrUnavailable: the daemon does not answer.
+	// ErrUnavailable means that the daemon is not running or does not respond.
 	ErrUnavailable = errors.New("ipc: daemon does not answer")
-	// ErrDenied: the caller may not do this.
+	// ErrDenied means that the caller is not allowed to use the method.
 	ErrDenied = errors.New("ipc: permission denied")
 )
 
-// domain marks the reasons as ours in an ErrorInfo.
+// domain is the ErrorInfo domain of Quorate's errors.
 const domain = "quorate"
 
-// An ErrorRow gives a sentinel its status code and its name on the wire.
+// An ErrorRow maps a sentinel error to a status code and a reason string.
 type ErrorRow struct {
 	Err    error
 	Code   codes.Code
-	Reason string // upper snake case, unique in its table
+	Reason string // UPPER_SNAKE_CASE; unique within the table
 }
 
-// An ErrorTable lists the sentinels of a layer.
+// An ErrorTable lists the sentinel errors of a layer.
 type ErrorTable []ErrorRow
 
-// ToStatus turns an error of a layer into a gRPC status with the reason of the
-// first row that errors.Is finds in it. Errors of contexts keep their meaning,
-// statuses stay as they are, and everything else is Unknown with its text.
+// ToStatus converts an error to a gRPC status. It uses the first row whose sentinel
+// matches according to errors.Is. Context errors get the corresponding codes, a status is
+// returned unchanged, and any other error becomes Unknown with the error's text.
 func (t ErrorTable) ToStatus(err error) error {
 	if err == nil {
 		return nil
@@ -45,7 +45,7 @@ func (t ErrorTable) ToStatus(err error) error {
 			return StatusError(row.Code, row.Reason, err.Error(), nil)
 		}
 	}
-	if _, ok := err.(interface{ GRPCStatus() *status.Status }); ok { //nolint:errorlint // a wrapped status is the layer's error, not ours to pass on
+	if _, ok := err.(interface{ GRPCStatus() *status.Status }); ok { //nolint:errorlint // a wrapped status comes from another call and must not be forwarded
 		return err
 	}
 	switch {
@@ -57,9 +57,9 @@ func (t ErrorTable) ToStatus(err error) error {
 	return status.Error(codes.Unknown, err.Error())
 }
 
-// FromStatus is the way back: the error has the server's text, and errors.Is
-// finds the sentinel whose reason it carries, [ErrUnavailable], [ErrDenied] or
-// the context errors.
+// FromStatus is the inverse of ToStatus. The returned error has the server's text and
+// matches the original sentinel, [ErrUnavailable], [ErrDenied] or a context error
+// according to errors.Is.
 func (t ErrorTable) FromStatus(err error) error {
 	if err == nil {
 		return nil
@@ -90,19 +90,20 @@ func (t ErrorTable) FromStatus(err error) error {
 	return errors.New(s.Message())
 }
 
-// StatusError makes a status with a reason and values, for errors that carry
-// more than their text.
+// StatusError returns a status error with a reason and key-value pairs, for errors that
+// carry structured data.
 func StatusError(code codes.Code, reason, text string, values map[string]string) error {
 	s, err := status.New(code, text).WithDetails(&errdetails.ErrorInfo{
 		Reason: reason, Domain: domain, Metadata: values,
 	})
-	if err != nil { // only for code OK, which is no error
+	if err != nil { // happens only for codes.OK
 		return status.Error(codes.Internal, text)
 	}
 	return s.Err()
 }
 
-// ErrorInfo returns the reason and values that a status of ours carries.
+// ErrorInfo returns the reason and the key-value pairs of a status created by
+// [StatusError].
 func ErrorInfo(err error) (reason string, values map[string]string, ok bool) {
 	s, isStatus := status.FromError(err)
 	if !isStatus {
@@ -116,7 +117,7 @@ func ErrorInfo(err error) (reason string, values map[string]string, ok bool) {
 	return "", nil, false
 }
 
-// A remoteError has the text of the other side and the identity of a sentinel.
+// A remoteError has the server's error text and wraps a local sentinel error.
 type remoteError struct {
 	text string
 	is   error

@@ -20,10 +20,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A direct connection carries one stream of one method: first a greeting, the
-// magic and the method's full name behind its length, then frames in both
-// directions: a kind (1 byte), a length (4 bytes, big endian), a protobuf message.
-// gRPC's connections begin with 'P'.
+// A direct connection carries one stream of one method. The client first sends a
+// greeting: the magic string, the length of the method's full name and the name. Both
+// sides then send frames, each consisting of a kind (1 byte), a length (4 bytes, big
+// endian) and a protobuf message. gRPC connections start with 'P', so the first byte
+// distinguishes the two protocols.
 const (
 	directMagic = "QRT1"
 	maxMethod   = 256
@@ -32,32 +33,32 @@ const (
 
 // The kinds of frames.
 const (
-	frameMessage = iota // a message of the method
-	frameEnd            // a google.rpc.Status; the server's last
-	frameDone           // empty; the client sends no more
+	frameMessage = iota // a request or response message
+	frameEnd            // a google.rpc.Status; the server's last frame
+	frameDone           // empty; the client will send no more messages
 )
 
-// Buffers of a direct connection.
+// Buffering of a direct connection.
 const (
 	readAhead = 64 << 10
-	// maxPending bounds the bytes that wait behind those which are being written; one
-	// message more than it fits.
+	// maxPending limits the bytes that are queued while a write is in progress. The limit
+	// can be exceeded by one message.
 	maxPending = 1 << 20
-	// maxKept bounds a buffer that is kept for what is sent next: what may be pending
-	// and room to grow.
+	// maxKept is the largest buffer that is kept for reuse. It allows for maxPending plus
+	// room to grow.
 	maxKept = 3 * maxPending
-	// burst is the time between two messages below which they go out together.
+	// burst is the maximum gap between two messages that are batched into one write.
 	burst = 20 * time.Microsecond
 )
 
-// greet encodes the beginning of a connection.
+// greet returns the greeting that starts a direct connection.
 func greet(method string) []byte {
 	b := append([]byte(directMagic), 0, 0)
 	binary.BigEndian.PutUint16(b[len(directMagic):], uint16(len(method)))
 	return append(b, method...)
 }
 
-// readGreeting reads what follows the magic.
+// readGreeting reads a greeting and returns the method name.
 func readGreeting(r io.Reader) (string, error) {
 	var head [len(directMagic) + 2]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -65,7 +66,7 @@ func readGreeting(r io.Reader) (string, error) {
 	}
 	n := int(binary.BigEndian.Uint16(head[len(directMagic):]))
 	if string(head[:len(directMagic)]) != directMagic || n > maxMethod {
-		return "", fmt.Errorf("ipc: not a greeting: %q", head)
+		return "", fmt.Errorf("ipc: invalid greeting: %q", head)
 	}
 	name := make([]byte, n)
 	if _, err := io.ReadFull(r, name); err != nil {
@@ -74,24 +75,24 @@ func readGreeting(r io.Reader) (string, error) {
 	return string(name), nil
 }
 
-// A Framed message brings its own encoding, which must be that of the method's
-// protobuf message. Direct streams take it in its place.
+// A Framed message encodes and decodes itself. Its encoding must match that of the
+// method's protobuf message. Direct streams accept it in place of that message.
 type Framed interface {
 	AppendFrame(b []byte) ([]byte, error)
-	// ParseFrame decodes b, which it may keep.
+	// ParseFrame decodes b. The message may retain b.
 	ParseFrame(b []byte) error
 }
 
-// A Lender is a [Framed] message that has memory for its frame, as those that embed
-// a [Memory] have.
+// A Lender is a [Framed] message that supplies the buffer into which its frame is read,
+// usually by embedding a [Memory].
 type Lender interface {
 	Framed
-	// FrameMemory gives memory for a frame of that many bytes.
+	// FrameMemory returns a buffer of the given size.
 	FrameMemory(size int) []byte
 }
 
-// appendFrame encodes a message behind b: a protobuf message, a [Framed] one, or
-// nil for none.
+// appendFrame appends a frame to b. m is a protobuf message, a [Framed] message, or nil
+// for an empty frame.
 func appendFrame(b []byte, kind byte, m any) ([]byte, error) {
 	at := len(b)
 	b = append(b, kind, 0, 0, 0, 0)
@@ -103,29 +104,29 @@ func appendFrame(b []byte, kind byte, m any) ([]byte, error) {
 	case proto.Message:
 		b, err = proto.MarshalOptions{}.MarshalAppend(b, m)
 	default:
-		err = fmt.Errorf("%T is no message", m)
+		err = fmt.Errorf("%T is not a protobuf message", m)
 	}
 	if err != nil {
 		return b[:at], fmt.Errorf("ipc: encode message: %w", err)
 	}
 	size := len(b) - at - frameHead
 	if size > MaxMessage {
-		return b[:at], grpcstatus.Errorf(codes.ResourceExhausted, "ipc: message of %d bytes, the most is %d", size, MaxMessage)
+		return b[:at], grpcstatus.Errorf(codes.ResourceExhausted, "ipc: message of %d bytes exceeds the limit of %d", size, MaxMessage)
 	}
 	binary.BigEndian.PutUint32(b[at+1:], uint32(size))
 	return b, nil
 }
 
-// A frameReader reads frames. It is for one goroutine.
+// A frameReader reads frames. It is not safe for concurrent use.
 type frameReader struct{ r *bufio.Reader }
 
 func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReaderSize(r, readAhead)} }
 
-// errEnd is the end of a stream that ended well.
+// errEnd means that a stream ended normally.
 var errEnd = errors.New("ipc: end of stream")
 
-// next reads one frame into m. At the end of the stream it gives the status as an
-// error, errEnd if that is no error; io.EOF means that the connection ended.
+// next reads one frame into m. At the end of the stream, it returns the stream's status
+// error, or errEnd if the status is OK. io.EOF means that the connection was closed.
 func (f frameReader) next(m any) error {
 	head, err := f.r.Peek(frameHead)
 	if err != nil {
@@ -133,7 +134,7 @@ func (f frameReader) next(m any) error {
 	}
 	kind, size := head[0], int(binary.BigEndian.Uint32(head[1:]))
 	if size > MaxMessage {
-		return fmt.Errorf("ipc: frame of %d bytes, the most is %d", size, MaxMessage)
+		return fmt.Errorf("ipc: frame of %d bytes exceeds the limit of %d", size, MaxMessage)
 	}
 	if _, err := f.r.Discard(frameHead); err != nil {
 		return err
@@ -151,7 +152,7 @@ func (f frameReader) next(m any) error {
 	if size <= readAhead {
 		body, err := f.r.Peek(size)
 		if err != nil {
-			return midway(err)
+			return unexpectedEOF(err)
 		}
 		if err := decodeFrame(kind, body, m); err != nil {
 			return err
@@ -159,7 +160,7 @@ func (f frameReader) next(m any) error {
 		_, err = f.r.Discard(size)
 		return err
 	}
-	if size > believed {
+	if size > maxPrealloc {
 		body, err := f.body(size)
 		if err != nil {
 			return err
@@ -169,42 +170,44 @@ func (f frameReader) next(m any) error {
 	buf := buffers.Get(size)
 	defer buffers.Put(buf)
 	if _, err := io.ReadFull(f.r, *buf); err != nil {
-		return midway(err)
+		return unexpectedEOF(err)
 	}
 	return decodeFrame(kind, *buf, m)
 }
 
-// framed reads the body of a frame that the message may keep.
+// framed reads a frame's body into a buffer that the message may retain.
 func (f frameReader) framed(m Framed, size int) ([]byte, error) {
-	if l, ok := m.(Lender); ok && size <= believed {
+	if l, ok := m.(Lender); ok && size <= maxPrealloc {
 		b := l.FrameMemory(size)
 		_, err := io.ReadFull(f.r, b)
-		return b, midway(err)
+		return b, unexpectedEOF(err)
 	}
 	return f.body(size)
 }
 
-// believed is the size of a frame for which memory is taken at once. A larger
-// one gets more as its bytes come: five bytes shall not cost [MaxMessage].
-const believed = 1 << mostShift
+// maxPrealloc is the largest frame whose buffer is allocated up front. The buffer of a
+// larger frame grows as data arrives, so that a five-byte header cannot force an
+// allocation of [MaxMessage].
+const maxPrealloc = 1 << maxShift
 
-// body reads the body of a frame into memory of its own.
+// body reads a frame's body into a new buffer.
 func (f frameReader) body(size int) ([]byte, error) {
-	b := make([]byte, min(size, believed))
+	b := make([]byte, min(size, maxPrealloc))
 	for have := 0; ; {
 		if _, err := io.ReadFull(f.r, b[have:]); err != nil {
-			return nil, midway(err)
+			return nil, unexpectedEOF(err)
 		}
-		if have = len(b); have == size {
+		have = len(b)
+		if have == size {
 			return b, nil
 		}
 		b = append(b, make([]byte, min(size-have, have))...)
 	}
 }
 
-// midway says that an end came within a frame.
-func midway(err error) error {
-	if err == io.EOF { //nolint:errorlint // what Peek gives is not wrapped
+// unexpectedEOF converts io.EOF in the middle of a frame to io.ErrUnexpectedEOF.
+func unexpectedEOF(err error) error {
+	if err == io.EOF { //nolint:errorlint // readers return io.EOF unwrapped
 		return io.ErrUnexpectedEOF
 	}
 	return err
@@ -215,7 +218,7 @@ func decodeFrame(kind byte, body []byte, m any) error {
 	case frameMessage:
 		msg, ok := m.(proto.Message)
 		if !ok {
-			return fmt.Errorf("ipc: %T is no message", m)
+			return fmt.Errorf("ipc: %T is not a protobuf message", m)
 		}
 		if err := proto.Unmarshal(body, msg); err != nil {
 			return fmt.Errorf("ipc: decode message: %w", err)
@@ -233,29 +236,29 @@ func decodeFrame(kind byte, body []byte, m any) error {
 		}
 		return grpcstatus.FromProto(&s).Err()
 	}
-	return fmt.Errorf("ipc: frame of kind %d", kind)
+	return fmt.Errorf("ipc: unknown frame kind %d", kind)
 }
 
-// A frameWriter writes frames in the order of its calls, from any goroutine. A
-// frame that comes alone is written by its caller, those of a burst together by
-// the writer's own goroutine.
+// A frameWriter writes frames in the order in which they are sent. It is safe for
+// concurrent use. An isolated frame is written directly by its sender. Frames that arrive
+// in a burst are batched and written by a background goroutine.
 type frameWriter struct {
 	conn *quickConn
-	room chan struct{} // has room for one: some of pending was taken
-	work chan struct{} // has room for one: pending is to be written
+	room chan struct{} // capacity 1; signals that pending has been drained
+	work chan struct{} // capacity 1; signals that there is data to write
 	stop chan struct{} // closed when the connection ends
 
 	mu      sync.Mutex
-	begun   *begun    // guarded by mu; goes out before pending
+	partial *partial  // guarded by mu; written before pending
 	pending []byte    // guarded by mu
-	spare   []byte    // guarded by mu; what pending was before
-	writing bool      // guarded by mu; somebody writes, or will
-	last    time.Time // guarded by mu; when the last frame came
-	err     error     // guarded by mu; why no more can be written
+	spare   []byte    // guarded by mu; the previous pending buffer, for reuse
+	writing bool      // guarded by mu; a write is in progress or scheduled
+	last    time.Time // guarded by mu; when the last frame was sent
+	err     error     // guarded by mu; the first write error
 }
 
-// A begun buffer is one that the socket has taken a part of.
-type begun struct {
+// A partial is a buffer that has been only partly written to the socket.
+type partial struct {
 	buf  []byte
 	done int
 }
@@ -264,7 +267,7 @@ func newFrameWriter(conn *quickConn) *frameWriter {
 	return &frameWriter{conn: conn, room: make(chan struct{}, 1), work: make(chan struct{}, 1), stop: make(chan struct{})}
 }
 
-// run writes what callers leave behind until the connection ends.
+// run writes the queued frames until the connection ends.
 func (w *frameWriter) run() {
 	for {
 		select {
@@ -283,17 +286,17 @@ func (w *frameWriter) run() {
 	}
 }
 
-// take gives what is to be written, and how much of it is written already. It gives
-// nil if there is nothing: then nobody writes.
+// take returns the next buffer to write and how much of it has already been written. If
+// there is nothing to write, it clears the writing flag and returns nil.
 func (w *frameWriter) take() (b []byte, done int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.behind() {
+	if !w.hasPending() {
 		w.writing = false
 		return nil, 0
 	}
-	if p := w.begun; p != nil {
-		w.begun = nil
+	if p := w.partial; p != nil {
+		w.partial = nil
 		return p.buf, p.done
 	}
 	b = w.pending
@@ -302,10 +305,12 @@ func (w *frameWriter) take() (b []byte, done int) {
 	return b, 0
 }
 
-// behind tells whether there is something to write. The caller holds mu.
-func (w *frameWriter) behind() bool { return (w.begun != nil || len(w.pending) > 0) && w.err == nil }
+// hasPending reports whether there is data to write. The caller must hold mu.
+func (w *frameWriter) hasPending() bool {
+	return (w.partial != nil || len(w.pending) > 0) && w.err == nil
+}
 
-// written takes a buffer back.
+// written records the result of a write and recycles its buffer.
 func (w *frameWriter) written(b []byte, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -325,8 +330,8 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// send writes a frame, or leaves it behind to be written. It waits while too much
-// is left behind; net.ErrClosed says that the connection has ended.
+// send writes a frame or queues it. It blocks while the queue is full, and returns
+// net.ErrClosed if the connection has ended.
 func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 	select {
 	case <-w.stop:
@@ -345,7 +350,7 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		}
 		w.mu.Lock()
 		if len(w.pending) <= maxPending {
-			signal(w.room) // for the next one who waits
+			signal(w.room) // wake the next waiting sender
 		}
 	}
 	if w.err != nil {
@@ -369,25 +374,29 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		w.last = time.Now() // a reader with priority does its work within our write, which is no pause
+		// A high-priority reader can preempt this write. That time must not count as a
+		// gap between messages.
+		w.last = time.Now()
 	}
 	defer w.mu.Unlock()
-	if w.writing = w.behind(); w.writing {
+	w.writing = w.hasPending()
+	if w.writing {
 		signal(w.work)
 	}
 	return nil
 }
 
-// try writes what the socket takes without waiting, and leaves the rest behind.
+// try writes as much as the socket accepts without blocking, and queues the rest.
 func (w *frameWriter) try() {
 	b, done := w.take()
 	if b == nil {
 		return
 	}
 	n, err := w.conn.write(b[done:], false)
-	if done += n; done < len(b) && err == nil {
+	done += n
+	if done < len(b) && err == nil {
 		w.mu.Lock()
-		w.begun = &begun{b, done}
+		w.partial = &partial{b, done}
 		w.mu.Unlock()
 		return
 	}

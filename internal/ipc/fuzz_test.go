@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// FuzzFrames feeds bytes to the reader of frames: it ends, and gives back what a
-// writer wrote.
+// FuzzFrames checks that the frame reader terminates on any input and that decoded
+// messages survive a round trip.
 func FuzzFrames(f *testing.F) {
 	b, err := appendFrame(nil, frameMessage, say("x"))
 	if err != nil {
@@ -29,7 +29,7 @@ func FuzzFrames(f *testing.F) {
 		f.Add(end)
 	}
 	f.Add([]byte{frameMessage, 0xff, 0xff, 0xff, 0xff})
-	// Readers have large buffers, which are made once.
+	// Create the readers only once, because they have large buffers.
 	r, again := newFrameReader(nil), newFrameReader(nil)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r.r.Reset(bytes.NewReader(data))
@@ -37,7 +37,7 @@ func FuzzFrames(f *testing.F) {
 			var m, back healthpb.HealthCheckRequest
 			if err := r.next(&m); err != nil {
 				if testErrors.FromStatus(err) == nil {
-					t.Fatalf("%v is no error to a client", err)
+					t.Fatalf("%v is converted to a nil error", err)
 				}
 				return
 			}
@@ -54,8 +54,8 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// FuzzGreeting reads the beginning of a connection: a name that is taken is what
-// a client sent, and not a byte more is read.
+// FuzzGreeting checks that an accepted greeting yields the method name that was sent, and
+// that no byte beyond the greeting is consumed.
 func FuzzGreeting(f *testing.F) {
 	f.Add(greet("/cib.v1.Store/Do"))
 	f.Add([]byte(directMagic + "\xff\xff"))

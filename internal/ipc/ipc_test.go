@@ -24,7 +24,8 @@ var errMissing = errors.New("layer: no such object")
 
 var testErrors = ErrorTable{{Err: errMissing, Code: codes.NotFound, Reason: "NO_SUCH_OBJECT"}}
 
-// A health server stands in for a layer: its two methods are one of each kind.
+// healthServer stands in for a layer's service. It has one unary and one streaming
+// method.
 type healthServer struct {
 	healthpb.UnimplementedHealthServer
 	cred Cred
@@ -115,11 +116,11 @@ func TestAccessByRoleOfTheCaller(t *testing.T) {
 		{"a member does not administer", g, Cred{UID: 1000, GID: 120}, AccessAdmin, false},
 		{"a member reads", g, Cred{UID: 1000, GID: 120}, AccessRead, true},
 		{"a supplementary member writes", g, Cred{UID: 1000, GID: 5, Groups: []uint32{7, 120}}, AccessWrite, true},
-		{"a stranger does not read", g, Cred{UID: 1000, GID: 5}, AccessRead, false},
-		{"one who is listed writes", listed, Cred{UID: 1000, GID: 5}, AccessWrite, true},
-		{"one who is listed does not administer", listed, Cred{UID: 1000, GID: 5}, AccessAdmin, false},
-		{"one who is not listed does not read", listed, Cred{UID: 1001, GID: 5}, AccessRead, false},
-		{"without the group gid 0 is a stranger", noGroup, Cred{UID: 1000, GID: 0}, AccessRead, false},
+		{"a non-member does not read", g, Cred{UID: 1000, GID: 5}, AccessRead, false},
+		{"a listed user writes", listed, Cred{UID: 1000, GID: 5}, AccessWrite, true},
+		{"a listed user does not administer", listed, Cred{UID: 1000, GID: 5}, AccessAdmin, false},
+		{"an unlisted user does not read", listed, Cred{UID: 1001, GID: 5}, AccessRead, false},
+		{"gid 0 has no access if the group is missing", noGroup, Cred{UID: 1000, GID: 0}, AccessRead, false},
 	} {
 		if got := tc.guard.permits(tc.cred, tc.need); got != tc.want {
 			t.Errorf("%s: %v", tc.name, got)
@@ -127,7 +128,7 @@ func TestAccessByRoleOfTheCaller(t *testing.T) {
 	}
 }
 
-func TestErrorsKeepTheirIdentityAcrossTheSocket(t *testing.T) {
+func TestSentinelErrorsSurviveRoundTrip(t *testing.T) {
 	_, c := serve(t, filepath.Join(t.TempDir(), "x.sock"), MethodTable{checkMethod: AccessRead})
 	ask := func(ctx context.Context, what string) error {
 		_, err := c.Check(ctx, &healthpb.HealthCheckRequest{Service: what})
@@ -168,7 +169,7 @@ func TestUntrustedServerIsRefused(t *testing.T) {
 	defer c.Close()
 	impostor := peerTransport{trusted: func(uid uint32) bool { return uid != uint32(os.Geteuid()) }}
 	if _, _, err := impostor.ClientHandshake(t.Context(), "", c); err == nil {
-		t.Error("handshake went through")
+		t.Error("the handshake succeeded")
 	}
 }
 
@@ -201,12 +202,12 @@ func TestListenReplacesDeadSocketAndRefusesLiveOne(t *testing.T) {
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "no socket") {
+	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "not a socket") {
 		t.Errorf("ordinary file in the way: %v", err)
 	}
 }
 
-func TestSocketDeepInTheTree(t *testing.T) {
+func TestLongSocketPath(t *testing.T) {
 	path := filepath.Join(t.TempDir(), strings.Repeat("deep", 40), "x.sock")
 	_, c := serve(t, path, MethodTable{checkMethod: AccessRead})
 	if _, err := c.Check(t.Context(), &healthpb.HealthCheckRequest{}); err != nil {

@@ -8,31 +8,32 @@ import (
 	"sync"
 )
 
-// Sizes of pooled buffers, as powers of two.
+// The smallest and largest pooled buffer sizes, as powers of two.
 const (
-	leastShift = 9  // 512 bytes
-	mostShift  = 21 // 2 MiB: the largest part of a multicast and what is around it
+	minShift = 9  // 512 bytes
+	maxShift = 21 // 2 MiB: the largest part of a multicast plus overhead
 )
 
-// buffers are what messages are read into and written from. gRPC's own pool has
-// few sizes and clears each buffer, which for bulk messages costs as much as
-// sealing them.
+// buffers is the pool of buffers for reading and writing messages. gRPC's own pool has
+// few size classes and clears every buffer, which for large messages costs as much as
+// encrypting them.
 var buffers bufferPool
 
-// A bufferPool hands out buffers by powers of two. It is safe for concurrent use.
+// A bufferPool is a pool of buffers whose capacities are powers of two. It is safe for
+// concurrent use.
 type bufferPool struct {
-	classes [mostShift - leastShift + 1]sync.Pool
+	classes [maxShift - minShift + 1]sync.Pool
 }
 
-// Get gives a buffer of that length with any contents.
+// Get returns a buffer of the given length. Its contents are undefined.
 func (p *bufferPool) Get(length int) *[]byte {
 	shift := bits.Len(uint(max(length, 1) - 1))
-	if shift > mostShift {
+	if shift > maxShift {
 		b := make([]byte, length)
 		return &b
 	}
-	shift = max(shift, leastShift)
-	if b, ok := p.classes[shift-leastShift].Get().(*[]byte); ok {
+	shift = max(shift, minShift)
+	if b, ok := p.classes[shift-minShift].Get().(*[]byte); ok {
 		*b = (*b)[:length]
 		return b
 	}
@@ -40,27 +41,28 @@ func (p *bufferPool) Get(length int) *[]byte {
 	return &b
 }
 
-// Put takes a buffer back. One of another size than Get gives is left to the
-// garbage collector.
+// Put returns a buffer to the pool. A buffer whose capacity is not one of the pool's
+// sizes is discarded.
 func (p *bufferPool) Put(b *[]byte) {
 	shift := bits.Len(uint(cap(*b))) - 1
-	if shift < leastShift || shift > mostShift || cap(*b) != 1<<shift {
+	if shift < minShift || shift > maxShift || cap(*b) != 1<<shift {
 		return
 	}
-	p.classes[shift-leastShift].Put(b)
+	p.classes[shift-minShift].Put(b)
 }
 
-// A Memory lends a message a buffer of the pool for its frame. The zero value has
-// none yet.
+// A Memory provides a message with a pooled buffer for its frame. The zero value holds no
+// buffer.
 type Memory struct{ buf *[]byte }
 
-// FrameMemory takes a buffer.
+// FrameMemory takes a buffer from the pool.
 func (m *Memory) FrameMemory(size int) []byte {
 	m.buf = buffers.Get(size)
 	return *m.buf
 }
 
-// Free gives the buffer back, and with it all of the message that lies in it.
+// Free returns the buffer to the pool. Any part of the message that refers to the buffer
+// becomes invalid.
 func (m *Memory) Free() {
 	if m.buf != nil {
 		buffers.Put(m.buf)

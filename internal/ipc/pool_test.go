@@ -5,15 +5,15 @@ package ipc
 
 import "testing"
 
-func TestPooledBuffersHaveTheLengthAskedFor(t *testing.T) {
+func TestPooledBuffersHaveRequestedLength(t *testing.T) {
 	var p bufferPool
 	for _, n := range []int{0, 1, 511, 512, 513, 4096, 70_000, 1 << 20, 1 << 21, 1<<21 + 1, 5 << 20} {
-		for range 2 { // new, then perhaps used before
+		for range 2 { // the second buffer may be a reused one
 			b := p.Get(n)
-			if len(*b) != n || n > 0 && n <= 1<<mostShift && cap(*b) >= 2*max(n, 1<<leastShift) {
+			if len(*b) != n || n > 0 && n <= 1<<maxShift && cap(*b) >= 2*max(n, 1<<minShift) {
 				t.Errorf("asked for %d, got %d of %d", n, len(*b), cap(*b))
 			}
-			*b = (*b)[:n/2] // gRPC may give back a prefix
+			*b = (*b)[:n/2] // gRPC may return a shortened slice
 			p.Put(b)
 		}
 	}

@@ -14,28 +14,28 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A quickConn reads and writes a Unix socket by calls that do not wait, short ones
-// without telling Go's scheduler: that wakes a thread of its own at the first call
-// after a rest, which costs more than a short message does. Package net waits where
-// the socket has nothing, or takes nothing. One goroutine may read while another
-// writes.
+// A quickConn reads and writes a Unix socket with non-blocking system calls. Short
+// transfers use raw system calls that bypass the Go scheduler, because the first ordinary
+// call after an idle period wakes the sysmon thread, which costs more than sending a
+// short message. If the socket is not ready, the runtime's poller waits for it. One
+// goroutine may read while another writes.
 type quickConn struct {
-	raw     syscall.RawConn
-	rd, wr  transfer
-	patient bool // the writer waits for room
+	raw      syscall.RawConn
+	rd, wr   transfer
+	blocking bool // the current write waits until the socket has room
 }
 
-// short is how many bytes a short call moves at most. What was read last tells
-// what the next call will find.
+// short is the largest transfer that uses a raw system call. For reads, the size of the
+// previous read serves as the estimate.
 const short = 16 << 10
 
-// A transfer is a call under way.
+// A transfer is a read or write in progress.
 type transfer struct {
 	buf   []byte
 	n     int
 	errno syscall.Errno
 	long  bool
-	call  func(fd uintptr) bool // made once
+	call  func(fd uintptr) bool // stored once to avoid allocating a closure per call
 }
 
 func newQuickConn(c net.Conn) (*quickConn, error) {
@@ -45,17 +45,17 @@ func newQuickConn(c net.Conn) (*quickConn, error) {
 	}
 	raw, err := u.SyscallConn()
 	if err != nil {
-		return nil, fmt.Errorf("ipc: reach socket: %w", err)
+		return nil, fmt.Errorf("ipc: access the raw socket: %w", err)
 	}
 	q := &quickConn{raw: raw}
 	q.rd.call, q.wr.call = q.tryRead, q.tryWrite
 	return q, nil
 }
 
-// move makes one call for what is left of the buffer.
+// move makes one system call for the rest of the buffer.
 func (t *transfer) move(trap, fd, flags uintptr) {
 	b := t.buf[t.n:]
-	start, size := unsafe.Pointer(unsafe.SliceData(b)), uintptr(len(b)) //nolint:gosec // as the kernel has it
+	start, size := unsafe.Pointer(unsafe.SliceData(b)), uintptr(len(b)) //nolint:gosec // the system call takes a pointer
 	for t.errno = unix.EINTR; t.errno == unix.EINTR; {
 		var n uintptr
 		if t.long {
@@ -76,14 +76,15 @@ func (q *quickConn) tryRead(fd uintptr) bool {
 
 func (q *quickConn) tryWrite(fd uintptr) bool {
 	for q.wr.n < len(q.wr.buf) {
-		if q.wr.move(unix.SYS_SENDTO, fd, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL); q.wr.errno != 0 {
-			return !q.patient || q.wr.errno != unix.EAGAIN
+		q.wr.move(unix.SYS_SENDTO, fd, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
+		if q.wr.errno != 0 {
+			return !q.blocking || q.wr.errno != unix.EAGAIN
 		}
 	}
 	return true
 }
 
-// Read waits for data.
+// Read blocks until data is available.
 func (q *quickConn) Read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
@@ -105,9 +106,10 @@ func (q *quickConn) Read(b []byte) (int, error) {
 // Write writes all of b.
 func (q *quickConn) Write(b []byte) (int, error) { return q.write(b, true) }
 
-// write writes b, or, where it is not to wait, what the socket takes of it.
+// write writes b. If wait is false, it writes only as much as the socket accepts without
+// blocking.
 func (q *quickConn) write(b []byte, wait bool) (int, error) {
-	q.wr.buf, q.wr.n, q.wr.errno, q.wr.long, q.patient = b, 0, 0, len(b) > short, wait
+	q.wr.buf, q.wr.n, q.wr.errno, q.wr.long, q.blocking = b, 0, 0, len(b) > short, wait
 	err := q.raw.Write(q.wr.call)
 	q.wr.buf = nil
 	if err == nil && q.wr.errno != 0 && q.wr.errno != unix.EAGAIN {

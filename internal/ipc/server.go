@@ -21,22 +21,22 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// MaxMessage bounds one request or answer, in bytes: the largest multicast or
-// document (64 MiB) and room for what is around it.
+// MaxMessage is the maximum size of a request or response in bytes. It allows for the
+// largest multicast or CIB (64 MiB) plus overhead.
 const MaxMessage = 65 << 20
 
-// Bounds of a server.
+// Limits of a server.
 const (
 	maxStreams  = 1024
-	workers     = 24 // goroutines that are kept with their grown stacks; further calls get new ones
+	workers     = 24 // reused goroutines, which keep their grown stacks; further calls get new ones
 	windowBytes = 1 << 20
-	bufferBytes = 128 << 10 // read and written at once
+	bufferBytes = 128 << 10 // size of the read and write buffers
 	stopGrace   = 300 * time.Millisecond
 )
 
-// NewServer makes a gRPC server that knows its callers, allows them what the
-// table gives them, and answers the layer's errors by the error table. A
-// handler that panics ends the process: a broken promise is not served on.
+// NewServer returns a gRPC server that identifies its callers, checks their access
+// against methods and converts errors using errs. A panic in a handler is not recovered,
+// because the daemon must not keep serving after an invariant has been violated.
 func NewServer(methods MethodTable, errs ErrorTable, log *slog.Logger, options ...Option) *Server {
 	g := newGuard(methods, log)
 	for _, o := range options {
@@ -75,13 +75,13 @@ func (t ErrorTable) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerIn
 	return t.ToStatus(next(srv, ss))
 }
 
-// Serve answers on lis until ctx is done, then ends the calls under way, those
-// that do not end by themselves within a short grace by force.
+// Serve serves on lis until ctx is done. It then gives calls in progress a short grace
+// period before it cancels them.
 func Serve(ctx context.Context, srv *Server, lis net.Listener) error {
 	failed := make(chan error, 1)
 	lis = newCallers(lis, srv.guard.log, srv.unbounded)
 	if len(srv.streams) > 0 {
-		lis = srv.openDoor(lis)
+		lis = srv.newDispatcher(lis)
 	}
 	go func() { failed <- srv.Serve(lis) }()
 	select {
@@ -104,13 +104,13 @@ func Serve(ctx context.Context, srv *Server, lis net.Listener) error {
 	return nil
 }
 
-// Listen makes the Unix socket of a daemon: mode 0660, group haclient where
-// that group exists and we may give it. A socket that no process listens on any
-// more is removed; one that is alive is an error. The folder is made if need be.
+// Listen creates a daemon's Unix socket with mode 0660. The socket's group is haclient if
+// that group exists and the process is root. A stale socket is removed, but a socket on
+// which another process is listening is an error. The directory is created if necessary.
 func Listen(path string) (net.Listener, error) {
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("ipc: make folder of socket: %w", err)
+		return nil, fmt.Errorf("ipc: create the socket directory: %w", err)
 	}
 	giveToGroup(dir)
 	if err := removeStale(path); err != nil {
@@ -125,7 +125,8 @@ func Listen(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ipc: listen on %s: %w", path, err)
 	}
-	// A short address goes through /proc and would be removed there.
+	// The address may be a temporary path through /proc, so it cannot be used for
+	// unlinking.
 	lis.SetUnlinkOnClose(false)
 	if err := os.Chmod(path, 0o660); err != nil {
 		return nil, errors.Join(fmt.Errorf("ipc: set mode of socket: %w", err), lis.Close())
@@ -134,7 +135,7 @@ func Listen(path string) (net.Listener, error) {
 	return &unlinkListener{Listener: lis, path: path}, nil
 }
 
-// unlinkListener removes the socket's name when it is closed.
+// An unlinkListener removes the socket file when it is closed.
 type unlinkListener struct {
 	net.Listener
 	path string
@@ -148,8 +149,8 @@ func (l *unlinkListener) Close() error {
 	return errors.Join(rm, l.Listener.Close())
 }
 
-// giveToGroup hands a path to group haclient. Where the group is missing or we
-// are not root, the path stays ours alone, which is the safe side.
+// giveToGroup sets the group of path to haclient. If the group does not exist or the
+// process is not root, the group stays unchanged, which grants less access.
 func giveToGroup(path string) {
 	if gid, ok := lookupGroup(GroupName); ok && os.Geteuid() == 0 {
 		_ = os.Chown(path, -1, int(gid))
@@ -162,10 +163,10 @@ func removeStale(path string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("ipc: look at socket: %w", err)
+		return fmt.Errorf("ipc: check the existing socket: %w", err)
 	}
 	if fi.Mode()&os.ModeSocket == 0 {
-		return fmt.Errorf("ipc: %s is in the way and is no socket: remove it", path)
+		return fmt.Errorf("ipc: %s exists and is not a socket: remove it", path)
 	}
 	conn, err := dialUnix(context.Background(), path)
 	if err == nil {
@@ -177,19 +178,19 @@ func removeStale(path string) error {
 	return nil
 }
 
-// maxSunPath is the longest name that fits into a sockaddr_un.
+// maxSunPath is the longest path that fits in a sockaddr_un.
 const maxSunPath = len(unix.RawSockaddrUnix{}.Path) - 1
 
-// sockAddr returns an address for path. One that is too long for the kernel's
-// structure (a node relocated deep into a folder) goes by way of an open
-// descriptor of its folder; done closes that.
+// sockAddr returns a socket address for path. If path is too long, as it can be for a
+// node with its own root directory, the address goes through /proc/self/fd and an open
+// descriptor of the directory. Call done to close that descriptor.
 func sockAddr(path string) (addr *net.UnixAddr, done func(), err error) {
 	if len(path) <= maxSunPath {
 		return &net.UnixAddr{Name: path, Net: "unix"}, func() {}, nil
 	}
 	fd, err := unix.Open(filepath.Dir(path), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return nil, nil, fmt.Errorf("ipc: open folder of socket %s: %w", path, err)
+		return nil, nil, fmt.Errorf("ipc: open the directory of socket %s: %w", path, err)
 	}
 	short := fmt.Sprintf("/proc/self/fd/%d/%s", fd, filepath.Base(path))
 	return &net.UnixAddr{Name: short, Net: "unix"}, func() { _ = unix.Close(fd) }, nil

@@ -9,30 +9,31 @@ import (
 	"sync"
 )
 
-// tunneled is a connection whose other end has proven in another way who it is. It counts
-// as this process's own user: what it may do is decided by what is served to it.
+// A tunneled connection has a peer that was authenticated by other means. The peer is
+// treated as this process's own user, so its access is limited only by the methods that
+// the server offers.
 type tunneled struct{ net.Conn }
 
-// A Tunnel serves connections that reach this process by other means than a socket, and
-// that whoever hands them in has authenticated.
+// A Tunnel serves gRPC on connections that do not come from a Unix socket. The caller
+// must authenticate each connection before passing it in.
 type Tunnel struct {
 	srv    *Server
 	lis    tunnelListener
 	served chan struct{}
 }
 
-// ServeTunnel serves until the tunnel is closed.
+// ServeTunnel returns a Tunnel that serves srv until it is closed.
 func ServeTunnel(srv *Server) *Tunnel {
 	closed := make(chan struct{})
 	t := &Tunnel{srv: srv, served: make(chan struct{}), lis: tunnelListener{make(chan net.Conn), closed, sync.OnceFunc(func() { close(closed) })}}
 	go func() {
 		defer close(t.served)
-		_ = srv.Serve(t.lis) // it ends only by Close
+		_ = srv.Serve(t.lis) // returns only after Close
 	}()
 	return t
 }
 
-// Take serves a connection.
+// Take passes a connection to the server.
 func (t *Tunnel) Take(c net.Conn) {
 	select {
 	case t.lis.conns <- tunneled{c}:
@@ -41,7 +42,7 @@ func (t *Tunnel) Take(c net.Conn) {
 	}
 }
 
-// Close ends all calls and connections.
+// Close ends all calls and closes all connections.
 func (t *Tunnel) Close() {
 	t.srv.Stop()
 	<-t.served
@@ -69,8 +70,7 @@ func (l tunnelListener) Close() error {
 
 func (tunnelListener) Addr() net.Addr { return &net.UnixAddr{Name: "tunnel", Net: "unix"} }
 
-// ThroughTunnel has a client talk to a [Tunnel] at the other end of the connections that
-// open makes.
+// ThroughTunnel makes a client use open to connect to a [Tunnel].
 func ThroughTunnel(open func(context.Context) (net.Conn, error)) DialOption {
 	return Through(func(ctx context.Context, _ string) (net.Conn, error) {
 		c, err := open(ctx)

@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -23,8 +24,9 @@ import (
 
 const sayMethod = "/test.Parrot/Say"
 
-// parrot serves one method by a function, until the returned one is called.
-func parrot(t *testing.T, path string, say func(context.Context, string) (string, error)) (stop func()) {
+// serveUnary serves one unary method that is implemented by say. It returns a function
+// that stops the server.
+func serveUnary(t *testing.T, path string, say func(context.Context, string) (string, error)) (stop func()) {
 	t.Helper()
 	lis, err := Listen(path)
 	if err != nil {
@@ -49,7 +51,7 @@ func parrot(t *testing.T, path string, say func(context.Context, string) (string
 	return stop
 }
 
-func lineTo(t *testing.T) (*DirectConn, string) {
+func dialEcho(t *testing.T) (*DirectConn, string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "x.sock")
 	c, err := DialDirect(path)
@@ -60,46 +62,31 @@ func lineTo(t *testing.T) (*DirectConn, string) {
 	return c, path
 }
 
-func tell(ctx context.Context, c *DirectConn, text string, opts ...grpc.CallOption) (string, error) {
+func callSay(ctx context.Context, c *DirectConn, text string, opts ...grpc.CallOption) (string, error) {
 	var out wrapperspb.StringValue
 	err := c.Invoke(ctx, sayMethod, wrapperspb.String(text), &out, opts...)
 	return out.GetValue(), err
 }
 
-func TestALineCarriesMoreThanItsWindows(t *testing.T) {
-	c, path := lineTo(t)
-	answer := strings.Repeat("x", 3<<20)
-	parrot(t, path, func(context.Context, string) (string, error) { return answer, nil })
-	const calls = 100
-	for range calls {
-		if got, err := tell(t.Context(), c, answer[:maxLineRequest-8]); got != answer {
-			t.Fatalf("%d bytes: %v", len(got), err)
-		}
-	}
-	if c.conn != nil || c.line.stream != 2*calls+1 {
-		t.Error("not all calls went over one line")
-	}
-}
-
-func TestALineBringsErrorsAndDeadlines(t *testing.T) {
-	c, path := lineTo(t)
-	parrot(t, path, func(ctx context.Context, text string) (string, error) {
+func TestUnaryCallCarriesErrorsAndDeadlines(t *testing.T) {
+	c, path := dialEcho(t)
+	serveUnary(t, path, func(ctx context.Context, text string) (string, error) {
 		deadline, _ := ctx.Deadline()
 		return "", fmt.Errorf("%s %v: %w", text, time.Until(deadline).Round(time.Hour), errMissing)
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
 	defer cancel()
-	_, err := tell(ctx, c, "100% + é\n")
-	if err = testErrors.FromStatus(err); !errors.Is(err, errMissing) || !strings.HasPrefix(err.Error(), "100% + é\n 2h0m0s") || c.line == nil {
+	_, err := callSay(ctx, c, "100% + é\n")
+	if err = testErrors.FromStatus(err); !errors.Is(err, errMissing) || !strings.HasPrefix(err.Error(), "100% + é\n 2h0m0s") {
 		t.Errorf("%q", err)
 	}
 }
 
-func TestACallThatWasTakenIsNeverMadeAgain(t *testing.T) {
+func TestStartedCallIsNeverRetried(t *testing.T) {
 	for how, want := range map[string]codes.Code{"cancel": codes.Canceled, "close": codes.Canceled, "death": codes.Unavailable} {
-		c, path := lineTo(t)
+		c, path := dialEcho(t)
 		began, ended := make(chan bool, 2), make(chan bool, 2)
-		stop := parrot(t, path, func(ctx context.Context, text string) (string, error) {
+		stop := serveUnary(t, path, func(ctx context.Context, text string) (string, error) {
 			if text == "wait" {
 				began <- true
 				<-ctx.Done()
@@ -110,13 +97,13 @@ func TestACallThatWasTakenIsNeverMadeAgain(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {
 			<-began
-			if _, err := tell(ctx, c, "meanwhile"); err != nil {
+			if _, err := callSay(ctx, c, "meanwhile"); err != nil {
 				t.Errorf("a second call: %v", err)
 			}
 			map[string]func(){"cancel": cancel, "close": func() { c.Close() }, "death": stop}[how]()
 		}()
 		var server peer.Peer
-		_, err := tell(ctx, c, "wait", grpc.Peer(&server))
+		_, err := callSay(ctx, c, "wait", grpc.Peer(&server))
 		if <-ended; status.Code(err) != want || server.Addr == nil || len(began) > 0 {
 			t.Errorf("%s: %v, by %v", how, err, server.Addr)
 		}
@@ -124,21 +111,22 @@ func TestACallThatWasTakenIsNeverMadeAgain(t *testing.T) {
 	}
 }
 
-func TestALineOutlivesItsServer(t *testing.T) {
-	c, path := lineTo(t)
+func TestClientReconnectsAfterServerRestart(t *testing.T) {
+	c, path := dialEcho(t)
 	for _, name := range []string{"first", "second"} {
-		stop := parrot(t, path, func(context.Context, string) (string, error) { return name, nil })
-		if got, err := tell(t.Context(), c, ""); got != name {
+		stop := serveUnary(t, path, func(context.Context, string) (string, error) { return name, nil })
+		if got, err := callSay(t.Context(), c, "", grpc.WaitForReady(true)); got != name {
 			t.Fatalf("%q, want %q: %v", got, name, err)
 		}
 		stop()
+		c.conn.WaitForStateChange(t.Context(), connectivity.Ready)
 	}
 }
 
-func TestACallWithoutAServerHasNoPeer(t *testing.T) {
-	c, _ := lineTo(t)
+func TestCallWithoutServerHasNoPeer(t *testing.T) {
+	c, _ := dialEcho(t)
 	var server peer.Peer
-	if _, err := tell(t.Context(), c, "", grpc.Peer(&server)); status.Code(err) != codes.Unavailable || server.Addr != nil {
+	if _, err := callSay(t.Context(), c, "", grpc.Peer(&server)); status.Code(err) != codes.Unavailable || server.Addr != nil {
 		t.Errorf("without a server: %v, by %v", err, server.Addr)
 	}
 }
