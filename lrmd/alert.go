@@ -5,10 +5,10 @@ package lrmd
 
 import "time"
 
-// An Alert is an event for one alert agent.
+// An Alert is an event to be delivered to one alert agent.
 type Alert struct {
-	ID      string // of the alert in the configuration
-	Path    string // of the agent
+	ID      string // ID of the alert in the CIB
+	Path    string // path of the alert agent
 	Env     map[string]string
 	Timeout time.Duration
 }

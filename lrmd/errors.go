@@ -5,10 +5,10 @@ package lrmd
 
 import "errors"
 
-// Errors of the executor.
+// Errors returned by the executor.
 var (
 	ErrClosed  = errors.New("lrmd: closed")
-	ErrCutOff  = errors.New("lrmd: cut off as a slow reader")
+	ErrCutOff  = errors.New("lrmd: watcher disconnected because it reads too slowly")
 	ErrNoAgent = errors.New("lrmd: no such agent")
 	ErrBusy    = errors.New("lrmd: too many operations queued")
 	ErrInvalid = errors.New("lrmd: invalid operation")

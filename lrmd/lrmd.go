@@ -10,30 +10,29 @@ import (
 	"github.com/quorate/quorate/internal/outcome"
 )
 
-// An Agent names a resource agent.
+// An Agent identifies a resource agent.
 type Agent struct {
 	Class    string // ocf, lsb, systemd, service, stonith
 	Provider string // OCF only
 	Type     string
 }
 
-// IsConnection reports whether the agent connects a remote node.
+// IsConnection reports whether a is the agent that manages a connection to a remote node.
 func (a Agent) IsConnection() bool {
 	return a == Agent{Class: "ocf", Provider: "pacemaker", Type: "remote"}
 }
 
-// AgentUmask is what resource agents are used to. A child cannot be given one,
-// so it is the daemon's own; what the daemon writes itself has explicit modes.
+// AgentUmask is the umask that resource agents expect. Go cannot set the umask of a child
+// process, so the daemon sets its own and creates its own files with explicit modes.
 const AgentUmask = 0o026
 
-// ExitCode is an agent's result in OCF's numbers (0 ok, 7 not running, …; 193
-// is unknown).
+// ExitCode is an agent's OCF exit code, such as 0 (ok), 7 (not running) or 193 (unknown).
 type ExitCode = outcome.ExitCode
 
-// OpStatus is how an operation ended, in Pacemaker's numbers.
+// OpStatus describes how an operation ended. The values are Pacemaker's.
 type OpStatus = outcome.Status
 
-// The operation statuses of pcmk_exec_status.
+// The operation statuses, as in Pacemaker's pcmk_exec_status.
 const (
 	StatusUnknown      = outcome.Undecided
 	StatusPending      = outcome.Pending
@@ -52,91 +51,94 @@ const (
 
 // An Op is one operation to run on a resource of this node.
 type Op struct {
-	Resource string // instance name as agents see it: web, clone:0
+	Resource string // instance name as agents see it, such as web or clone:0
 	Agent    Agent
 	Action   string        // start, stop, monitor, promote, demote, notify, migrate_to, …
-	Interval time.Duration // 0 is once; else it recurs until cancelled
+	Interval time.Duration // 0 to run once; otherwise repeats until canceled
 	Timeout  time.Duration
 	// StartDelay delays the first run.
 	StartDelay time.Duration
-	// Params are the instance attributes and the CRM_meta_* ones, without the
+	// Params holds the instance attributes and the CRM_meta_* attributes, without the
 	// OCF_RESKEY_ prefix.
 	Params map[string]string
-	// UserData comes back with each result: the transition key.
+	// UserData is returned with each result. The controller stores the transition key in
+	// it.
 	UserData string
-	// Every reports every result of a recurring operation, not only changes.
+	// Every requests all results of a recurring operation instead of only the changes.
 	Every bool
 }
 
-// A Result is the end of one run of an operation.
+// A Result is the outcome of one run of an operation.
 type Result struct {
 	Op         Op
-	CallID     int // grows by one for each Op accepted, from 1
+	CallID     int // sequence number of the accepted Op, starting at 1
 	ExitCode   ExitCode
 	Status     OpStatus
 	ExitReason string
-	Output     string // last bytes of standard output and error, bounded
+	Output     string // the end of standard output and standard error
 	Started    time.Time
 	Ended      time.Time
-	Queued     time.Duration // waited before it ran
+	Queued     time.Duration // time spent waiting to run
 	Ran        time.Duration
-	// Lost marks a result that the executor makes up after its own
-	// restart, for an operation that was in flight.
+	// Lost is set if the operation was in flight when the executor stopped or crashed.
+	// The result is then synthesized by the executor.
 	Lost bool
 }
 
-// An Executor runs agents on this node. It knows no cluster. It is safe for
-// concurrent use; operations of one resource run one at a time in the order
-// given, those of different resources side by side (bounded).
+// An Executor runs agents on this node and knows nothing about the cluster. It is safe
+// for concurrent use. Operations on one resource run one at a time, in the order
+// submitted. Operations on different resources run concurrently, up to a limit.
 type Executor interface {
-	// Execute queues an operation and returns its call id at once. The result
-	// comes through Watch. A recurring operation takes the place of one of the
-	// same resource, action and interval, which is reported as cancelled.
+	// Execute queues an operation and returns its call ID immediately. The result is
+	// delivered through Watch. A recurring operation replaces any operation with the same
+	// resource, action and interval, and the replaced operation is reported as canceled.
 	//
-	// Execute may be repeated when its answer was lost: an operation with the same
-	// UserData, resource, action and interval as one accepted before runs nothing
-	// and returns the call id of the first. If that has ended, its result comes
-	// through Watch again, unless other operations of the resource followed it. Of operations that have ended the last few thousand are
-	// remembered; those without UserData are all different.
+	// It is safe to retry Execute if the reply was lost. A request with the same
+	// UserData, resource, action and interval as an earlier one runs nothing and returns
+	// the earlier call ID. If the earlier operation has finished, its result is delivered
+	// through Watch again, unless later operations on the resource have followed it. The
+	// executor remembers the last few thousand finished operations. Operations without
+	// UserData are never treated as retries.
 	Execute(ctx context.Context, op Op) (callID int, err error)
-	// Cancel ends a recurring operation, or a one-shot operation that has not
-	// started; a run under way is killed and awaited. Either way it is reported
-	// as cancelled, also before its first result. known is false where there is no
-	// such operation, so also where Cancel is repeated after its end.
+	// Cancel cancels a recurring operation, or a one-shot operation that has not started.
+	// If the recurring operation is running, its agent is killed and waited for. The
+	// operation is reported as canceled even if it has had no result yet. known is false
+	// if there is no such operation, including one that has already been canceled.
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
-	// Forget ends all recurring operations of a resource, which are reported as
-	// cancelled, and drops its history; "" is all resources. To repeat it does no
-	// harm.
+	// Forget cancels all recurring operations of a resource, reports them as canceled and
+	// deletes the resource's history. An empty name selects all resources. Forget is
+	// idempotent.
 	Forget(ctx context.Context, resource string) error
-	// Watch returns what is known (last result of each operation per resource,
-	// operations in flight), then each result. Boot tells a restarted executor
-	// from the one before: one that follows a death knows what that one knew, one
-	// that follows an orderly stop or a boot of the machine knows nothing.
+	// Watch returns a snapshot of the latest result of each operation and of the
+	// operations in flight, followed by each new result. The snapshot's Boot field
+	// changes when the executor restarts. After a crash, the new executor has the state
+	// of the old one. After a clean shutdown or a reboot, it has no state.
 	Watch(ctx context.Context) (Watch, error)
-	// Metadata returns the agent's metadata, XML text.
+	// Metadata returns an agent's metadata as XML.
 	Metadata(ctx context.Context, a Agent) (string, error)
-	// Agents lists the types of a class and provider; Providers the OCF
-	// providers (of a type, or all); Classes the classes available.
+	// Agents lists the agent types of a class and provider. Providers lists the OCF
+	// providers of a type, or all providers if typ is "". Classes lists the available
+	// classes.
 	Agents(ctx context.Context, class, provider string) ([]string, error)
 	Providers(ctx context.Context, typ string) ([]string, error)
 	Classes(ctx context.Context) ([]string, error)
 	Close() error
 }
 
-// A Watch is a running watch of results.
+// A Watch is a subscription to the executor's results.
 type Watch interface {
 	Snapshot() Snapshot
 	Next(ctx context.Context) (Result, error)
 	Close() error
 }
 
-// A Snapshot is what the executor knew when the watch began.
+// A Snapshot is the executor's state at the start of a watch.
 type Snapshot struct {
-	Boot      string   // differs after each start of the daemon
-	Results   []Result // last of each resource, action and interval
+	Boot      string   // changes each time the daemon starts
+	Results   []Result // latest result for each resource, action and interval
 	Recurring []Op
 	InFlight  []Op
-	// Strays are the resources that may have been running when a former executor was stopped
-	// in this boot of the machine, and of which there is no result since.
+	// Strays lists the resources that may have been running when a previous executor
+	// stopped during the current boot of the machine, and that have had no result since.
 	Strays []string
 }

@@ -3,10 +3,11 @@
 
 package lrmd
 
-// A Standing is what the controller says of its node to whatever watches the SBD disks there.
+// A Standing is the controller's report on the health of its node. It is sent to the
+// node's SBD disk watcher.
 type Standing struct {
-	// Sound says that the node has quorum right now, and that nobody is fencing it.
+	// Sound is set if the node currently has quorum and is not being fenced.
 	Sound bool
-	// Left says that the node has left the cluster in good order.
+	// Left is set if the node has left the cluster cleanly.
 	Left bool
 }

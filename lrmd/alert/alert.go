@@ -22,11 +22,12 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// most bounds the agents that run at once: a burst of events must not take the machine.
-const most = 64
+// maxRunning limits how many alert agents run at once, so that a burst of events cannot
+// overload the machine.
+const maxRunning = 64
 
-// mostWaiting bounds the events that wait for their turn.
-const mostWaiting = 4096
+// maxWaiting limits how many alerts can be queued.
+const maxWaiting = 4096
 
 // A Runner runs alert agents.
 type Runner struct {
@@ -34,26 +35,27 @@ type Runner struct {
 	log  *slog.Logger
 	exec exec.Runner
 	free *semaphore.Weighted
-	room *semaphore.Weighted                 // for those that run or wait
-	user func() (*syscall.Credential, error) // whom they run as
+	room *semaphore.Weighted                 // counts running and queued alerts
+	user func() (*syscall.Credential, error) // returns the user that agents run as
 }
 
-// New returns a runner whose agents have env in their environment.
+// New returns a Runner that adds env to the environment of every agent.
 func New(env []string, clk clock.Clock, log *slog.Logger) *Runner {
-	return &Runner{env: env, log: log, exec: exec.Runner{Clock: clk}, free: semaphore.NewWeighted(most), room: semaphore.NewWeighted(most + mostWaiting), user: credential}
+	return &Runner{env: env, log: log, exec: exec.Runner{Clock: clk}, free: semaphore.NewWeighted(maxRunning), room: semaphore.NewWeighted(maxRunning + maxWaiting), user: credential}
 }
 
-// Start starts an agent, or queues it.
+// Start runs an alert agent in the background. It queues the alert if too many agents are
+// running.
 func (r *Runner) Start(a lrmd.Alert) error {
 	if !filepath.IsAbs(a.Path) || a.Timeout <= 0 {
-		return fmt.Errorf("%w: alert %s needs the whole path of its agent and a timeout, it has %q and %v", lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
+		return fmt.Errorf("%w: alert %s needs an absolute agent path and a positive timeout, got %q and %v", lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
 	}
 	as, err := r.user()
 	if err != nil {
 		return err
 	}
 	if !r.room.TryAcquire(1) {
-		return fmt.Errorf("%w: %d alerts wait", lrmd.ErrBusy, mostWaiting)
+		return fmt.Errorf("%w: %d alerts are waiting to run", lrmd.ErrBusy, maxWaiting)
 	}
 	env := slices.Clone(r.env)
 	for k, v := range a.Env {
@@ -61,7 +63,7 @@ func (r *Runner) Start(a lrmd.Alert) error {
 	}
 	go func() {
 		defer r.room.Release(1)
-		_ = r.free.Acquire(context.Background(), 1) // fails only with its context
+		_ = r.free.Acquire(context.Background(), 1) // cannot fail with a background context
 		defer r.free.Release(1)
 		out := r.exec.Run(context.Background(), exec.Command{Path: a.Path, Env: env, Timeout: a.Timeout, User: as})
 		if out.Err != nil || out.TimedOut || out.Code != 0 || out.Signal != 0 {
@@ -71,19 +73,20 @@ func (r *Runner) Start(a lrmd.Alert) error {
 	return nil
 }
 
-// credential is the daemons' user; nil where this process is no other's master.
+// credential returns the credentials of the daemons' user. It returns nil if this process
+// is not root and therefore cannot switch users.
 func credential() (*syscall.Credential, error) {
 	if os.Getuid() != 0 {
-		return nil, nil //nolint:nilnil // no other user is a valid answer
+		return nil, nil //nolint:nilnil // nil means the current user
 	}
 	u, err := user.Lookup(ipc.UserName)
 	if err != nil {
-		return nil, fmt.Errorf("alert: agents run as user %s: %w", ipc.UserName, err)
+		return nil, fmt.Errorf("alert: look up user %s to run alert agents: %w", ipc.UserName, err)
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)
 	if err1 != nil || err2 != nil {
-		return nil, fmt.Errorf("alert: user %s has the ids %q and %q", ipc.UserName, u.Uid, u.Gid)
+		return nil, fmt.Errorf("alert: user %s has an invalid UID %q or GID %q", ipc.UserName, u.Uid, u.Gid)
 	}
 	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
 }

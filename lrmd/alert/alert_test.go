@@ -21,7 +21,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// lines is a log of which each line can be waited for.
+// lines is a log writer that sends each line to a channel, so that a test can wait for
+// it.
 type lines chan string
 
 func (l lines) Write(p []byte) (int, error) {
@@ -38,7 +39,7 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-func TestAgentsGetTheirEventAndFailuresAreLogged(t *testing.T) {
+func TestAgentReceivesEventAndFailureIsLogged(t *testing.T) {
 	log := make(lines, 10)
 	r := New([]string{"PATH=/bin:/usr/bin"}, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
@@ -60,11 +61,11 @@ func TestAgentsGetTheirEventAndFailuresAreLogged(t *testing.T) {
 	}
 }
 
-func TestABurstOfEventsIsBounded(t *testing.T) {
-	log := make(lines, 2*most)
+func TestAlertQueueIsBounded(t *testing.T) {
+	log := make(lines, 2*maxRunning)
 	r := New(nil, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
-	const taken = most + 3
+	const taken = maxRunning + 3
 	r.room = semaphore.NewWeighted(taken)
 	gate := filepath.Join(t.TempDir(), "gate")
 	if err := syscall.Mkfifo(gate, 0o600); err != nil {
@@ -77,7 +78,7 @@ func TestABurstOfEventsIsBounded(t *testing.T) {
 		}
 	}
 	if err := r.Start(a); !errors.Is(err, lrmd.ErrBusy) {
-		t.Errorf("one more than may run or wait: %v", err)
+		t.Errorf("alert beyond the queue limit: %v", err)
 	}
 	var end sync.WaitGroup
 	end.Go(func() {

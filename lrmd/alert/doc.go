@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package alert runs alert agents: programs of the administrator's that tell somebody of
-// an event. They run as the daemons' user, beside everything else; what they print is
-// dropped, and how they end is nobody's business but the log's.
+// Package alert runs alert agents, which are programs that the administrator configures
+// to be notified of cluster events. They run as the daemons' user, concurrently with
+// resource operations. Their output is discarded, and a failure is only logged.
 package alert

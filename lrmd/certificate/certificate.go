@@ -13,48 +13,52 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The parameters of a start.
+// Names of the operation parameters that carry a certificate.
 const (
-	// Param is the certificate, as [Certificate.String] writes it.
+	// Param holds the certificate in the format of [Certificate.String].
 	Param = "CRM_meta_start_certificate"
-	// RivalsParam lists the nodes on which the resource must not run, parted by blanks. A start
-	// without it needs no certificate.
+	// RivalsParam holds the space-separated names of the nodes on which the resource must
+	// not be running. An operation without this parameter needs no certificate.
 	RivalsParam = "CRM_meta_start_rivals"
 )
 
-// A Kind is how it is known that a resource does not run on a node.
+// A Kind is a reason to believe that a resource is not running on a node.
 type Kind string
 
-// The kinds, with their evidence.
+// The kinds of reason. Each comment describes the evidence that goes with the kind.
 const (
-	Stopped  Kind = "stopped"        // the call that stopped it, or moved it away
-	Probed   Kind = "probe-negative" // the call that did not find it
-	Fenced   Kind = "fenced"         // the fencing operation, where it is known
-	NeverRan Kind = "never-ran"      // the node has no record of it
-	// LeaseExpired is for clusters without fencing: the node is lost, and its time to stop is over.
+	Stopped  Kind = "stopped"        // the call that stopped the resource or migrated it away
+	Probed   Kind = "probe-negative" // the probe that found the resource stopped
+	Fenced   Kind = "fenced"         // the fencing operation, if known
+	NeverRan Kind = "never-ran"      // the node has no history for the resource
+	// LeaseExpired applies to clusters without fencing: the node is lost, and the time it
+	// had to stop its resources has passed.
 	LeaseExpired Kind = "lease-expired"
-	// Waived is the configuration's word, as by requires=quorum or on-fail=ignore.
+	// Waived means that the configuration does not require proof, as with requires=quorum
+	// or on-fail=ignore.
 	Waived Kind = "waived"
-	// Unpromoted is a ground for promotions only: no record leaves an instance promoted there.
+	// Unpromoted means that the node's history shows no promoted instance. It justifies
+	// only promotions.
 	Unpromoted Kind = "unpromoted"
-	// MayRun is no ground; its evidence is the operation that left the resource so.
+	// MayRun means that the resource may be running on the node, so it justifies nothing.
+	// Its evidence is the operation that left the resource in that state.
 	MayRun Kind = "may-run"
 )
 
-// A Ground is what is known of one node.
+// A Ground records what is known about the resource on one node.
 type Ground struct {
 	Node     string
 	Kind     Kind
 	Evidence string
 }
 
-// A Certificate is for one resource.
+// A Certificate lists, for one resource, what is known about each other node.
 type Certificate struct {
 	Resource string
 	Grounds  []Ground
 }
 
-// String returns the form "web node2=stopped:17 node3=never-ran".
+// String formats the certificate, for example "web node2=stopped:17 node3=never-ran".
 func (c Certificate) String() string {
 	words := []string{c.Resource}
 	for _, g := range c.Grounds {
@@ -63,20 +67,20 @@ func (c Certificate) String() string {
 	return strings.Join(words, " ")
 }
 
-// Of returns the certificate of an operation; the zero value where it has none.
+// Of returns the certificate of an operation, or the zero value if it has none.
 func Of(op lrmd.Op) Certificate {
 	resource, rest, _ := strings.Cut(op.Params[Param], " ")
 	c := Certificate{Resource: resource}
 	for word := range strings.FieldsSeq(rest) {
 		node, ground, _ := strings.Cut(word, "=")
 		kind, evidence, _ := strings.Cut(ground, ":")
-		node, _ = url.QueryUnescape(node) // "" is no rival's name
+		node, _ = url.QueryUnescape(node) // an error yields "", which matches no node
 		c.Grounds = append(c.Grounds, Ground{node, Kind(kind), evidence})
 	}
 	return c
 }
 
-// Rivals returns the value of [RivalsParam] for nodes.
+// Rivals formats nodes as the value of [RivalsParam].
 func Rivals(nodes []string) string {
 	words := make([]string, len(nodes))
 	for i, n := range nodes {
@@ -85,7 +89,8 @@ func Rivals(nodes []string) string {
 	return strings.Join(words, " ")
 }
 
-// Check returns why an operation must not run, or nil.
+// Check returns an error if the operation's certificate does not show that it is safe to
+// run.
 func Check(op lrmd.Op) error {
 	rivals, needed := op.Params[RivalsParam]
 	if !needed || !slices.Contains([]string{"start", "promote", "migrate_to", "migrate_from"}, op.Action) {
@@ -93,10 +98,10 @@ func Check(op lrmd.Op) error {
 	}
 	c := Of(op)
 	if c.Resource != op.Resource {
-		return fmt.Errorf("%s refused: no certificate says that %s runs nowhere else", op.Action, op.Resource)
+		return fmt.Errorf("%s refused: no certificate shows that %s is stopped on all other nodes", op.Action, op.Resource)
 	}
 	grounds := []Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}
-	others, state := 0, "run" // how many other nodes may be in that state
+	others, state := 0, "run" // others is how many other nodes may be in that state
 	if op.Action == "promote" {
 		limit, _ := strconv.Atoi(op.Params["CRM_meta_promoted_max"])
 		grounds, others, state = append(grounds, Unpromoted), max(limit-1, 0), "be promoted"
@@ -113,7 +118,7 @@ func Check(op lrmd.Op) error {
 	}
 	for node := range strings.FieldsSeq(rivals) {
 		if !named[strings.ToLower(node)] {
-			return fmt.Errorf("%s refused: the certificate of %s says nothing of %s", op.Action, op.Resource, node)
+			return fmt.Errorf("%s refused: the certificate for %s does not cover node %s", op.Action, op.Resource, node)
 		}
 	}
 	return nil

@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func TestAStartNeedsAGroundForEachRival(t *testing.T) {
+func TestStartRequiresEvidenceForEveryOtherNode(t *testing.T) {
 	good := Certificate{"web:1", []Ground{{"A", Stopped, "17"}, {"b =c", NeverRan, ""}}}.String()
 	for text, refusal := range map[string]string{
 		good:                         "",
 		"":                           "no certificate",
 		"db" + good[len("web:1"):]:   "no certificate",
-		"web:1 a=stopped:17":         "says nothing of b",
+		"web:1 a=stopped:17":         "does not cover node b",
 		good + " far=may-run:start":  "may run on far",
 		good + " far=on-my-word":     "may run on far",
 		"web:1 a=may-run a=stopped ": "may run on a",
@@ -27,7 +27,7 @@ func TestAStartNeedsAGroundForEachRival(t *testing.T) {
 			t.Errorf("%q: %v, want %q", text, err, refusal)
 		}
 		if delete(op.Params, RivalsParam); Check(op) != nil {
-			t.Errorf("%q is refused where none is asked for", text)
+			t.Errorf("%q was refused although no certificate is required", text)
 		}
 	}
 }

@@ -1,13 +1,17 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package certificate is the record of why a start, migration or promotion is safe: for each other node, how it is
-// known that the resource does not run there. It is pure.
+// Package certificate records why a start, migration or promotion is safe. For each other
+// node, a certificate states how the cluster knows that the resource is not running
+// there. The package does no I/O.
 //
-// The DC makes it from the CIB when the start is due, without the graph that asks for the
-// start. The controller that carries the start out names the nodes that it knows, and the
-// executor refuses unless each has a ground. So a fault in planning or in carrying a plan
-// out ends in a refusal, not in two holders. It is no defence against a DC that lies.
+// The DC builds the certificate from the CIB when the start is due, independently of the
+// transition graph that requests the start. The controller that executes the start lists
+// the nodes it knows, and the executor refuses the start unless the certificate covers
+// all of them. A bug in planning or executing a transition therefore causes a refusal
+// instead of a resource that is active twice. Certificates do not protect against a
+// malicious DC.
 //
-// Both travel as parameters of the operation, which releases without certificates pass over.
+// The certificate and the node list are passed as operation parameters, which older
+// releases ignore.
 package certificate

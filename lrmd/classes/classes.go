@@ -22,15 +22,16 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// Config says for which node the table is.
+// Config describes the node that a [Table] is created for.
 type Config struct {
 	Paths paths.Tree
-	Env   []string // the process's own environment
+	Env   []string // environment of the current process
 	Clock clock.Clock
 	Log   *slog.Logger
 }
 
-// New returns a node's table. A new class of agents is a row here.
+// New returns the table of agent classes for a node. To support a new class, add a row
+// here.
 func New(cfg Config) *Table {
 	paths, base, run := cfg.Paths, Env(cfg), exec.Runner{Clock: cfg.Clock}
 	scripts := lsb.New(lsb.Config{Dir: paths.Abs("/etc/init.d"), Env: base, Exec: run})
@@ -40,7 +41,7 @@ func New(cfg Config) *Table {
 		Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,
 	})
 	return Of(
-		Row{"ocf", ocfClass{Class: programs, lent: ownPrograms, bundleKey: paths.Abs("/etc/pacemaker/authkey"), connections: connections{
+		Row{"ocf", ocfClass{Class: programs, bundleMounts: installedPrograms, bundleKey: paths.Abs("/etc/pacemaker/authkey"), connections: connections{
 			guests: new(awaitedGuests),
 			dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
 		}}},
@@ -52,12 +53,13 @@ func New(cfg Config) *Table {
 	)
 }
 
-// Local returns the table of the node that a tool works on, without its daemons.
+// Local returns the table for a command-line tool that inspects agents without going
+// through the daemons.
 func Local(paths paths.Tree) *Table {
 	return New(Config{Paths: paths, Env: os.Environ(), Clock: clock.Boottime(), Log: slog.New(slog.DiscardHandler)})
 }
 
-// Fence returns the class of a node's fence agents, for whoever fences nodes.
+// Fence returns the class that runs a node's fence agents.
 func Fence(cfg Config) *fence.Class {
 	return fence.New(fence.Config{
 		Dirs: fence.Dirs(cfg.Paths.Root), Env: Env(cfg), Secrets: secrets(cfg.Paths), Exec: exec.Runner{Clock: cfg.Clock},
@@ -76,9 +78,9 @@ func (c Config) getenv(name string) string {
 	return ""
 }
 
-// Env is the environment that agents of the node have. A relocated node's agents
-// find its daemons, and keep their state apart from those of other nodes of the
-// machine.
+// Env returns the base environment for agents. If the node has its own root directory,
+// Env adds variables that let agents find the node's daemons and keep their state
+// separate from other nodes on the same machine.
 func Env(cfg Config) []string {
 	env := ocf.BaseEnv(cfg.Env)
 	if root := cfg.Paths.Root; root != "" && root != "/" {

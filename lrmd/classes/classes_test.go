@@ -29,7 +29,7 @@ func program(t *testing.T, path, text string) {
 	}
 }
 
-func TestRelocatedNodeHasItsOwnAgentsFirst(t *testing.T) {
+func TestAgentsAreFoundUnderNodeRoot(t *testing.T) {
 	root := t.TempDir()
 	program(t, filepath.Join(root, "usr/lib/ocf/resource.d/mine/A"), "#!/bin/sh\necho '<resource-agent name=\"A\"/>'\n")
 	program(t, filepath.Join(root, "usr/lib/quorate/ocf/other/B"), "#!/bin/sh\n")
@@ -62,7 +62,7 @@ func TestRelocatedNodeHasItsOwnAgentsFirst(t *testing.T) {
 	}
 }
 
-func TestAgentsOfARelocatedNodeKeepTheirStateApart(t *testing.T) {
+func TestAgentStateDirectoryIsUnderNodeRoot(t *testing.T) {
 	_, cfg := table(t, "/n1")
 	for _, want := range []string{"HA_RSCTMP=/n1/run/resource-agents", "QUORATE_ROOT=/n1"} {
 		if env := Env(cfg); !slices.Contains(env, want) {
@@ -72,7 +72,7 @@ func TestAgentsOfARelocatedNodeKeepTheirStateApart(t *testing.T) {
 	_, cfg = table(t, "")
 	for _, e := range Env(cfg) {
 		if e == "HA_RSCTMP=/run/resource-agents" {
-			t.Error("a node in its place has the agents' own default")
+			t.Error("HA_RSCTMP is set although the node uses the default root")
 		}
 	}
 }

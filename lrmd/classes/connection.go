@@ -16,15 +16,16 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// releaseLimit is how long a stop tries to tell the remote machine. It succeeds either
-// way: fencing of a dead machine comes after it.
-const releaseLimit = time.Second
+// releaseTimeout limits how long a stop tries to notify the remote node. The stop
+// succeeds even without a reply, because a dead node is fenced only after the stop.
+const releaseTimeout = time.Second
 
-// connections is the agent ocf:pacemaker:remote. It makes this node the holder of a remote
-// machine and watches that; the controller attaches to whatever this node holds.
+// connections implements the agent ocf:pacemaker:remote. It makes this cluster node the
+// holder of a remote node and monitors the connection. The controller then attaches to
+// every remote node that this node holds.
 type connections struct {
 	dialer link.Dialer
-	dir    string // has a hold file for each connection that was started here
+	dir    string // contains a hold file for each connection started on this node
 	guests *awaitedGuests
 }
 
@@ -36,12 +37,12 @@ func (c connections) run(ctx context.Context, req agents.Request) agents.Result 
 	}
 	file := filepath.Join(c.dir, url.PathEscape(req.Instance)+".hold")
 	held := link.ReadHold(file)
-	host, _ := os.Hostname() // for who runs the agent by hand
+	host, _ := os.Hostname() // fallback for when the agent is run by hand
 	target, err := link.TargetOf(link.Hold{Node: req.Instance, Host: cmp.Or(req.Params["CRM_meta_on_node"], held.Host, host)}, req.Params)
 	switch {
 	case req.Action == "stop":
 		if held.Host != "" && err == nil {
-			ctx, cancel := context.WithTimeout(ctx, releaseLimit)
+			ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 			defer cancel()
 			_ = c.dialer.Ask(ctx, target, link.Release)
 		}
@@ -67,7 +68,9 @@ func (c connections) run(ctx context.Context, req agents.Request) agents.Result 
 			return agents.Result{Exit: agents.NotRunning}
 		}
 		if errors.Is(err, link.ErrTaken) {
-			err = nil // the machine is well and must not be fenced; the controller lets it go
+			// The remote node is healthy and must not be fenced. The controller releases
+			// it.
+			err = nil
 		}
 	case "migrate_to", "reload", "reload-agent", "validate-all":
 	default:
@@ -82,7 +85,7 @@ func resultOf(ctx context.Context, err error) agents.Result {
 	case err == nil:
 		return agents.Result{}
 	case errors.Is(err, link.ErrKey):
-		return agents.Failed(agents.InvalidParam, status, "%v", err) // another node may have it
+		return agents.Failed(agents.InvalidParam, status, "%v", err) // another node may have the right key
 	case errors.Is(ctx.Err(), context.Canceled):
 		status = agents.StatusCancelled
 	case ctx.Err() != nil:

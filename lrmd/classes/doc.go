@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package classes is the table of the classes of agents that a node has, with
-// the folders they lie in. The daemon runs agents with it; operator tools list
-// agents with it while no daemon runs.
+// Package classes lists the agent classes that a node supports and the directories in
+// which their agents are installed. The daemon uses the table to run agents. The
+// command-line tools use it to list agents when no daemon is running.
 package classes

@@ -11,13 +11,15 @@ import (
 
 var errGuestDown = errors.New("the guest has stopped")
 
-// awaitedGuests are the guests that a connection's start waits for. The recovery of a guest
-// comes after that start, so the wait ends as soon as a monitor finds the guest stopped.
+// awaitedGuests tracks the guests that a starting connection is waiting for. A guest is
+// recovered only after that start has ended, so the wait is canceled as soon as a monitor
+// finds the guest stopped.
 type awaitedGuests struct {
-	waits sync.Map // a context.CancelCauseFunc by the resource that the guest is
+	waits sync.Map // maps a guest's resource ID to a context.CancelCauseFunc
 }
 
-// await returns a context that ends with errGuestDown. container is "" for a remote node.
+// await returns a context that is canceled with errGuestDown when the guest is found
+// stopped. container is "" for a remote node, which is not a guest.
 func (g *awaitedGuests) await(ctx context.Context, container string) (_ context.Context, done func()) {
 	if container == "" {
 		return ctx, func() {}

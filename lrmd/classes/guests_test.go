@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// guestHost returns the OCF class of a node with one agent, and the path of the shared key.
+// guestHost returns the OCF class of a node that has one agent, and the path of the
+// node's shared key.
 func guestHost(t *testing.T, agent, script string) (class ocfClass, key string) {
 	t.Helper()
 	root := t.TempDir()
@@ -25,13 +26,13 @@ func guestHost(t *testing.T, agent, script string) (class ocfClass, key string) 
 	return c.(ocfClass), filepath.Join(root, "etc/pacemaker/authkey")
 }
 
-func TestNoConnectionWaitsForAGuestThatHasStopped(t *testing.T) {
+func TestConnectionStartFailsWhenGuestStops(t *testing.T) {
 	class, key := guestHost(t, "vm", "exit 7")
 	program(t, key, strings.Repeat("k", 32))
-	monitors := []string{"other", "vm1"} // one runs during each attempt to connect
+	monitors := []string{"other", "vm1"} // one monitor runs during each connection attempt
 	class.connections.dialer.Connect = func(context.Context, string) (net.Conn, error) {
 		if len(monitors) == 0 {
-			t.Fatal("it tries again")
+			t.Fatal("unexpected connection attempt")
 		}
 		class.Run(t.Context(), agents.Request{Provider: "mine", Type: "vm", Instance: monitors[0], Action: "monitor", Interval: time.Second, Timeout: time.Minute})
 		monitors = monitors[1:]
@@ -45,10 +46,10 @@ func TestNoConnectionWaitsForAGuestThatHasStopped(t *testing.T) {
 	}
 }
 
-func TestAReplicaNeedsTheKeyAndIsLentThePrograms(t *testing.T) {
+func TestBundleReplicaRequiresKeyAndMountsHostPrograms(t *testing.T) {
 	const options = " -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -v /own:/b"
 	class, key := guestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
-	class.lent = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }
+	class.bundleMounts = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }
 	start := agents.Request{Provider: "mine", Type: "docker", Instance: "box", Action: "start", Timeout: time.Minute, Params: map[string]string{"run_opts": options}}
 	if res := class.Run(t.Context(), start); res.Exit != agents.NotInstalled {
 		t.Errorf("without a key: %+v", res)

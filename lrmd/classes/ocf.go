@@ -22,13 +22,14 @@ import (
 //go:embed remote.xml
 var connectionMetadata string
 
-// ocfClass is the OCF class with what remote and guest nodes need of it.
+// ocfClass extends the OCF class with support for remote and guest nodes.
 type ocfClass struct {
 	*ocf.Class
 	connections connections
-	bundleKey   string // the file that a bundle's container is given
-	// lent returns what a bundle's container gets of this machine: paths there by paths here.
-	lent func() [][2]string
+	bundleKey   string // key file that is mounted into bundle containers
+	// bundleMounts returns the files to mount into a bundle's container, as pairs of host
+	// path and container path.
+	bundleMounts func() [][2]string
 }
 
 // Run implements [Class].
@@ -36,14 +37,14 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 	if isConnection(req.Provider, req.Type) {
 		return c.connections.run(ctx, req)
 	}
-	if startsGuestOfBundle(req) {
-		// Docker would make a folder in the place of a key that is missing.
+	if isBundleGuestStart(req) {
+		// If the key file is missing, Docker would create a directory in its place.
 		if err := (link.Files{Authkey: c.bundleKey}).CheckShared(); err != nil {
-			return agents.Failed(agents.NotInstalled, agents.StatusDone, "%v; quorate remote authkey makes one", err)
+			return agents.Failed(agents.NotInstalled, agents.StatusDone, "%v; run 'quorate remote authkey' to create a key", err)
 		}
 		req.Params = maps.Clone(req.Params)
-		for _, m := range c.lent() {
-			if !strings.Contains(req.Params["run_opts"], ":"+m[1]) { // else a storage mapping has it
+		for _, m := range c.bundleMounts() {
+			if !strings.Contains(req.Params["run_opts"], ":"+m[1]) { // unless a storage mapping already mounts it
 				req.Params["run_opts"] += " -v " + m[0] + ":" + m[1] + ":ro"
 			}
 		}
@@ -67,25 +68,25 @@ func isConnection(provider, typ string) bool {
 	return lrmd.Agent{Class: "ocf", Provider: provider, Type: typ}.IsConnection()
 }
 
-// startsGuestOfBundle knows the container of a bundle with a primitive by the options
-// that the policy engine gives it.
-func startsGuestOfBundle(req agents.Request) bool {
+// isBundleGuestStart reports whether req starts the container of a bundle that has a
+// primitive. It recognizes the container by the options that the scheduler sets.
+func isBundleGuestStart(req agents.Request) bool {
 	options := req.Params["run_opts"]
 	return req.Action == "start" && (req.Type == "podman" || req.Type == "docker") &&
 		strings.Contains(options, " -e PCMK_remote_port=") && strings.Contains(options, ":/etc/pacemaker/authkey")
 }
 
-// lentTools are the tools that agents call.
-var lentTools = []string{"quorate", "attrd_updater", "cibadmin", "crm_attribute", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_resource", "crmadmin"}
+// bundleTools are the tools that agents may call from inside a bundle.
+var bundleTools = []string{"quorate", "attrd_updater", "cibadmin", "crm_attribute", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_resource", "crmadmin"}
 
-// ownPrograms lists the remote daemon, the tools and the agents of this installation. They
-// are static, so they run in any image; and Pacemaker's, which an image may have in their
-// places, could not talk to this cluster.
-func ownPrograms() [][2]string {
+// installedPrograms returns the mounts for this installation's remote daemon, tools and
+// agents. They are statically linked, so they run in any image. They replace any
+// Pacemaker programs in the image, which cannot talk to this cluster.
+func installedPrograms() [][2]string {
 	self, _ := os.Executable()
 	list := [][2]string{{filepath.Join(filepath.Dir(self), "remoted"), "/usr/sbin/pacemaker-remoted"}, {"/usr/lib/quorate/ocf", "/usr/lib/quorate/ocf"}}
 	if tools, err := exec.LookPath("quorate"); err == nil {
-		for _, name := range lentTools {
+		for _, name := range bundleTools {
 			list = append(list, [2]string{tools, "/usr/sbin/" + name})
 		}
 	}

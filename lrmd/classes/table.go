@@ -12,27 +12,27 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A Class runs the agents of one standard.
+// A Class runs the agents of one standard, such as OCF or systemd.
 type Class interface {
 	Run(ctx context.Context, req agents.Request) agents.Result
 	Metadata(ctx context.Context, provider, typ string) (string, error)
 	List(ctx context.Context, provider string) ([]string, error)
 }
 
-// A Row is a class with its name in the CIB.
+// A Row pairs a class with the name that the CIB uses for it.
 type Row struct {
 	Name  string
 	Class Class
 }
 
-// A Table is the classes that a node has, in the order in which they are shown.
+// A Table holds the classes that a node supports, in display order.
 type Table struct{ rows []Row }
 
-// Of returns a table of these rows.
+// Of returns a table with the given rows.
 func Of(rows ...Row) *Table { return &Table{rows} }
 
-// Gated returns a table whose classes call gate before each run; an error cancels the run.
-// It is for running agents only.
+// Gated returns a table whose classes call gate before running an agent. If gate returns
+// an error, the run is canceled. Use the returned table only to run agents.
 func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
 	rows := slices.Clone(t.rows)
 	for i, r := range rows {
@@ -53,17 +53,17 @@ func (g gated) Run(ctx context.Context, req agents.Request) agents.Result {
 	return g.Class.Run(ctx, req)
 }
 
-// Class returns the class of that name.
+// Class returns the class with the given name.
 func (t *Table) Class(name string) (Class, error) {
 	i := slices.IndexFunc(t.rows, func(r Row) bool { return r.Name == name })
 	if i < 0 {
-		return nil, fmt.Errorf("%w: no class is called %q", lrmd.ErrNoAgent, name)
+		return nil, fmt.Errorf("%w: unknown agent class %q", lrmd.ErrNoAgent, name)
 	}
 	return t.rows[i].Class, nil
 }
 
-// Names lists the classes that work on this machine. One that can tell that it does
-// not is left out.
+// Names returns the names of the classes, except those that report that they are
+// unavailable on this machine.
 func (t *Table) Names(ctx context.Context) []string {
 	type available interface {
 		Available(ctx context.Context) bool
@@ -77,7 +77,7 @@ func (t *Table) Names(ctx context.Context) []string {
 	return names
 }
 
-// Providers lists the OCF providers of a type of agent, or all if it is "".
+// Providers returns the OCF providers of an agent type, or all providers if typ is "".
 func (t *Table) Providers(ctx context.Context, typ string) ([]string, error) {
 	type provider interface {
 		Providers(ctx context.Context, typ string) ([]string, error)
@@ -90,7 +90,8 @@ func (t *Table) Providers(ctx context.Context, typ string) ([]string, error) {
 	return nil, nil
 }
 
-// Agents lists the types of agents of a class and, for OCF, a provider; "" is all.
+// Agents returns the agent types of a class. For OCF, a non-empty provider restricts the
+// list to that provider.
 func (t *Table) Agents(ctx context.Context, class, provider string) ([]string, error) {
 	c, err := t.Class(class)
 	if err != nil {
@@ -99,7 +100,7 @@ func (t *Table) Agents(ctx context.Context, class, provider string) ([]string, e
 	return c.List(ctx, provider)
 }
 
-// Metadata returns an agent's metadata, XML text.
+// Metadata returns an agent's metadata as XML.
 func (t *Table) Metadata(ctx context.Context, a lrmd.Agent) (string, error) {
 	c, err := t.Class(a.Class)
 	if err != nil {

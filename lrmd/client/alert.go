@@ -12,7 +12,8 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// Alert has the executor start an alert agent. It does not wait for its end.
+// Alert asks the executor to start an alert agent. It does not wait for the agent to
+// finish.
 func (c *Client) Alert(ctx context.Context, a lrmd.Alert) error {
 	_, err := c.api.Alert(ctx, &lrmdv1.AlertRequest{Id: a.ID, Path: a.Path, Env: a.Env, Timeout: durationpb.New(a.Timeout)})
 	return c.errs.FromStatus(err)

@@ -26,8 +26,8 @@ type Client struct {
 
 var _ lrmd.Executor = (*Client)(nil)
 
-// Dial returns a client for the daemon behind the socket; it does not wait for
-// the daemon.
+// Dial returns a client for the daemon that listens at path. It does not connect until
+// the first call.
 func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	conn, err := ipc.Dial(path, options...)
 	if err != nil {
@@ -78,5 +78,6 @@ func (c *Client) Classes(ctx context.Context) ([]string, error) {
 	return resp.GetNames(), c.errs.FromStatus(err)
 }
 
-// Close implements [lrmd.Executor]; it leaves the daemon alone.
+// Close implements [lrmd.Executor]. It closes the connection and does not stop the
+// daemon.
 func (c *Client) Close() error { return c.conn.Close() }

@@ -57,7 +57,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestWatchEndsWithTheDaemon(t *testing.T) {
+func TestWatchEndsWhenDaemonStops(t *testing.T) {
 	c, _, stop := serve(t)
 	w, err := c.Watch(t.Context())
 	if err != nil {

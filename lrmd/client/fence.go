@@ -25,42 +25,43 @@ import (
 )
 
 const (
-	// patience is how long fencing waits for an executor that does not answer: a
-	// restart of the daemon takes less.
-	patience = 5 * time.Second
-	// askTimeout is how long one question may take whether it is there.
-	askTimeout = 2 * time.Second
-	askPause   = 50 * time.Millisecond
-	// killTime is what the executor may need beyond an agent's time to end it.
+	// executorTimeout is how long fencing waits for an unresponsive executor. It is
+	// longer than a restart of the daemon takes.
+	executorTimeout = 5 * time.Second
+	// pingTimeout limits a single check of whether the executor responds.
+	pingTimeout  = 2 * time.Second
+	pingInterval = 50 * time.Millisecond
+	// killTime is the extra time that the executor may need to kill an agent that has
+	// timed out.
 	killTime = 3 * time.Second
-	// maxLost bounds how often an agent is started whose executor dies.
-	maxLost = 3
+	// maxAttempts limits how often a fence agent is started if the executor keeps dying.
+	maxAttempts = 3
 )
 
-// Devices has the executor run fence agents, as [fence.Class] does in its own
-// process. It is safe for concurrent use.
+// Devices runs fence agents through the executor. It offers the same operations as
+// [fence.Class], which runs them in the calling process. It is safe for concurrent use.
 type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// Own runs the agents where the executor does not answer, or is of a release that
-	// cannot run them: so it is between the installation of a new release and the
-	// restart of the node. It has the rights of this process, which are enough for
-	// devices in the network. A cluster that cannot fence recovers nothing.
+	// Own runs fence agents in this process if the executor does not respond or is too
+	// old to run them, as it is between installing a new release and restarting the node.
+	// The agents then have only this process's privileges, which are enough for network
+	// devices. Without this fallback, the cluster could neither fence nor recover.
 	Own *fence.Class
 
-	mu     sync.Mutex
-	silent time.Duration // when the executor was first found silent; guarded by mu
-	asked  time.Duration // when it was last, 0 if it answered since; guarded by mu
+	mu           sync.Mutex
+	firstFailure time.Duration // when the executor first failed to respond; guarded by mu
+	lastFailure  time.Duration // when it last failed to respond, or 0 after a response; guarded by mu
 }
 
-// errOld says that the executor runs no fence agents.
-var errOld = errors.New("client: lrmd is of an older release, restart quorate-lrmd.service")
+// errOld means that the executor is too old to run fence agents.
+var errOld = errors.New("client: lrmd is from an older release; restart quorate-lrmd.service")
 
-// Info returns what an agent's metadata say.
+// Info returns a summary of a fence agent's metadata.
 func (d *Devices) Info(ctx context.Context, agent string) (fence.Info, error) {
 	if err := d.await(ctx); err != nil {
-		if d.alone(ctx, agent, err) {
+		if d.useFallback(ctx, agent, err) {
 			return d.Own.Info(ctx, agent)
 		}
 		return fence.Info{}, err
@@ -78,7 +79,7 @@ func (d *Devices) Info(ctx context.Context, agent string) (fence.Info, error) {
 	return fence.InfoOf(a), nil
 }
 
-// Call runs an action of a device once.
+// Call runs one action on a fence device.
 func (d *Devices) Call(ctx context.Context, call fence.Call) agents.Result {
 	r, _ := d.run(ctx, call)
 	return r
@@ -91,28 +92,29 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 	return hosts, r
 }
 
-// run has the agent started once more where its executor dies, which ends the first
-// one. All that takes no longer than the action may: later the node may be back.
+// run runs a fence agent through the executor. If the executor dies, the agent dies with
+// it and run starts the agent again. All attempts together must fit in the action's
+// timeout, because the target node may have rejoined after that.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
 	end := d.Clock.Now() + call.Timeout
 	for tried := 1; ; tried++ {
 		err := d.await(ctx)
 		if call.Timeout = end - d.Clock.Now(); call.Timeout <= 0 {
-			return agents.Failed(agents.GenericError, agents.StatusTimeout, "the executor of this node did not fence in time"), nil
+			return agents.Failed(agents.GenericError, agents.StatusTimeout, "timed out waiting for the local executor to run the fence agent"), nil
 		}
 		if err != nil {
-			return d.runAlone(ctx, call, err)
+			return d.runLocally(ctx, call, err)
 		}
-		r, hosts, lost := d.order(ctx, call)
-		if !lost || tried == maxLost {
+		r, hosts, lost := d.runOnce(ctx, call)
+		if !lost || tried == maxAttempts {
 			return r, hosts
 		}
 	}
 }
 
-// order has the executor run the agent; lost reports that it died or was stopped
-// meanwhile.
-func (d *Devices) order(ctx context.Context, call fence.Call) (r agents.Result, hosts []string, lost bool) {
+// runOnce asks the executor to run the agent. lost reports whether the executor died or
+// was stopped during the call.
+func (d *Devices) runOnce(ctx context.Context, call fence.Call) (r agents.Result, hosts []string, lost bool) {
 	ctx, cancel := context.WithTimeout(ctx, call.Timeout+killTime)
 	defer cancel()
 	resp, err := d.Client.api.Fence(ctx, wire.FromFenceCall(call))
@@ -132,13 +134,13 @@ func failed(ctx context.Context, err error) agents.Result {
 	case ctx.Err() != nil:
 		how = agents.StatusCancelled
 	}
-	return agents.Failed(agents.GenericError, how, "the executor of this node did not fence: %v", err)
+	return agents.Failed(agents.GenericError, how, "the local executor could not run the fence agent: %v", err)
 }
 
-// runAlone does without the executor, if that can be.
-func (d *Devices) runAlone(ctx context.Context, call fence.Call, why error) (agents.Result, []string) {
+// runLocally runs the agent in this process, if that is possible.
+func (d *Devices) runLocally(ctx context.Context, call fence.Call, why error) (agents.Result, []string) {
 	switch {
-	case !d.alone(ctx, call.Agent, why):
+	case !d.useFallback(ctx, call.Agent, why):
 		return failed(ctx, why), nil
 	case call.Action == "list":
 		hosts, r := d.Own.Hosts(ctx, call)
@@ -148,19 +150,21 @@ func (d *Devices) runAlone(ctx context.Context, call fence.Call, why error) (age
 	}
 }
 
-// alone reports whether this process has to run an agent itself.
-func (d *Devices) alone(ctx context.Context, agent string, why error) bool {
+// useFallback reports whether this process should run the agent itself, and logs a
+// warning if so.
+func (d *Devices) useFallback(ctx context.Context, agent string, why error) bool {
 	if d.Own == nil || ctx.Err() != nil {
 		return false
 	}
-	d.Log.Warn("fence agent runs without the executor, and with fewer rights", "agent", agent, "error", why)
+	d.Log.Warn("running the fence agent without the executor and with fewer privileges", "agent", agent, "error", why)
 	return true
 }
 
-// await returns when the executor answers, or when it has not for too long.
+// await waits until the executor responds. It returns an error if the executor is too old
+// or has been unresponsive for executorTimeout.
 func (d *Devices) await(ctx context.Context) error {
 	for {
-		ask, cancel := context.WithTimeout(ctx, askTimeout)
+		ask, cancel := context.WithTimeout(ctx, pingTimeout)
 		_, err := d.Client.api.Fence(ask, &lrmdv1.FenceRequest{})
 		cancel()
 		silence := d.silence(err == nil)
@@ -168,11 +172,11 @@ func (d *Devices) await(ctx context.Context) error {
 		case err == nil:
 			return nil
 		case status.Code(err) == codes.Unimplemented, status.Code(err) == codes.PermissionDenied:
-			return errOld // a method that it does not know is refused to everybody
-		case silence >= patience:
+			return errOld // an old executor denies methods that it does not know
+		case silence >= executorTimeout:
 			return d.Client.errs.FromStatus(err)
 		}
-		t := d.Clock.NewTimer(askPause)
+		t := d.Clock.NewTimer(pingInterval)
 		select {
 		case <-ctx.Done():
 			t.Stop()
@@ -182,42 +186,44 @@ func (d *Devices) await(ctx context.Context) error {
 	}
 }
 
-// silence returns for how long the executor has not answered. What was waited for
-// it before counts, so that a fencing with several steps waits once.
+// silence returns how long the executor has been unresponsive. The time includes recent
+// earlier calls, so that a fencing operation with several steps waits only once.
 func (d *Devices) silence(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if answered {
-		d.asked = 0
+		d.lastFailure = 0
 		return 0
 	}
 	now := d.Clock.Now()
-	if d.asked == 0 || now-d.asked > patience {
-		d.silent = now
+	if d.lastFailure == 0 || now-d.lastFailure > executorTimeout {
+		d.firstFailure = now
 	}
-	d.asked = now
-	return now - d.silent
+	d.lastFailure = now
+	return now - d.firstFailure
 }
 
-// Reset has the executor restart the machine. It returns only where that fails.
+// Reset asks the executor to reboot the machine. It returns only if that fails.
 func (d *Devices) Reset(ctx context.Context) error {
 	if err := d.await(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
 	_, err := d.Client.api.Reset(ctx, &lrmdv1.ResetRequest{})
 	return d.Client.errs.FromStatus(err)
 }
 
-// Feed has the executor feed the watchdog, and returns its name. A timeout of 0 disarms it.
+// Feed asks the executor to feed the watchdog and returns the watchdog's name. A timeout
+// of 0 disarms the watchdog.
 func (c *Client) Feed(ctx context.Context, timeout time.Duration) (string, error) {
 	resp, err := c.api.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout)})
 	return resp.GetName(), c.errs.FromStatus(err)
 }
 
-// Vouch tells the executor how the node stands, and returns what watches its SBD disks, or "".
-// An executor of an older release answers [errors.ErrUnsupported].
+// Vouch reports the node's health to the executor. It returns a description of the SBD
+// disk watcher, or "" if there is none. With an executor of an older release, it returns
+// [errors.ErrUnsupported].
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
 	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left})
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {

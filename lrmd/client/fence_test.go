@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// An agent that writes down what it reads, and hangs where it is told to.
+// recorder is a fence agent that saves its input and hangs if its parameters ask it to.
 const recorder = `#!/bin/sh
 in=$(cat)
 case "$in" in
@@ -40,18 +40,18 @@ case "$in" in
 esac
 `
 
-// describer is an executor of which only the metadata are asked.
-type describer struct {
+// metadataExecutor is an executor that supports only Metadata.
+type metadataExecutor struct {
 	lrmd.Executor
 	class *fence.Class
 }
 
-func (d describer) Metadata(ctx context.Context, a lrmd.Agent) (string, error) {
+func (d metadataExecutor) Metadata(ctx context.Context, a lrmd.Agent) (string, error) {
 	return d.class.Metadata(ctx, "", a.Type)
 }
 
-// fencing returns the client's side and a function that starts the daemon's, which
-// returns another that kills it.
+// fencing returns a client and a function that starts the server. That function returns a
+// function that kills the server.
 func fencing(t *testing.T, reset func() error) (d *Devices, dir string, start func() (kill func())) {
 	t.Helper()
 	dir = t.TempDir()
@@ -72,7 +72,7 @@ func fencing(t *testing.T, reset func() error) (d *Devices, dir string, start fu
 			t.Error(err)
 			return func() {}
 		}
-		srv := server.New(describer{class: class}, server.Power{Devices: class, Reset: reset}, log)
+		srv := server.New(metadataExecutor{class: class}, server.Power{Devices: class, Reset: reset}, log)
 		served := make(chan error, 1)
 		go func() { served <- ipc.Serve(t.Context(), srv, lis) }()
 		kill := sync.OnceFunc(func() { srv.Stop(); <-served })
@@ -82,7 +82,7 @@ func fencing(t *testing.T, reset func() error) (d *Devices, dir string, start fu
 	return &Devices{Client: c, Clock: clock.Runtime(), Log: log}, dir, start
 }
 
-func TestTheExecutorRunsFenceAgents(t *testing.T) {
+func TestExecutorRunsFenceAgents(t *testing.T) {
 	d, dir, start := fencing(t, nil)
 	start()
 	call := fence.Call{Device: "pdu", Agent: "fence_pdu", Params: map[string]string{"ip": "192.0.2.1"}, Target: "node2", NodeID: 2, Timeout: time.Minute}
@@ -115,7 +115,7 @@ func TestTheExecutorRunsFenceAgents(t *testing.T) {
 	}
 }
 
-func TestAFenceAgentThatHangsIsEnded(t *testing.T) {
+func TestHungFenceAgentTimesOut(t *testing.T) {
 	d, _, start := fencing(t, nil)
 	start()
 	r := d.Call(t.Context(), fence.Call{
@@ -126,7 +126,7 @@ func TestAFenceAgentThatHangsIsEnded(t *testing.T) {
 	}
 }
 
-func TestFencingWaitsForAnExecutorThatStarts(t *testing.T) {
+func TestFencingWaitsForExecutorToStart(t *testing.T) {
 	d, _, start := fencing(t, nil)
 	asked := make(chan agents.Result, 1)
 	go func() {
@@ -138,8 +138,9 @@ func TestFencingWaitsForAnExecutorThatStarts(t *testing.T) {
 	}
 }
 
-// The executor is killed while a fence agent runs: the next one fences.
-func TestFencingGoesOnWithTheNextExecutor(t *testing.T) {
+// If the executor is killed while a fence agent is running, the restarted executor
+// completes the fencing.
+func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 	d, dir, start := fencing(t, nil)
 	kill := start()
 	asked := make(chan agents.Result, 1)
@@ -158,14 +159,14 @@ func TestFencingGoesOnWithTheNextExecutor(t *testing.T) {
 	}
 }
 
-// Without an executor this process fences, after it has waited once.
+// Without an executor, the client waits for it once and then runs the agents itself.
 func TestFencingWithoutAnExecutor(t *testing.T) {
 	d, dir, _ := fencing(t, nil)
-	ck := &hasty{Clock: d.Clock}
+	ck := &fastClock{Clock: d.Clock}
 	d.Clock = ck
 	call := fence.Call{Device: "pdu", Agent: "fence_pdu", Action: "off", Target: "node2", Timeout: time.Hour}
 	r := d.Call(t.Context(), call)
-	if r.Status != agents.StatusError || !strings.Contains(r.Reason, "does not answer") || ck.now > 2*patience {
+	if r.Status != agents.StatusError || !strings.Contains(r.Reason, "does not answer") || ck.now > 2*executorTimeout {
 		t.Errorf("after %v: %+v", ck.now, r)
 	}
 	d.Own = fence.New(fence.Config{Dirs: []string{dir}, Env: os.Environ(), Exec: exec.Runner{Clock: clock.Runtime()}})
@@ -179,21 +180,21 @@ func TestFencingWithoutAnExecutor(t *testing.T) {
 	if r := d.Call(t.Context(), call); r.Exit != agents.OK {
 		t.Errorf("%+v", r)
 	}
-	if waited := ck.now - began; waited > patience {
+	if waited := ck.now - began; waited > executorTimeout {
 		t.Errorf("it waited %v again", waited)
 	}
 }
 
-// hasty is a clock on which half a second passes between two looks.
-type hasty struct {
+// fastClock advances by half a second each time it is read.
+type fastClock struct {
 	clock.Clock
 	now time.Duration
 }
 
-func (h *hasty) Now() time.Duration { h.now += time.Second / 2; return h.now }
+func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now }
 
-// An executor of the first release refuses what it does not know: until it is
-// restarted, this process runs the agents itself.
+// An executor of the first release denies unknown methods, so the client runs the agents
+// itself until the executor is restarted.
 func TestFencingWithAnOlderExecutor(t *testing.T) {
 	d, dir, _ := fencing(t, nil)
 	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))
@@ -219,7 +220,7 @@ func TestFencingWithAnOlderExecutor(t *testing.T) {
 	}
 }
 
-func TestTheExecutorResetsTheMachine(t *testing.T) {
+func TestResetReturnsExecutorError(t *testing.T) {
 	refused := errors.New("the kernel refuses")
 	d, _, start := fencing(t, func() error { return refused })
 	start()

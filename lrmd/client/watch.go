@@ -15,7 +15,7 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// maxResults bounds what was received and not yet read.
+// maxResults limits how many received results can wait to be read.
 const maxResults = 1024
 
 type watch struct {
@@ -28,8 +28,8 @@ type watch struct {
 	err     error // set before results is closed
 }
 
-// Watch implements [lrmd.Executor]. The watch lives until it is closed; ctx is
-// for its beginning.
+// Watch implements [lrmd.Executor]. ctx applies only to starting the watch, which then
+// lasts until it is closed.
 func (c *Client) Watch(ctx context.Context) (lrmd.Watch, error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	unhook := context.AfterFunc(ctx, stop)
@@ -49,7 +49,7 @@ func (c *Client) Watch(ctx context.Context) (lrmd.Watch, error) {
 	}
 	if first.GetSnapshot() == nil {
 		stop()
-		return nil, errors.New("client: watch begins without a snapshot")
+		return nil, errors.New("client: the first message of the watch is not a snapshot")
 	}
 	w := &watch{
 		c: c, stop: stop, snap: wire.ToSnapshot(first.GetSnapshot()),

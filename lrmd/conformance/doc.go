@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package conformance is what every form of an executor must pass, in process
-// and over the socket alike. It is for tests only.
+// Package conformance is a test suite that every implementation of the executor must
+// pass, both in process and over a socket. Only tests import it.
 package conformance

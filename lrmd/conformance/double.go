@@ -11,36 +11,37 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A Double is a class of agents that a test plays: each run is handed to the
-// test, which answers it.
+// A Double is a fake agent class. It passes each request to the test, which supplies the
+// result.
 type Double struct {
 	Runs chan *Run
 	mu   sync.Mutex
-	auto map[string]agents.Result // by action; guarded by mu
+	auto map[string]agents.Result // fixed results by action; guarded by mu
 }
 
-// A Run is a request that awaits its answer.
+// A Run is a request that is waiting for the test to supply its result.
 type Run struct {
 	Req    agents.Request
 	answer chan agents.Result
 }
 
-// NewDouble returns a class without automatic answers.
+// NewDouble returns a Double that has no fixed results.
 func NewDouble() *Double {
 	return &Double{Runs: make(chan *Run, 64), auto: map[string]agents.Result{}}
 }
 
-// Answer answers all further runs of an action at once.
+// Answer makes all further runs of the action return r immediately.
 func (d *Double) Answer(action string, r agents.Result) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.auto[action] = r
 }
 
-// End ends the run.
+// End completes the run with the given result.
 func (r *Run) End(res agents.Result) { r.answer <- res }
 
-// Run implements the runner's class.
+// Run passes the request to the test and waits for the result, unless the action has a
+// fixed result.
 func (d *Double) Run(ctx context.Context, req agents.Request) agents.Result {
 	d.mu.Lock()
 	res, ok := d.auto[req.Action]
@@ -58,7 +59,7 @@ func (d *Double) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 }
 
-// Metadata implements the runner's class; there is one agent, called T.
+// Metadata returns metadata for the agent type T, and an error for any other type.
 func (d *Double) Metadata(_ context.Context, _, typ string) (string, error) {
 	if typ != "T" {
 		return "", fmt.Errorf("double: no agent %q", typ)
@@ -66,10 +67,10 @@ func (d *Double) Metadata(_ context.Context, _, typ string) (string, error) {
 	return "<resource-agent name=\"T\"/>", nil
 }
 
-// List implements the runner's class.
+// List returns a fixed list of agent types.
 func (d *Double) List(context.Context, string) ([]string, error) { return []string{"T", "U"}, nil }
 
-// Providers implements the runner's class.
+// Providers returns a fixed list of providers.
 func (d *Double) Providers(context.Context, string) ([]string, error) {
 	return []string{"heartbeat", "quorate"}, nil
 }

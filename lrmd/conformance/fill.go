@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Fill sets every field of a result or an operation, nested ones too, to a value
-// that is not zero. Tests use it to find a field that gets lost on its way.
+// Fill sets every field of a result or an operation to a non-zero value, including nested
+// fields. Tests use it to detect fields that are lost in a conversion.
 func Fill(v reflect.Value) {
 	if v.Type() == reflect.TypeFor[time.Time]() {
 		v.Set(reflect.ValueOf(time.Unix(1_700_000_000, 5).UTC()))

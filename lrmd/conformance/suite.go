@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// patience bounds each wait of the suite.
-const patience = 30 * time.Second
+// testTimeout limits the duration of each test in the suite.
+const testTimeout = 30 * time.Second
 
-// Op is an operation on the double's agent.
+// Op returns an operation for the fake agent.
 func Op(resource, action string, interval time.Duration) lrmd.Op {
 	return lrmd.Op{
 		Resource: resource, Action: action, Interval: interval, Timeout: time.Minute,
@@ -29,33 +29,33 @@ func Op(resource, action string, interval time.Duration) lrmd.Op {
 	}
 }
 
-// A Subject is an executor under test and the class behind it.
+// A Subject is an executor under test, together with the fake class that it uses.
 type Subject struct {
 	Executor lrmd.Executor
 	Double   *Double
 }
 
-// Test runs the suite; open makes a fresh subject.
+// Test runs the suite. It calls open to create a new Subject for each test.
 func Test(t *testing.T, open func(t *testing.T) Subject) {
 	for name, f := range map[string]func(*testing.T, *session){
-		"ResultComesThroughWatch":            resultThroughWatch,
-		"RecurringOperationReportsChanges":   recurringChanges,
-		"CancelledRunIsAwaited":              cancelAwaits,
-		"ForgetEndsRecurringAndDropsHistory": forget,
-		"SnapshotThenResults":                snapshotFirst,
-		"ErrorsKeepTheirIdentity":            errorIdentity,
-		"ListsAndMetadata":                   lists,
-		"WatchEndsWhenClosedOrContextEnds":   watchEnds,
-		"OperationsOfAResourceRunOneByOne":   oneByOne,
-		"WatchersSeeTheSame":                 twoWatchers,
-		"UnknownClassIsAResultNotAnError":    unknownClass,
-		"CancelOfNothingTellsItIsNotKnown":   cancelUnknown,
-		"RepeatedRequestRunsOnce":            executeTwice,
-		"RepeatedCancelAndForgetDoNothing":   endTwice,
-		"RecurringOperationEndsInAReport":    recurringEnds,
+		"WatchDeliversResult":                  resultThroughWatch,
+		"RecurringOperationReportsChanges":     recurringChanges,
+		"CanceledRunReportsResult":             cancelAwaits,
+		"ForgetEndsRecurringAndDropsHistory":   forget,
+		"SnapshotThenResults":                  snapshotFirst,
+		"SentinelErrorsArePreserved":           errorIdentity,
+		"ListsAndMetadata":                     lists,
+		"WatchEndsWhenClosedOrContextEnds":     watchEnds,
+		"OperationsOfOneResourceRunSerially":   oneByOne,
+		"AllWatchersGetSameResults":            twoWatchers,
+		"UnknownClassIsAResultNotAnError":      unknownClass,
+		"CancelOfUnknownOperationReturnsFalse": cancelUnknown,
+		"RepeatedRequestRunsOnce":              executeTwice,
+		"RepeatedCancelAndForgetDoNothing":     endTwice,
+		"EndedRecurringOperationIsReported":    recurringEnds,
 	} {
 		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
+			ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 			t.Cleanup(cancel)
 			sub := open(t)
 			f(t, &session{Subject: sub, t: t, ctx: ctx})
@@ -66,7 +66,7 @@ func Test(t *testing.T, open func(t *testing.T) Subject) {
 type session struct {
 	Subject
 	t   *testing.T
-	ctx context.Context //nolint:containedctx // a test's helper
+	ctx context.Context //nolint:containedctx // lives only as long as one test
 }
 
 func (s *session) watch() lrmd.Watch {
@@ -174,7 +174,8 @@ func cancelAwaits(t *testing.T, s *session) {
 	}
 }
 
-// executeTwice is what a controller does whose connection broke before the answer.
+// executeTwice repeats each request, as a controller does if its connection breaks before
+// the reply arrives.
 func executeTwice(_ *testing.T, s *session) {
 	w := s.watch()
 	start, stop, monitor := Op("web", "start", 0), Op("web", "stop", 0), Op("web", "monitor", time.Hour)
@@ -189,7 +190,8 @@ func executeTwice(_ *testing.T, s *session) {
 		runs = append(runs, run.Req.Action)
 		run.End(done(agents.ExitCode(i)))
 		s.next(w)
-		// After its end the result comes once more: it may be what was missed.
+		// Repeating a finished request reports its result again, because the caller may
+		// have missed it.
 		if call := s.execute(op); call != i+1 {
 			s.t.Errorf("%s is call %d after its end, not %d", op.Action, call, i+1)
 		}
@@ -227,11 +229,11 @@ func endTwice(t *testing.T, s *session) {
 	}
 	s.execute(Op("db", "monitor", 0))
 	if r := s.next(w); r.Op.Resource != "db" {
-		t.Errorf("the second time reports %+v", r)
+		t.Errorf("repeating Cancel or Forget reported %+v", r)
 	}
 }
 
-// recurringEnds ends a recurring operation before its first result, in each way.
+// recurringEnds checks every way to end a recurring operation before its first result.
 func recurringEnds(t *testing.T, s *session) {
 	w := s.watch()
 	op := func(key string, delay time.Duration) lrmd.Op {
@@ -300,7 +302,7 @@ func forget(t *testing.T, s *session) {
 		t.Fatal(err)
 	}
 	if snap := s.watch().Snapshot(); len(snap.Results) != 0 {
-		t.Errorf("all is forgotten but %+v", snap)
+		t.Errorf("results remain after forgetting all resources: %+v", snap)
 	}
 }
 
@@ -413,9 +415,9 @@ func unknownClass(t *testing.T, s *session) {
 	if r := s.next(w); r.ExitCode != 5 || r.Status != lrmd.StatusNotInstalled || r.ExitReason == "" {
 		t.Errorf("%+v", r)
 	}
-	op.Action = "stop" // a stop that fails has the node fenced
+	op.Action = "stop" // a failed stop would get the node fenced
 	s.execute(op)
 	if r := s.next(w); r.ExitCode != 0 || r.Status != lrmd.StatusDone {
-		t.Errorf("stop of what cannot run: %+v", r)
+		t.Errorf("stop with an unknown class: %+v", r)
 	}
 }

@@ -1,17 +1,18 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package journal keeps what must survive the death of the executor's process,
-// not that of the machine: operations accepted, their last results, and the
-// processes that run. It is a file of one JSON record per line in a folder under
-// /run, appended to without flushing to disk, and rewritten when it has grown
-// far beyond what it says.
+// Package journal stores the state that must survive a crash of the executor: accepted
+// operations, their latest results and the running agent processes. The state does not
+// need to survive a reboot. The journal is a file under /run with one JSON record per
+// line. Records are appended without syncing, and the file is compacted when it has grown
+// much larger than the state that it describes.
 //
-// It bridges a death and nothing else: an orderly stop leaves the last call id and
-// the processes that could not be killed ([Journal.End]).
+// The journal is only for crash recovery. A clean shutdown leaves only the last call ID
+// and any processes that could not be killed (see [Journal.End]).
 //
-// A write that fails empties the file until it can be rewritten whole, so that a successor
-// never believes a journal with a gap.
+// If a write fails, the file is emptied until it can be rewritten completely, so that the
+// next executor never trusts a journal with a gap.
 //
-// A last line that a kill cut short is ignored. Any other unreadable line is a gap too.
+// An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
+// counts as a gap.
 package journal

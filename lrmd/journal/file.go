@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// A File stores a journal. A simulation supplies its own.
+// A File stores a journal. Simulations provide their own implementation.
 type File interface {
-	// Append adds data. It may have added a part of it when it fails.
+	// Append adds data to the file. If it fails, part of the data may have been written.
 	Append(data []byte) error
-	// Replace replaces the content atomically, which needs room for both versions.
+	// Replace replaces the content atomically, which needs disk space for both versions.
 	Replace(data []byte) error
-	// Clear empties the file, which needs no room.
+	// Clear empties the file. It works even if the file system is full.
 	Clear() error
 	Close() error
 }
@@ -45,7 +45,8 @@ func (d *diskFile) Replace(data []byte) error {
 }
 
 func (d *diskFile) Clear() error {
-	// Also by name, because a failed Replace may have left the descriptor on the former file.
+	// Truncate by name as well, because after a failed Replace the descriptor may refer
+	// to the old file.
 	err := d.f.Truncate(0)
 	if byName := os.Truncate(d.path, 0); byName != nil && !errors.Is(byName, os.ErrNotExist) {
 		err = errors.Join(err, os.Remove(d.path))

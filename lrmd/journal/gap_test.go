@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// memoryFile is a file whose file system can be full.
+// memoryFile is an in-memory File that can simulate a full file system.
 type memoryFile struct {
 	data []byte
 	full bool
@@ -49,7 +49,7 @@ func TestJournalWithGapHasNoResults(t *testing.T) {
 	must(t, j.Rewrite(State{Boot: "one"}), j.Save(probe))
 	f.full = true
 	if j.Save(accepted(2, op("a", "start", 0))) == nil {
-		t.Fatal("a full file system took a record")
+		t.Fatal("Save succeeded on a full file system")
 	}
 	f.full = false
 	_ = j.Save(probe) // refused until the file has been rewritten
@@ -60,7 +60,7 @@ func TestJournalWithGapHasNoResults(t *testing.T) {
 	}
 }
 
-func TestUnreadableLineIsGapUnlessUnfinished(t *testing.T) {
+func TestUnreadableLineIsGapUnlessItIsIncompleteLastLine(t *testing.T) {
 	f := &memoryFile{}
 	j := New(f)
 	must(t, j.Rewrite(State{Boot: "one", Kernel: "k"}), j.Save(result(1, op("a", "monitor", 0), 7)))

@@ -18,51 +18,55 @@ import (
 
 const (
 	fileName = "journal"
-	// maxLine bounds one record in bytes.
+	// maxLine is the maximum size of a record in bytes.
 	maxLine = 16 << 20
-	// rewriteAfter is how many bytes are appended before the file is written
-	// rewritten, if that is worth it.
+	// rewriteAfter is the minimum number of bytes that are appended before the file is
+	// compacted.
 	rewriteAfter = 4 << 20
 )
 
-// A Journal appends records. It is not safe for concurrent use.
+// A Journal appends records to a File. It is not safe for concurrent use.
 type Journal struct {
 	file  File
 	gap   bool  // a write failed, and the file has not been rewritten since
-	grown int64 // bytes since the file was rewritten
-	base  int64 // its size then
+	grown int64 // bytes appended since the last rewrite
+	base  int64 // size of the file after the last rewrite
 }
 
-// The versions of the format. The files of version 1 do not name it: a build
-// that wrote them left the same file behind whether it was stopped or killed.
+// Versions of the file format. A version 1 file has no version field, and it looks the
+// same whether its writer was stopped or killed.
 const (
 	firstVersion = 1
-	// Version is written into the first line. A change that older builds would
-	// misread needs the next number.
+	// Version is the current format version, which is written in the first line.
+	// Increment it for any change that older builds would misread.
 	Version = 2
 )
 
-// A State is what a journal says.
+// A State is the result of replaying a journal.
 type State struct {
-	// Version is that of the build that wrote it; it is not written.
+	// Version is the format version of the file that was read. It is ignored when
+	// writing.
 	Version int
-	// Boot names the incarnation that wrote it; "" where there is none.
+	// Boot identifies the executor incarnation that wrote the journal, or is "" if there
+	// was none.
 	Boot string
-	// Kernel names the boot of the machine: nothing that ran before another one
-	// runs now.
+	// Kernel is the kernel's boot ID. If it has changed, nothing recorded in the journal
+	// is still running.
 	Kernel string
 	queue.Saved
-	// Running are the processes that may still run. Those that a rewritten file
-	// names belong to no run and are in it until it is written again.
+	// Running lists the processes that may still be running. Processes written by a
+	// rewrite belong to no run and stay in the file until the next rewrite.
 	Running []agents.Process
-	// Gap is set if a line other than an unfinished last one could not be read. Strays then
-	// names every resource in the journal, because the line may have started any of them.
+	// Gap is set if any line other than an incomplete last line could not be read. Strays
+	// then lists every resource in the journal, because the lost line may have started
+	// any of them.
 	Gap bool
 }
 
-// Trusted returns what an executor may believe of the journal of its predecessor. That is
-// everything only if the predecessor died during the same boot of the machine and the journal
-// has no gap. Version 1 does not show whether its writer died or was stopped.
+// Trusted returns the part of the previous executor's journal that a new executor can
+// rely on. That is the whole journal only if the previous executor crashed during the
+// current boot of the machine and the journal has no gap. A version 1 journal does not
+// show whether its writer crashed or was stopped.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
 	case s.Kernel != kernel || s.Version <= firstVersion:
@@ -76,9 +80,8 @@ func (s State) Trusted(kernel string) queue.Saved {
 // New returns a journal that writes to f. Call [Journal.Rewrite] first.
 func New(f File) *Journal { return &Journal{file: f} }
 
-// Open reads the journal of a former incarnation in dir, and begins a new one
-// for the incarnation boot. What the old one said is gone from the file once
-// [Journal.Rewrite] is called.
+// Open opens the journal in dir and returns the state that the previous executor left in
+// it. The old records stay in the file until [Journal.Rewrite] is called.
 func Open(dir string) (*Journal, State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, State{}, fmt.Errorf("journal: %w", err)
@@ -106,7 +109,8 @@ func Read(r io.Reader) (State, error) {
 		if json.Unmarshal(line, &rec) == nil {
 			st.apply(rec)
 		} else if err == nil {
-			// Only a last line without its newline is harmless: its writer died before acting on it.
+			// This line is a gap. Only a last line without a newline is harmless, because
+			// its writer died before acting on the record.
 			st.skip()
 		}
 		if errors.Is(err, io.EOF) {
@@ -118,7 +122,7 @@ func Read(r io.Reader) (State, error) {
 	}
 }
 
-// readLine reads one line; of a line beyond the bound it returns nothing.
+// readLine reads one line. It returns nil for a line longer than maxLine.
 func readLine(br *bufio.Reader) ([]byte, error) {
 	var line []byte
 	tooLong := false
@@ -136,8 +140,8 @@ func readLine(br *bufio.Reader) ([]byte, error) {
 	}
 }
 
-// Rewrite replaces the file by one that says s and nothing else. If that fails, the file is left
-// without any result, and takes no records until a later Rewrite succeeds.
+// Rewrite replaces the file's content with s. If that fails, the file is left without any
+// results and accepts no records until a later Rewrite succeeds.
 func (j *Journal) Rewrite(s State) error {
 	b, err := s.encode()
 	if err == nil {
@@ -149,7 +153,8 @@ func (j *Journal) Rewrite(s State) error {
 		return nil
 	}
 	err = errors.Join(err, j.file.Clear())
-	// The room that has become free usually holds this much. An empty file is safe too.
+	// Clearing the file usually frees enough space for the state without its results. If
+	// it does not, an empty file is also safe.
 	s.Saved = s.WithoutResults()
 	if b, encodeErr := s.encode(); encodeErr == nil {
 		_ = j.file.Append(b)
@@ -169,29 +174,29 @@ func (s State) encode() ([]byte, error) {
 	return b, nil
 }
 
-// End leaves s behind for the executor that follows an orderly stop, and closes the file.
+// End writes the final state of a clean shutdown and closes the file.
 func (j *Journal) End(s State) error { return errors.Join(j.Rewrite(s), j.Close()) }
 
 // Grown reports whether the file should be rewritten, because it is large or has missed a write.
 func (j *Journal) Grown() bool { return j.gap || j.grown > rewriteAfter && j.grown > 4*j.base }
 
-// Save notes a change of the queue.
+// Save records a change to the queue.
 func (j *Journal) Save(c queue.Change) error {
 	return j.append(record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten})
 }
 
-// Started notes a process of a run.
+// Started records a process that a run has started.
 func (j *Journal) Started(run queue.Run, p agents.Process) error {
 	return j.append(record{Run: run, Process: &p})
 }
 
-// Ended notes that a run has no process any more.
+// Ended records that all processes of a run have exited.
 func (j *Journal) Ended(run queue.Run) error { return j.append(record{Run: run, Ended: true}) }
 
 var errGap = errors.New("journal: an earlier write failed")
 
-// append adds a record. After a failure it empties the file, because a journal with a gap would
-// pass for a complete one, whereas an empty one has all resources probed.
+// append adds a record. If the write fails, append empties the file: a journal with a gap
+// would look complete, whereas an empty journal causes all resources to be probed.
 func (j *Journal) append(rec record) error {
 	b, err := json.Marshal(rec)
 	if err != nil {

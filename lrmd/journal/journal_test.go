@@ -55,11 +55,11 @@ func result(call int, o lrmd.Op, code lrmd.ExitCode) queue.Change {
 	return queue.Change{CallID: call, Result: &r}
 }
 
-func TestWhatWasNotedIsReadBack(t *testing.T) {
+func TestRecordsAreReadBack(t *testing.T) {
 	dir := t.TempDir()
 	j, s := open(t, dir)
 	if s.Boot != "" || s.LastCall != 0 {
-		t.Fatalf("a new journal says %+v", s)
+		t.Fatalf("a new journal contains %+v", s)
 	}
 	start, mon, slow, stop := op("a", "start", 0), op("a", "monitor", time.Second), op("a", "monitor", time.Minute), op("b", "stop", 0)
 	must(
@@ -86,9 +86,9 @@ func TestWhatWasNotedIsReadBack(t *testing.T) {
 	}
 }
 
-// testdata/v1.journal was written by commit 8dd9f1e, killed while it started the
-// resource slow; the kernel's boot id was replaced.
-func TestFirstVersionIsReadWhole(t *testing.T) {
+// testdata/v1.journal was written by release 8dd9f1e, which was killed while it was
+// starting the resource "slow". The kernel boot ID in the file has been replaced.
+func TestVersion1JournalIsReadCompletely(t *testing.T) {
 	f, err := os.Open("testdata/v1.journal")
 	must(t, err)
 	defer func() { _ = f.Close() }()
@@ -147,7 +147,7 @@ func TestEndDropsOperationsEvenIfFileCannotBeReplaced(t *testing.T) {
 		must(t, j.Rewrite(State{Boot: "one"}), j.Save(accepted(1, op("a", "start", 0))))
 		path := filepath.Join(dir, fileName)
 		if !writable {
-			// A folder in its place: the file cannot be replaced.
+			// Put a directory at the path, so that the file cannot be replaced.
 			must(t, os.Rename(path, path+".moved"), os.MkdirAll(filepath.Join(path, "x"), 0o700))
 			path += ".moved"
 		}
@@ -167,7 +167,7 @@ func TestEndDropsOperationsEvenIfFileCannotBeReplaced(t *testing.T) {
 	}
 }
 
-func TestCutAndSpoiledLinesAreSkipped(t *testing.T) {
+func TestTruncatedAndCorruptLinesAreSkipped(t *testing.T) {
 	dir := t.TempDir()
 	j, _ := open(t, dir)
 	must(t, j.Rewrite(State{Boot: "one"}), j.Save(accepted(1, op("a", "start", 0))))
@@ -184,7 +184,7 @@ func TestCutAndSpoiledLinesAreSkipped(t *testing.T) {
 	}
 }
 
-func TestLineBeyondTheBoundIsSkipped(t *testing.T) {
+func TestOverlongLineIsSkipped(t *testing.T) {
 	long := `{"boot":"` + strings.Repeat("x", maxLine) + `"}` + "\n" + `{"last_call":4}` + "\n"
 	s, err := Read(strings.NewReader(long))
 	if err != nil || s.Boot != "" || s.LastCall != 4 {
@@ -192,7 +192,7 @@ func TestLineBeyondTheBoundIsSkipped(t *testing.T) {
 	}
 }
 
-func TestJournalIsPrivate(t *testing.T) {
+func TestJournalIsReadableOnlyByOwner(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "lrmd")
 	j, _ := open(t, dir)
 	must(t, j.Rewrite(State{Boot: "one"}))

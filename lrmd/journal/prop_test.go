@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// TestJournalSaysWhatTheQueueKnows drives a queue at random: what its changes
-// add up to in a journal is what the queue itself would save.
-func TestJournalSaysWhatTheQueueKnows(t *testing.T) {
+// TestJournalReplayMatchesQueueState applies random operations to a queue and checks that
+// replaying the journal yields the state that the queue itself would save.
+func TestJournalReplayMatchesQueueState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		core := queue.New(queue.Config{MaxOnce: 2, MaxRecurring: 2, MaxOps: 50})
 		var file bytes.Buffer

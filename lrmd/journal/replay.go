@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// A record is one line of the file; which of its fields are there says what it
-// means.
+// A record is one line of the journal. The fields that are set determine the type of the
+// record.
 type record struct {
 	Version   int             `json:"version,omitempty"`
 	Boot      string          `json:"boot,omitempty"`
@@ -76,7 +76,8 @@ func (r *replay) apply(rec record) {
 	}
 }
 
-// skip notes a line that cannot be read. It may have used the next call ID.
+// skip accounts for an unreadable line. The line may have used the next call ID, so that
+// ID is not reused.
 func (r *replay) skip() {
 	r.gap = true
 	if r.lastCall < math.MaxInt {
@@ -84,7 +85,7 @@ func (r *replay) skip() {
 	}
 }
 
-// resources lists every resource that the journal names.
+// resources returns the names of all resources in the journal.
 func (r *replay) resources() []string {
 	names := slices.Clone(r.strays)
 	for key := range r.results {
@@ -136,7 +137,7 @@ func (r *replay) state() State {
 	return s
 }
 
-// records are the lines that say s.
+// records returns the records that reproduce s when they are replayed.
 func (s State) records() []record {
 	recs := []record{{Version: Version, Boot: s.Boot, Kernel: s.Kernel, LastCall: s.LastCall, Strays: s.Strays}}
 	for _, list := range [][]queue.Pending{s.Recurring, s.Once} {
@@ -149,7 +150,7 @@ func (s State) records() []record {
 		recs = append(recs, record{Result: &res, Call: res.CallID})
 	}
 	for _, p := range s.Running {
-		recs = append(recs, record{Process: &p}) // of run 0, which never ends
+		recs = append(recs, record{Process: &p}) // belongs to run 0, which never ends
 	}
 	return recs
 }

@@ -20,81 +20,83 @@ import (
 	"github.com/hashicorp/yamux"
 )
 
-// DefaultPort is where a remote machine listens unless it is told otherwise.
+// DefaultPort is the TCP port on which a remote node listens by default.
 const DefaultPort = "3121"
 
-// RestartGrace is how long a machine may refuse connections before its daemon counts as
-// gone: a supervisor needs less to start it again.
+// RestartGrace is how long a remote node may refuse connections before its daemon is
+// considered dead. It is longer than a supervisor needs to restart the daemon.
 const RestartGrace = 3 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
-// What a remote machine answers to a node that is not its holder.
+// Errors that a remote node returns to a cluster node that is not its holder.
 var (
-	// ErrTaken says that another node holds it now.
+	// ErrTaken means that another cluster node holds the remote node.
 	ErrTaken = errors.New("another node holds the connection")
-	// ErrForgotten says that nobody does.
-	ErrForgotten = errors.New("it has booted since it was connected")
-	// ErrRefused is any other refusal.
+	// ErrForgotten means that the remote node has no holder, usually because it rebooted.
+	ErrForgotten = errors.New("the remote node has rebooted since it was connected")
+	// ErrRefused means that the remote node refused the request for any other reason.
 	ErrRefused = errors.New("refused")
 )
 
-// A Target is a remote machine as a cluster node reaches it.
+// A Target describes how a cluster node connects to a remote node.
 type Target struct {
 	Hold
 	Address string   // host and port
-	Pins    []string // fingerprints, one of which it must have; none for the shared key
+	Pins    []string // accepted key fingerprints; empty to use the shared key
 }
 
-// TargetOf reads the parameters of a connection resource.
+// TargetOf builds a Target from the parameters of a connection resource.
 func TargetOf(h Hold, params map[string]string) (Target, error) {
 	port := cmp.Or(strings.TrimSpace(params["port"]), DefaultPort)
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return Target{}, fmt.Errorf("port %q is no number from 1 to 65535", port)
+		return Target{}, fmt.Errorf("port %q is not a number from 1 to 65535", port)
 	}
 	host := strings.Trim(cmp.Or(params["addr"], params["server"], h.Node), "[] ")
 	return Target{Hold: h, Address: net.JoinHostPort(host, port), Pins: strings.Fields(params["fingerprint"])}, nil
 }
 
-// A Dialer reaches remote machines.
+// A Dialer connects to remote nodes.
 type Dialer struct {
 	Files Files
-	// Connect makes a connection to an address; nil is TCP.
+	// Connect opens a connection to an address. If it is nil, the Dialer uses TCP.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// Ask makes a request, and tries until ctx ends while the machine is silent. Only a claim
-// waits longer than [RestartGrace] for a daemon that is not there.
+// Ask sends a request. If the remote node does not respond, Ask retries until ctx is
+// done. If the remote node refuses connections, Ask gives up after [RestartGrace], unless
+// the request is a claim.
 func (d Dialer) Ask(ctx context.Context, t Target, v Verb) error {
-	conn, err := d.insist(ctx, t, v)
+	conn, err := d.askWithRetry(ctx, t, v)
 	if err == nil {
 		conn.NetConn().Close()
 	}
 	return err
 }
 
-// Attach begins a session with a machine that this node holds, with the patience of Ask.
+// Attach starts a session with a remote node that this node holds. It retries as Ask
+// does.
 func (d Dialer) Attach(ctx context.Context, t Target) (*Session, error) {
-	conn, err := d.insist(ctx, t, attach)
+	conn, err := d.askWithRetry(ctx, t, attach)
 	if err != nil {
 		return nil, err
 	}
 	return newSession(conn, yamux.Client)
 }
 
-func (d Dialer) insist(ctx context.Context, t Target, v Verb) (*tls.Conn, error) {
+func (d Dialer) askWithRetry(ctx context.Context, t Target, v Verb) (*tls.Conn, error) {
 	cfg, err := d.Files.client(t.Pins)
 	if err != nil {
 		return nil, err
 	}
 	var refused time.Duration
-	for why := errSilent; ; {
+	for why := errNoResponse; ; {
 		conn, err := d.once(ctx, cfg, t, v)
 		if err == nil {
 			return conn, nil
 		}
 		if ctx.Err() == nil {
-			why = inWords(err)
+			why = explain(err)
 		}
 		if refused += retryPause; !errors.Is(why, errNoDaemon) || v == Claim {
 			refused = 0
@@ -111,24 +113,24 @@ func (d Dialer) insist(ctx context.Context, t Target, v Verb) (*tls.Conn, error)
 }
 
 var (
-	errSilent   = errors.New("no answer")
-	errNoDaemon = errors.New("connection refused; does pacemaker_remote run there?")
+	errNoResponse = errors.New("no answer")
+	errNoDaemon   = errors.New("connection refused; check that pacemaker_remote is running on the remote node")
 )
 
 func isAnswer(err error) bool {
 	return slices.ContainsFunc([]error{ErrTaken, ErrForgotten, ErrRefused, ErrStranger}, func(e error) bool { return errors.Is(err, e) })
 }
 
-// inWords says what an administrator can do about an error of the network.
-func inWords(err error) error {
+// explain converts a network error into one that tells an administrator what to check.
+func explain(err error) error {
 	op, ok := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return errNoDaemon
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return errSilent
+		return errNoResponse
 	case ok && op.Op == "remote error":
-		return fmt.Errorf("this node is %w there (%w); see its log", ErrStranger, op.Err)
+		return fmt.Errorf("this node is %w by the remote node (%w); see the remote node's log", ErrStranger, op.Err)
 	case ok:
 		return op.Err
 	}
@@ -136,7 +138,7 @@ func inWords(err error) error {
 }
 
 func (d Dialer) once(ctx context.Context, cfg *tls.Config, t Target, v Verb) (*tls.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, greetLimit)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	raw, err := d.connect(ctx, t.Address)
 	if err != nil {
@@ -159,7 +161,7 @@ func (d Dialer) once(ctx context.Context, cfg *tls.Config, t Target, v Verb) (*t
 	case a.Hold == Hold{}:
 		err = ErrForgotten
 	case a.Hold.Node != t.Node:
-		err = fmt.Errorf("%w: that machine is the node %q", ErrRefused, a.Hold.Node)
+		err = fmt.Errorf("%w: that machine is already connected as node %q", ErrRefused, a.Hold.Node)
 	default:
 		err = fmt.Errorf("%w: %q", ErrTaken, a.Hold.Host)
 	}

@@ -1,15 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package link is the connection between a node of the cluster and a remote machine:
-// TLS 1.3 in which both sides prove who they are, one request, and for an attachment
-// streams in both directions.
+// Package link implements the connection between a cluster node and a remote node. It
+// uses TLS 1.3 with mutual authentication. Each connection carries one request, and after
+// an attach request it carries streams in both directions.
 //
-// One cluster node holds a remote machine at a time. It becomes the holder by a claim,
-// which displaces the one before; only the holder can attach or release. A node that was
-// cut off and connects again therefore cannot take the machine back by accident. The
-// machine forgets its holder when it boots, so that a reboot never passes for a hiccup of
-// the network.
+// A remote node is held by one cluster node at a time. A cluster node becomes the holder
+// by sending a claim, which displaces the previous holder. Only the holder can attach to
+// or release the remote node, so a cluster node that reconnects after a partition cannot
+// reclaim it by accident. A remote node forgets its holder when it boots, so a reboot is
+// never mistaken for a brief network outage.
 //
-// The package knows no cluster and nothing of what the streams carry.
+// The package knows nothing about the cluster or the content of the streams.
 package link

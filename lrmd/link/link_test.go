@@ -99,11 +99,11 @@ func wantAlive(t *testing.T, s *Session) {
 	}
 	defer c.Close()
 	if got, err := io.ReadAll(c); string(got) != string(Executor) {
-		t.Fatalf("the stream says %q, %v", got, err)
+		t.Fatalf("read from the stream: %q, %v", got, err)
 	}
 }
 
-func TestADisplacedHolderCanDoNothing(t *testing.T) {
+func TestRequestsFromDisplacedHolderAreRefused(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	first := attached(t, d, m.from("one"))
 	second := attached(t, d, m.from("two"))
@@ -119,7 +119,7 @@ func TestADisplacedHolderCanDoNothing(t *testing.T) {
 	<-second.Done()
 }
 
-func TestAHoldOutlastsTheDaemonAndNotABoot(t *testing.T) {
+func TestHoldSurvivesDaemonRestartButNotReboot(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	attached(t, d, m.from("one"))
 	m.stop()
@@ -131,22 +131,22 @@ func TestAHoldOutlastsTheDaemonAndNotABoot(t *testing.T) {
 	wantAnswer(t, d, m.from("one"), attach, ErrForgotten)
 }
 
-func TestStrangersNeitherGetInNorDisturb(t *testing.T) {
+func TestUntrustedClientsAreRejectedWithoutAffectingSession(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	s := attached(t, d, m.from("one"))
 	other := Dialer{Files: filesWith(t, secret+"!")}
 	wantAnswer(t, other, m.from("two"), Claim, ErrStranger)
 	wantAnswer(t, Dialer{Files: filesWith(t, secret[1:])}, m.from("two"), Claim, ErrKey)
-	for name, spoil := range map[string]func(*tls.Config){
+	for name, tamper := range map[string]func(*tls.Config){
 		"another key":    func(*tls.Config) {},
 		"no certificate": func(c *tls.Config) { c.Certificates = nil },
 		"TLS 1.2":        func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS12, tls.VersionTLS12 },
 	} {
 		cfg, _ := other.Files.client(nil)
-		cfg.VerifyConnection = nil // it does not care whom it talks to
-		spoil(cfg)
+		cfg.VerifyConnection = nil // this client does not verify the server
+		tamper(cfg)
 		if _, err := other.once(t.Context(), cfg, m.from("two"), Claim); err == nil {
-			t.Errorf("%s was let in", name)
+			t.Errorf("%s was accepted", name)
 		}
 	}
 	for range 3 * maxPerAddress {
@@ -160,12 +160,12 @@ func TestStrangersNeitherGetInNorDisturb(t *testing.T) {
 	wantAlive(t, s)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.strangers) > maxPerAddress {
-		t.Errorf("%d silent connections are kept", len(m.strangers))
+	if len(m.unauthenticated) > maxPerAddress {
+		t.Errorf("%d silent connections are kept", len(m.unauthenticated))
 	}
 }
 
-func TestPinnedKeysCountOnBothSides(t *testing.T) {
+func TestPinnedKeysAreCheckedOnBothSides(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	theirs, err1 := m.cfg.Files.Fingerprint()
 	ours, err2 := d.Files.Fingerprint()
@@ -180,12 +180,12 @@ func TestPinnedKeysCountOnBothSides(t *testing.T) {
 	attached(t, d, m.from("one", ours, theirs))
 }
 
-func TestPatienceDependsOnWhatIsHeard(t *testing.T) {
+func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 	files := filesWith(t, secret)
 	for _, row := range []struct {
-		verb  Verb
-		heard error
-		waits time.Duration
+		verb     Verb
+		activity error
+		waits    time.Duration
 	}{
 		{Check, syscall.ECONNREFUSED, RestartGrace},
 		{Check, syscall.EHOSTUNREACH, time.Minute},
@@ -195,7 +195,7 @@ func TestPatienceDependsOnWhatIsHeard(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			began := time.Now()
-			err := Dialer{files, func(context.Context, string) (net.Conn, error) { return nil, row.heard }}.Ask(ctx, Target{}, row.verb)
+			err := Dialer{files, func(context.Context, string) (net.Conn, error) { return nil, row.activity }}.Ask(ctx, Target{}, row.verb)
 			if err == nil || time.Since(began) != row.waits {
 				t.Errorf("%+v: %v after %v", row, err, time.Since(began))
 			}

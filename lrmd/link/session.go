@@ -14,44 +14,46 @@ import (
 	"github.com/hashicorp/yamux"
 )
 
-// Times of a connection.
+// Timing of a connection.
 const (
-	// greetLimit bounds handshake, request and answer together.
-	greetLimit = 5 * time.Second
-	beatEvery  = time.Second
-	// beatLimit is how long the other side may be silent before the session ends. That
-	// is no failure yet: the holder attaches again.
-	beatLimit = 5 * time.Second
+	// handshakeTimeout limits the total time for the TLS handshake, the request and the
+	// reply.
+	handshakeTimeout  = 5 * time.Second
+	keepAliveInterval = time.Second
+	// keepAliveTimeout is how long the peer may be silent before the session ends. That
+	// is not yet a resource failure, because the holder attaches again.
+	keepAliveTimeout = 5 * time.Second
 )
 
-// maxStreams bounds the streams that the other side has open.
+// maxStreams limits how many streams the peer can have open.
 const maxStreams = 256
 
-// A Service is what a stream is for.
+// A Service identifies the purpose of a stream.
 type Service byte
 
-// The services. The remote machine serves the first, its holder the others.
+// The services. The remote node provides Executor, and its holder provides the others.
 const (
 	Executor   Service = 'e'
 	CIB        Service = 'c'
 	Controller Service = 'd'
-	// Leaving carries nothing: it says that the machine wants to shut down.
+	// Leaving announces that the remote node wants to shut down. The stream carries no
+	// data.
 	Leaving Service = 'l'
 )
 
-// A Session is an attachment: streams in both directions over one connection.
+// A Session multiplexes streams in both directions over one connection.
 type Session struct {
 	mux  *yamux.Session
-	conn *heardConn
+	conn *activityConn
 }
 
-// heardConn notes when something came last.
-type heardConn struct {
+// An activityConn records when data was last received.
+type activityConn struct {
 	net.Conn
 	at atomic.Pointer[time.Time]
 }
 
-func (c *heardConn) Read(p []byte) (int, error) {
+func (c *activityConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.at.Store(new(time.Now()))
@@ -59,8 +61,8 @@ func (c *heardConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close does not wait to say goodbye to a machine that may be dead.
-func (c *heardConn) Close() error {
+// Close skips the TLS close notification, which could block if the peer is dead.
+func (c *activityConn) Close() error {
 	if t, ok := c.Conn.(*tls.Conn); ok {
 		return t.NetConn().Close()
 	}
@@ -71,18 +73,18 @@ func newSession(conn net.Conn, side func(io.ReadWriteCloser, *yamux.Config) (*ya
 	if err := conn.SetDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
-	heard := &heardConn{Conn: conn}
-	heard.at.Store(new(time.Now()))
+	activity := &activityConn{Conn: conn}
+	activity.at.Store(new(time.Now()))
 	cfg := yamux.DefaultConfig()
-	cfg.KeepAliveInterval, cfg.ConnectionWriteTimeout, cfg.StreamCloseTimeout, cfg.LogOutput = beatEvery, beatLimit, beatLimit, io.Discard
-	mux, err := side(heard, cfg)
+	cfg.KeepAliveInterval, cfg.ConnectionWriteTimeout, cfg.StreamCloseTimeout, cfg.LogOutput = keepAliveInterval, keepAliveTimeout, keepAliveTimeout, io.Discard
+	mux, err := side(activity, cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Session{mux: mux, conn: heard}, nil
+	return &Session{mux: mux, conn: activity}, nil
 }
 
-// Open begins a stream to a service of the other side.
+// Open opens a stream to one of the peer's services.
 func (s *Session) Open(to Service) (net.Conn, error) {
 	stream, err := s.mux.Open()
 	if err != nil {
@@ -94,16 +96,16 @@ func (s *Session) Open(to Service) (net.Conn, error) {
 	return stream, nil
 }
 
-// Serve hands the streams that the other side opens to take, until the session ends.
+// Serve calls take for each stream that the peer opens, until the session ends.
 func (s *Session) Serve(take func(Service, net.Conn)) {
 	defer s.Close()
 	for {
 		stream, err := s.mux.Accept()
-		if err != nil || s.mux.NumStreams() > 2*maxStreams { // it does not heed refusals
+		if err != nil || s.mux.NumStreams() > 2*maxStreams { // the peer ignores the stream limit
 			return
 		}
 		var to [1]byte
-		_ = stream.SetReadDeadline(time.Now().Add(greetLimit)) // a stream takes every deadline
+		_ = stream.SetReadDeadline(time.Now().Add(handshakeTimeout)) // cannot fail on a yamux stream
 		if _, err := io.ReadFull(stream, to[:]); err != nil || s.mux.NumStreams() > maxStreams {
 			stream.Close()
 			continue
@@ -113,10 +115,10 @@ func (s *Session) Serve(take func(Service, net.Conn)) {
 	}
 }
 
-// Done is closed when the session has ended.
+// Done returns a channel that is closed when the session ends.
 func (s *Session) Done() <-chan struct{} { return s.mux.CloseChan() }
 
-// Silence returns for how long nothing has come from the other side.
+// Silence returns the time since data was last received from the peer.
 func (s *Session) Silence() time.Duration { return time.Since(*s.conn.at.Load()) }
 
 // Close ends the session and all its streams.

@@ -26,36 +26,38 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The ways to prove who one is, as names of application protocols in TLS. The number is
-// the version of all that follows the handshake.
+// The authentication methods, as TLS application protocol (ALPN) names. The number is the
+// version of the protocol that follows the handshake.
 const (
 	bySharedKey = "quorate-remote/1 authkey"
 	byPins      = "quorate-remote/1 pinned"
 )
 
-// minAuthkey is the least length of a shared key: whoever reaches the port learns a
-// public key made of it, and can try guesses at home.
+// minAuthkey is the minimum length of a shared key in bytes. Anyone who can reach the
+// port learns a public key derived from the shared key, and could guess a short key
+// offline.
 const minAuthkey = 16
 
-// Errors that another attempt does not mend.
+// Errors that a retry cannot fix.
 var (
-	// ErrKey is a key of this machine that is missing or unusable.
+	// ErrKey means that this machine's key is missing or unusable.
 	ErrKey = errors.New("no usable key")
-	// ErrStranger says that one side does not trust the other.
+	// ErrStranger means that one side does not trust the other.
 	ErrStranger = errors.New("not trusted")
 )
 
-// Files names the keys of a machine. They are read for each connection, so that keys can
-// be changed while sessions go on.
+// Files holds the paths of a machine's key files. The files are read for each new
+// connection, so keys can be changed without interrupting sessions.
 type Files struct {
 	Authkey string // the secret that all machines share
 	Key     string // this machine's own private key
-	// Trusted lists the fingerprints of the cluster's nodes. A remote machine that has
-	// this file does not take the shared key.
+	// Trusted lists the fingerprints of the cluster nodes. If this file exists, the
+	// remote node does not accept the shared key.
 	Trusted string
 }
 
-// FilesOf returns the files of a machine; getenv looks its environment up.
+// FilesOf returns the paths of a machine's key files. getenv looks up environment
+// variables.
 func FilesOf(p paths.Tree, getenv func(string) string) Files {
 	return Files{
 		Authkey: cmp.Or(getenv("PCMK_authkey_location"), p.Abs("/etc/pacemaker/authkey")),
@@ -63,8 +65,8 @@ func FilesOf(p paths.Tree, getenv func(string) string) Files {
 	}
 }
 
-// Fingerprint returns what other machines know this one by. A key is made where there is
-// none.
+// Fingerprint returns the fingerprint of this machine's key. It creates the key if there
+// is none.
 func (f Files) Fingerprint() (string, error) {
 	key, err := f.own()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -94,18 +96,18 @@ func (f Files) makeKey() (crypto.Signer, error) {
 func (f Files) own() (crypto.Signer, error) {
 	text, err := os.ReadFile(f.Key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w; quorate remote fingerprint makes one", ErrKey, err)
+		return nil, fmt.Errorf("%w: %w; run 'quorate remote fingerprint' to create a key", ErrKey, err)
 	}
 	if block, _ := pem.Decode(text); block != nil {
-		key, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil is no signer
+		key, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // on error, the type assertion below fails
 		if signer, ok := key.(crypto.Signer); ok {
 			return signer, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: %s is no private key in PKCS #8 form", ErrKey, f.Key)
+	return nil, fmt.Errorf("%w: %s is not a private key in PKCS #8 format", ErrKey, f.Key)
 }
 
-// CheckShared returns what keeps the shared key from being used.
+// CheckShared returns an error if the shared key is missing or unusable.
 func (f Files) CheckShared() error {
 	_, _, err := f.shared()
 	return err
@@ -115,10 +117,10 @@ func (f Files) CheckShared() error {
 func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	secret, err := os.ReadFile(f.Authkey)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w; all machines need the same one, readable by hacluster", ErrKey, err)
+		return nil, nil, fmt.Errorf("%w: %w; all machines need the same key file, readable by hacluster", ErrKey, err)
 	}
 	if len(secret) < minAuthkey {
-		return nil, nil, fmt.Errorf("%w: %s has %d bytes and needs %d", ErrKey, f.Authkey, len(secret), minAuthkey)
+		return nil, nil, fmt.Errorf("%w: %s is %d bytes long, but at least %d are required", ErrKey, f.Authkey, len(secret), minAuthkey)
 	}
 	seeds, err := hkdf.Key(sha256.New, secret, nil, bySharedKey, 2*ed25519.SeedSize)
 	if err != nil {
@@ -127,8 +129,8 @@ func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	return ed25519.NewKeyFromSeed(seeds[:ed25519.SeedSize]), ed25519.NewKeyFromSeed(seeds[ed25519.SeedSize:]), nil
 }
 
-// client is the cluster node's side. pins are the fingerprints that the remote machine
-// may have; without any the shared key is used.
+// client returns the TLS configuration for a cluster node. pins are the accepted
+// fingerprints of the remote node. If there are none, the shared key is used.
 func (f Files) client(pins []string) (*tls.Config, error) {
 	if len(pins) > 0 {
 		key, err := f.own()
@@ -144,7 +146,7 @@ func (f Files) client(pins []string) (*tls.Config, error) {
 	return tlsConfig(bySharedKey, cluster, []string{fingerprint(remote.Public())})
 }
 
-// server is the remote machine's side.
+// server returns the TLS configuration for a remote node.
 func (f Files) server() (*tls.Config, error) {
 	text, err := os.ReadFile(f.Trusted)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -169,8 +171,8 @@ func (f Files) server() (*tls.Config, error) {
 	return tlsConfig(byPins, key, pins)
 }
 
-// tlsConfig trusts public keys and nothing else of a certificate: a wrong clock or an
-// expiry date must not part a cluster from its machines.
+// tlsConfig returns a configuration that checks only the public key of the peer's
+// certificate. A wrong clock or an expired certificate must not disconnect a remote node.
 func tlsConfig(way string, key crypto.Signer, pins []string) (*tls.Config, error) {
 	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -181,23 +183,24 @@ func tlsConfig(way string, key crypto.Signer, pins []string) (*tls.Config, error
 		MinVersion: tls.VersionTLS13, NextProtos: []string{way}, SessionTicketsDisabled: true,
 		Certificates:       []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
 		ClientAuth:         tls.RequireAnyClientCert,
-		InsecureSkipVerify: true, // no authority vouches; VerifyConnection decides
+		InsecureSkipVerify: true, // there is no CA; VerifyConnection checks the key
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if s.NegotiatedProtocol != way || len(s.PeerCertificates) == 0 {
-				return fmt.Errorf("%w: the other side speaks another protocol", ErrStranger)
+				return fmt.Errorf("%w: the peer uses a different protocol", ErrStranger)
 			}
 			switch theirs := fingerprint(s.PeerCertificates[0].PublicKey); {
 			case theirs != "" && slices.Contains(pins, theirs):
 				return nil
 			case way == byPins:
-				return fmt.Errorf("%w: the other side has the fingerprint %s", ErrStranger, theirs)
+				return fmt.Errorf("%w: the peer has the fingerprint %s", ErrStranger, theirs)
 			}
-			return fmt.Errorf("%w: the other side has another authkey", ErrStranger)
+			return fmt.Errorf("%w: the peer has a different authkey", ErrStranger)
 		},
 	}, nil
 }
 
-// fingerprint returns "" for a kind of key that is unknown.
+// fingerprint returns the SHA-256 fingerprint of a public key, or "" for an unsupported
+// key type.
 func fingerprint(key crypto.PublicKey) string {
 	der, err := x509.MarshalPKIXPublicKey(key)
 	if err != nil {

@@ -11,24 +11,25 @@ import (
 	"strings"
 )
 
-// A Verb is what a cluster node asks of a remote machine.
+// A Verb is the type of a request from a cluster node to a remote node.
 type Verb string
 
-// The verbs. All but Claim are for the holder alone.
+// The request types. All except Claim are accepted only from the holder.
 const (
-	// Claim makes who asks the holder.
+	// Claim makes the sender the holder.
 	Claim Verb = "claim"
-	// Check asks whether it still is.
+	// Check asks whether the sender is still the holder.
 	Check Verb = "check"
-	// Release leaves the machine without a holder.
+	// Release leaves the remote node without a holder.
 	Release Verb = "release"
 	attach  Verb = "attach"
 )
 
-// A Hold says who holds a remote machine. The zero value is nobody.
+// A Hold records which cluster node holds a remote node. The zero value means that there
+// is no holder.
 type Hold struct {
-	Node string // the machine's name in the cluster
-	Host string // the cluster node
+	Node string // name of the remote node
+	Host string // name of the cluster node that holds it
 }
 
 func (h Hold) is(o Hold) bool { return h.Node == o.Node && strings.EqualFold(h.Host, o.Host) }
@@ -39,13 +40,14 @@ type request struct {
 }
 
 type answer struct {
-	// Hold is what counted for the request: it was granted if that is its own.
+	// Hold is the hold that the request was checked against. The request was granted if
+	// it equals the hold in the request.
 	Hold Hold
-	// Fault is why the machine could not do it.
+	// Fault explains why the remote node could not execute the request.
 	Fault string
 }
 
-// maxFrame bounds a request or an answer.
+// maxFrame is the maximum size of a request or reply in bytes.
 const maxFrame = 4096
 
 func send(w io.Writer, v any) error {
@@ -57,14 +59,14 @@ func send(w io.Writer, v any) error {
 	return err
 }
 
-// receive reads no byte beyond its frame: streams may follow.
+// receive reads exactly one frame and no more, because stream data may follow it.
 func receive(r io.Reader, v any) error {
 	var size uint32
 	if err := binary.Read(r, binary.BigEndian, &size); err != nil {
 		return err
 	}
 	if size > maxFrame {
-		return fmt.Errorf("a frame of %d bytes, the limit is %d", size, maxFrame)
+		return fmt.Errorf("frame of %d bytes exceeds the limit of %d", size, maxFrame)
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(r, body); err != nil {

@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A model follows the outputs of a core and checks what must hold of them.
+// A model tracks the outputs of a Core and checks their invariants.
 type model struct {
 	t       *rapid.T
 	core    *Core
 	cfg     Config
 	now     time.Duration
 	runs    map[Run]Start
-	open    map[int]lrmd.Op // accepted, without a last report
+	open    map[int]lrmd.Op // accepted operations that have no final report yet
 	reports map[int][]lrmd.Result
-	given   map[string][]int // per resource, one-shot operations, in order
-	asked   map[request]int  // the call of each request with a transition key
+	given   map[string][]int // one-shot calls of each resource, in submission order
+	asked   map[request]int  // call ID of each request that has a transition key
 }
 
 func (m *model) take(out []Output) {
@@ -33,7 +33,7 @@ func (m *model) take(out []Output) {
 			m.started(o)
 		case Kill:
 			if _, ok := m.runs[o.Run]; !ok {
-				m.t.Fatalf("kill of run %d, which is not under way", o.Run)
+				m.t.Fatalf("kill of run %d, which is not running", o.Run)
 			}
 		case Report:
 			m.reported(o.Result)
@@ -49,7 +49,7 @@ func (m *model) started(s Start) {
 	once, recurring := 0, 0
 	for _, r := range m.runs {
 		if r.Op.Resource == s.Op.Resource {
-			m.t.Fatalf("%s starts beside %s", name(s.Op), name(r.Op))
+			m.t.Fatalf("%s starts concurrently with %s", name(s.Op), name(r.Op))
 		}
 		if r.Op.Interval > 0 {
 			recurring++
@@ -117,20 +117,20 @@ func (m *model) submit(t *rapid.T) {
 	m.take(out)
 }
 
-// repeat asks again for what became the call first: nothing runs, and what has
-// ended is reported once more.
+// repeat resubmits the request whose call ID is first. Nothing may run again, and a
+// finished operation must be reported again.
 func (m *model) repeat(op lrmd.Op, first int) {
 	call, out, err := m.core.Submit(m.now, op)
 	if call != first || err != nil {
 		m.t.Fatalf("repeated request is call %d, not %d: %v", call, first, err)
 	}
 	_, open := m.open[first]
-	if !open && len(out) != 1 && !m.core.followed(op.Resource, first) {
+	if !open && len(out) != 1 && !m.core.superseded(op.Resource, first) {
 		m.t.Fatalf("repeated request that has ended: %v", out)
 	}
 	for _, o := range out {
 		if r, ok := o.(Report); !ok || r.Result.CallID != first {
-			m.t.Fatalf("repeated request makes %+v", o)
+			m.t.Fatalf("repeated request produced %+v", o)
 		}
 	}
 }
@@ -190,7 +190,7 @@ func (m *model) actions() map[string]func(*rapid.T) {
 			}
 			for _, r := range m.core.resources {
 				if r.ops == 0 {
-					t.Fatalf("resource %s is kept for nothing", r.name)
+					t.Fatalf("resource %s is still tracked but has no operations", r.name)
 				}
 			}
 		},
@@ -213,11 +213,11 @@ func TestEndedRequestsAreForgottenInOrder(t *testing.T) {
 	}
 }
 
-func TestSafetyOneAtATimeInOrderWithinBounds(t *testing.T) {
+func TestOperationsRunSeriallyInOrderAndWithinLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { m := newModel(t); t.Repeat(m.actions()) })
 }
 
-func TestLivenessEveryOneShotOperationIsReportedOnce(t *testing.T) {
+func TestEveryOneShotOperationIsReportedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		t.Repeat(m.actions())
@@ -229,7 +229,7 @@ func TestLivenessEveryOneShotOperationIsReportedOnce(t *testing.T) {
 		}
 		for steps := 0; m.core.known > 0; steps++ {
 			if steps > 1000 {
-				t.Fatalf("does not come to rest:\n%s", m.core)
+				t.Fatalf("the queue never drains:\n%s", m.core)
 			}
 			m.now += time.Second
 			m.take(m.core.Tick(m.now))
@@ -250,7 +250,7 @@ func TestLivenessEveryOneShotOperationIsReportedOnce(t *testing.T) {
 	})
 }
 
-func TestRestartKeepsRecurringOperationsAndLosesTheOthers(t *testing.T) {
+func TestRestartResumesRecurringAndLosesOneShotOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		t.Repeat(m.actions())
@@ -267,14 +267,14 @@ func TestRestartKeepsRecurringOperationsAndLosesTheOthers(t *testing.T) {
 		}
 		for _, p := range saved.Recurring {
 			if e := m.core.byKey[KeyOf(p.Op)]; e == nil || e.call != p.CallID || e.cancelled {
-				t.Fatalf("call %d goes on", p.CallID)
+				t.Fatalf("call %d was saved but is not active", p.CallID)
 			}
 		}
 		if lost != len(saved.Once) || len(next.byKey) != len(saved.Recurring) {
 			t.Fatalf("lost %d of %d, kept %d of %d", lost, len(saved.Once), len(next.byKey), len(saved.Recurring))
 		}
 		if next.lastCall < m.core.lastCall {
-			t.Fatal("call ids start from scratch")
+			t.Fatal("call IDs were reset by the restart")
 		}
 	})
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A Core is the state of all operations. It is not safe for concurrent use.
+// A Core holds the state of all operations. It is not safe for concurrent use.
 type Core struct {
 	cfg       Config
 	lastCall  int
@@ -26,24 +26,24 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	// connecting is for connections to remote nodes. They only wait, for a dead machine a
-	// long time, and must not take the places of agents.
+	// connecting is the lane for connections to remote nodes. These operations only wait,
+	// for a long time if the node is dead, so they must not use up the slots for agents.
 	connecting lane
 	known      int
 	history    map[Key]lrmd.Result
 	requests   requests
 	strays     []string
-	blocked    map[string]int // by resource: the processes that could not be killed
+	blocked    map[string]int // number of unkillable processes, by resource
 	out        []Output
 }
 
 type phase int
 
 const (
-	delayed phase = iota // waits for its timer, for its first run
+	delayed phase = iota // waiting for its start delay
 	queued
 	running
-	waiting // waits for its timer, for its next run
+	waiting // waiting for its next recurring run
 )
 
 var phaseNames = map[phase]string{delayed: "delayed", queued: "queued", running: "running", waiting: "waiting"}
@@ -54,16 +54,16 @@ type entry struct {
 	op       lrmd.Op
 	phase    phase
 	run      Run
-	due      time.Duration // of its timer
-	heapAt   int           // -1 without timer
+	due      time.Duration // when the timer expires
+	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// cancelled ends a running recurring operation; again says that a running
-	// one was replaced by one with the same key, whose first run is still to come.
+	// cancelled is set if a running recurring operation was canceled. again is set if a
+	// running operation was replaced by one with the same key, which runs next.
 	cancelled, again bool
-	// forgotten keeps the result of what runs out of the history.
+	// forgotten keeps the result of the current run out of the history.
 	forgotten bool
-	// reported says that last is what watchers know.
+	// reported is set once last has been sent to the watchers.
 	reported bool
 	last     verdict
 }
@@ -75,19 +75,19 @@ type verdict struct {
 
 func (e *entry) recurs() bool { return e.op.Interval > 0 }
 
-// A resource orders its operations.
+// A resource holds the operations of one resource in the order in which they run.
 type resource struct {
 	name  string
 	queue []*entry
 	busy  *entry
 	delay []*entry // one-shot operations whose start is delayed
-	ops   int      // all its operations, recurring ones that wait included
+	ops   int      // number of operations, including idle recurring ones
 }
 
-// A lane is one of the bounded kinds of work.
+// A lane is a category of operations that has its own concurrency limit.
 type lane struct {
 	max, running int
-	ready        []*resource // whose next operation is of this kind
+	ready        []*resource // resources whose next operation belongs to this lane
 }
 
 // New returns an empty core.
@@ -101,9 +101,9 @@ func New(cfg Config) *Core {
 	}
 }
 
-// Submit accepts an operation. A recurring one takes the place of the one with
-// the same key, which is reported as cancelled, and runs at once. A request that
-// is repeated answers with the call id of the first and runs nothing.
+// Submit accepts an operation and returns its call ID. A recurring operation replaces any
+// operation with the same key, which is reported as canceled, and runs immediately. A
+// retried request returns the original call ID and runs nothing.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -117,7 +117,7 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	}
 	old := c.byKey[KeyOf(op)]
 	if old != nil && old.cancelled {
-		old = nil // it ends in a report of its own
+		old = nil // the canceled operation gets its own final report
 	}
 	if old == nil && c.known >= c.cfg.MaxOps {
 		return 0, nil, fmt.Errorf("%w: %d", lrmd.ErrBusy, c.known)
@@ -135,29 +135,28 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	return c.lastCall, c.take(), nil
 }
 
-// repeat reports again how the operation of a repeated request ended, if it has:
-// who repeats may have missed it. A result that others followed is not repeated:
-//
-//  1. a start ends, and the connection breaks before the answer to its request;
-//  2. the new watch brings the result, and a promote follows; 3. the request for
-//     the start is repeated. Its result now would hide that of the promote.
+// repeat handles a retried request. If the operation has finished, repeat reports its
+// result again, because the caller may have missed it. A result that later operations
+// have superseded is not reported again. For example, if the request for a start is
+// retried after a promote has run, the start's result would hide that of the promote.
 func (c *Core) repeat(op lrmd.Op, call int) {
 	if last, ok := c.history[KeyOf(op)]; ok && last.CallID == call {
-		if op.Interval > 0 || !c.followed(op.Resource, call) {
+		if op.Interval > 0 || !c.superseded(op.Resource, call) {
 			c.emit(Report{last})
 		}
 		return
 	}
 	for _, e := range c.entries() {
 		if e.call == call {
-			return // its result is still to come
+			return // the operation has not finished yet
 		}
 	}
 	c.emit(Report{cancelled(op, call, lrmd.Result{})})
 }
 
-// followed reports whether a one-shot operation of the resource came after a call.
-func (c *Core) followed(resource string, call int) bool {
+// superseded reports whether a one-shot operation on the resource was accepted after the
+// given call.
+func (c *Core) superseded(resource string, call int) bool {
 	for k, r := range c.history {
 		if k.Resource == resource && k.Interval == 0 && r.CallID > call {
 			return true
@@ -171,17 +170,17 @@ func (c *Core) followed(resource string, call int) bool {
 func check(op lrmd.Op) error {
 	switch {
 	case op.Resource == "" || op.Action == "" || op.Agent.Class == "":
-		return fmt.Errorf("%w: resource, class of agents and action must be named", lrmd.ErrInvalid)
+		return fmt.Errorf("%w: resource, agent class and action are required", lrmd.ErrInvalid)
 	case op.Interval < 0 || op.Timeout < 0 || op.StartDelay < 0,
 		op.Interval > maxSpan || op.Timeout > maxSpan || op.StartDelay > maxSpan:
-		return fmt.Errorf("%w: interval, timeout and start delay are from 0 to ten years", lrmd.ErrInvalid)
+		return fmt.Errorf("%w: interval, timeout and start delay must be between 0 and ten years", lrmd.ErrInvalid)
 	}
 	return nil
 }
 
 func (c *Core) add(now time.Duration, op lrmd.Op) {
 	e := &entry{call: c.lastCall, op: op, heapAt: -1}
-	c.own(e)
+	c.track(e)
 	r := c.resource(op.Resource)
 	if op.StartDelay > 0 {
 		e.phase = delayed
@@ -194,8 +193,8 @@ func (c *Core) add(now time.Duration, op lrmd.Op) {
 	c.enqueue(now, e)
 }
 
-// own counts e among the operations known.
-func (c *Core) own(e *entry) {
+// track adds e to the known operations.
+func (c *Core) track(e *entry) {
 	c.known++
 	c.resource(e.op.Resource).ops++
 	if e.recurs() {
@@ -203,7 +202,7 @@ func (c *Core) own(e *entry) {
 	}
 }
 
-// replace puts op in the place of the one with the same key.
+// replace replaces the operation in e with op, which has the same key.
 func (c *Core) replace(now time.Duration, e *entry, op lrmd.Op) {
 	c.emit(Save{Change{Dropped: true, CallID: e.call}})
 	c.emit(Report{cancelled(e.op, e.call, lrmd.Result{})})
@@ -229,7 +228,8 @@ func (c *Core) resource(name string) *resource {
 	return r
 }
 
-// Cancel ends a recurring operation, or a one-shot one that has not started.
+// Cancel cancels a recurring operation, or a one-shot operation that has not started. It
+// reports whether there was such an operation.
 func (c *Core) Cancel(now time.Duration, k Key) (bool, []Output) {
 	e := c.find(k)
 	if e == nil || e.cancelled {
@@ -258,15 +258,13 @@ func (c *Core) find(k Key) *entry {
 	return nil
 }
 
-// cancel ends e, at once or, where it runs, when its run has ended. What must
-// survive forgets it at once in both cases:
-//
-//  1. a monitor runs and is cancelled; 2. the executor is killed before the run
-//     has ended; 3. the next one must not take the monitor up again.
+// cancel cancels e immediately or, if e is running, when the run ends. In both cases it
+// removes e from the saved state immediately. Otherwise, if the executor crashed before
+// the run ended, the next executor would resume a canceled monitor.
 func (c *Core) cancel(now time.Duration, e *entry) {
 	c.emit(Save{Change{Dropped: true, CallID: e.call}})
 	if e.recurs() {
-		// It is no longer watched: its result means nothing now.
+		// The resource is no longer monitored, so the last result is out of date.
 		delete(c.history, KeyOf(e.op))
 	}
 	if e.phase == running {
@@ -290,24 +288,25 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 	c.drop(e)
 }
 
-// cancelled is the last result of a call that was ended before it could end by
-// itself; r says what else is known of it.
+// cancelled returns the final result of a canceled call. The remaining fields are taken
+// from r.
 func cancelled(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	r.Op, r.CallID = op, call
 	r.Status, r.ExitCode = lrmd.StatusCancelled, 0
 	return r
 }
 
-// cancellation keeps the exit code that was reported last: a monitor that has failed does
-// not end with OK.
+// cancellation returns the final result for a canceled entry. It keeps the last reported
+// exit code, so that canceling a failed monitor does not report success.
 func (e *entry) cancellation(r lrmd.Result) lrmd.Result {
 	r = cancelled(e.op, e.call, r)
 	r.ExitCode = e.last.exit
 	return r
 }
 
-// Forget ends what is not running of a resource, "" for all, and drops its history.
-// A one-shot operation that runs is still awaited, reported and remembered.
+// Forget cancels a resource's recurring and pending operations and deletes its history.
+// An empty name selects all resources. A running one-shot operation continues, and its
+// result is reported and remembered.
 func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
 	if name == "" {
@@ -320,7 +319,7 @@ func (c *Core) Forget(now time.Duration, name string) []Output {
 	return c.take()
 }
 
-// names lists the resources of which anything is known, sorted.
+// names returns the sorted names of all resources that have operations or history.
 func (c *Core) names() []string {
 	names := slices.Collect(maps.Keys(c.resources))
 	for k := range c.history {
@@ -360,7 +359,7 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 }
 
-// Tick makes happen what has fallen due.
+// Tick handles all timers that have expired.
 func (c *Core) Tick(now time.Duration) []Output {
 	for len(c.timers) > 0 && c.timers[0].due <= now {
 		e := c.timers[0]
@@ -377,7 +376,7 @@ func (c *Core) Tick(now time.Duration) []Output {
 	return c.take()
 }
 
-// Next returns when Tick has something to do.
+// Next returns the time at which Tick should be called next.
 func (c *Core) Next() (at time.Duration, ok bool) {
 	if len(c.timers) == 0 {
 		return 0, false
@@ -385,9 +384,8 @@ func (c *Core) Next() (at time.Duration, ok bool) {
 	return c.timers[0].due, true
 }
 
-// Finished takes the end of a run and completes its result by what the queue
-// knows: the operation, its call and how long it waited. A run that is not under
-// way is ignored.
+// Finished handles the end of a run. It adds the operation, the call ID and the queuing
+// time to the result. An unknown run is ignored.
 func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	e := c.running[run]
 	if e == nil {
@@ -414,7 +412,7 @@ func (c *Core) conclude(now time.Duration, e *entry, res lrmd.Result) {
 		e.again = false
 		c.enqueue(now, e)
 	case e.recurs():
-		c.note(e, res)
+		c.reportIfChanged(e, res)
 		e.phase = waiting
 		c.arm(e, now+e.op.Interval)
 	default:
@@ -424,8 +422,9 @@ func (c *Core) conclude(now time.Duration, e *entry, res lrmd.Result) {
 	}
 }
 
-// note reports a recurring operation's result if it is news.
-func (c *Core) note(e *entry, res lrmd.Result) {
+// reportIfChanged reports the result of a recurring operation if it differs from the
+// previous one, or if the operation asks for every result.
+func (c *Core) reportIfChanged(e *entry, res lrmd.Result) {
 	v := verdict{res.ExitCode, res.Status}
 	if e.reported && v == e.last && !e.op.Every {
 		return
@@ -453,7 +452,8 @@ func (c *Core) drop(e *entry) {
 		delete(c.byKey, KeyOf(e.op))
 	}
 	r := c.resources[e.op.Resource]
-	if r.ops--; r.ops == 0 {
+	r.ops--
+	if r.ops == 0 {
 		delete(c.resources, r.name)
 	}
 }
@@ -480,8 +480,8 @@ func (c *Core) enqueue(now time.Duration, e *entry) {
 	}
 }
 
-// makeReady puts a resource that has something to run and runs nothing at the
-// end of the line.
+// makeReady appends a resource to its lane's ready list if the resource is idle, is not
+// blocked and has a queued operation.
 func (c *Core) makeReady(r *resource) {
 	if r.busy != nil || len(r.queue) == 0 || c.blocked[r.name] > 0 {
 		return

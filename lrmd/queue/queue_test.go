@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// TestQueue runs the scenarios of testdata/scripts. Each command may carry at=TIME. The
-// commands: new, submit RESOURCE ACTION, finish RUN, cancel RESOURCE ACTION,
-// forget RESOURCE, tick, state, snapshot, restart.
+// TestQueue runs the scenarios in testdata/scripts. The commands are new, submit RESOURCE
+// ACTION, finish RUN, cancel RESOURCE ACTION, forget RESOURCE, tick, state, snapshot and
+// restart. Any command can set the time with at=TIME.
 func TestQueue(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		s := &script{core: New(Config{MaxOnce: 2, MaxRecurring: 2, MaxOps: 100})}
@@ -175,9 +175,9 @@ func snapshot(s lrmd.Snapshot) string {
 	return b.String()
 }
 
-func TestOperationsOutOfRangeAreRefused(t *testing.T) {
+func TestInvalidOperationsAreRefused(t *testing.T) {
 	good := lrmd.Op{Resource: "r", Action: "start", Agent: lrmd.Agent{Class: "ocf", Type: "T"}}
-	for what, spoil := range map[string]func(*lrmd.Op){
+	for what, invalidate := range map[string]func(*lrmd.Op){
 		"no resource":       func(o *lrmd.Op) { o.Resource = "" },
 		"no action":         func(o *lrmd.Op) { o.Action = "" },
 		"no agent":          func(o *lrmd.Op) { o.Agent = lrmd.Agent{} },
@@ -185,13 +185,14 @@ func TestOperationsOutOfRangeAreRefused(t *testing.T) {
 		"endless timeout":   func(o *lrmd.Op) { o.Timeout = 1<<63 - 1 },
 	} {
 		op := good
-		spoil(&op)
+		invalidate(&op)
 		if _, _, err := New(DefaultConfig(1)).Submit(0, op); !errors.Is(err, lrmd.ErrInvalid) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	// The schema allows an empty type: that nothing of it is installed is for the
-	// class to say. A refusal would count as a failure, for which nodes are fenced.
+	// The schema allows an empty agent type, so the queue must accept it and let the
+	// class report it as not installed. A refusal would count as a failure and could get
+	// the node fenced.
 	good.Agent.Type = ""
 	if _, _, err := New(DefaultConfig(1)).Submit(0, good); err != nil {
 		t.Errorf("an agent without a name: %v", err)

@@ -5,23 +5,22 @@ package queue
 
 import "github.com/quorate/quorate/lrmd"
 
-// maxEnded bounds the requests remembered whose operation has ended. They are
-// repeated within the seconds that a broken connection takes to heal.
+// maxEnded limits how many finished requests are remembered. Retries arrive within the
+// few seconds that a reconnection takes.
 const maxEnded = 4096
 
-// A request is one wish of the controller's: its transition key, and the
-// operation, in case two wishes are given the same key.
+// A request identifies one request from the controller by its transition key. It also
+// includes the operation, in case two requests have the same transition key.
 type request struct {
 	key      Key
 	userData string
 }
 
-// requests remember which call a request became, so that one that is repeated
-// after a broken connection runs once. Requests without a transition key are not
-// remembered.
+// requests maps requests to call IDs, so that a request that is retried after a broken
+// connection runs only once. Requests without a transition key are not tracked.
 type requests struct {
 	calls map[request]int
-	ended []request // oldest first, at most max
+	ended []request // oldest first; at most max entries
 	max   int
 }
 
@@ -29,20 +28,20 @@ func newRequests(limit int) requests { return requests{calls: map[request]int{},
 
 func requestOf(op lrmd.Op) request { return request{key: KeyOf(op), userData: op.UserData} }
 
-// call returns the call that a request became.
+// call returns the call ID that was assigned to a request.
 func (r *requests) call(op lrmd.Op) (int, bool) {
 	call, ok := r.calls[requestOf(op)]
 	return call, ok
 }
 
-// accept notes the call of a new operation.
+// accept records the call ID of a new operation.
 func (r *requests) accept(op lrmd.Op, call int) {
 	if op.UserData != "" {
 		r.calls[requestOf(op)] = call
 	}
 }
 
-// end says that the operation has ended. From now on it may be forgotten.
+// end marks a request as finished, which makes it eligible for eviction.
 func (r *requests) end(op lrmd.Op) {
 	q := requestOf(op)
 	if _, ok := r.calls[q]; !ok {

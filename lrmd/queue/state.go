@@ -15,11 +15,12 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// LostReason is the exit reason of operations that an executor's death lost.
+// LostReason is the exit reason of an operation that was in flight when the executor
+// stopped or crashed.
 const LostReason = "the executor was restarted before the operation ended"
 
-// Restore fills an empty core with what a dead executor left: operations given
-// once are lost and reported so, recurring ones go on at once.
+// Restore loads the state of a crashed executor into an empty Core. Unfinished one-shot
+// operations are reported as lost, and recurring operations resume immediately.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall
 	c.strays = s.Strays
@@ -49,7 +50,7 @@ func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 			e.reported, e.last = true, verdict{last.ExitCode, last.Status}
 		}
 		c.requests.accept(p.Op, p.CallID)
-		c.own(e)
+		c.track(e)
 		c.enqueue(now, e)
 	}
 	c.dispatch(now)
@@ -63,9 +64,9 @@ func lost(p Pending, wall time.Time) lrmd.Result {
 	}
 }
 
-// End reports, at an orderly stop of the executor, how everything that is still
-// known ends: one-shot operations are lost, recurring ones cancelled. Nothing is
-// to be saved of it, and the core is of no use afterwards.
+// End returns the final reports for a clean shutdown of the executor. One-shot operations
+// are reported as lost and recurring operations as canceled. Nothing needs to be saved,
+// and the Core must not be used afterwards.
 func (c *Core) End(wall time.Time) []Output {
 	for _, e := range c.entries() {
 		if e.recurs() || e.cancelled {
@@ -77,7 +78,7 @@ func (c *Core) End(wall time.Time) []Output {
 	return c.take()
 }
 
-// Snapshot returns what is known, in the order of call ids.
+// Snapshot returns the current results and operations, ordered by call ID.
 func (c *Core) Snapshot() lrmd.Snapshot {
 	var s lrmd.Snapshot
 	known := map[string]bool{}
@@ -101,7 +102,7 @@ func (c *Core) Snapshot() lrmd.Snapshot {
 	return s
 }
 
-// Saved returns what must survive, for a rewritten journal.
+// Saved returns the state that must survive a crash, for rewriting the journal.
 func (c *Core) Saved() Saved {
 	now := c.Snapshot()
 	s := Saved{LastCall: c.lastCall, Results: now.Results, Strays: now.Strays}
@@ -119,11 +120,11 @@ func (c *Core) Saved() Saved {
 	return s
 }
 
-// Left returns what an orderly stop leaves to the next executor.
+// Left returns the state that a clean shutdown leaves for the next executor.
 func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
 
-// WithoutResults returns a state that claims nothing about any resource, so that all of them
-// are probed again. It keeps the last call ID and the names of the resources that may run.
+// WithoutResults returns a state without any results, so that all resources are probed
+// again. It keeps the last call ID and the names of the resources that may be running.
 func (s Saved) WithoutResults() Saved {
 	runs := map[string]bool{}
 	for _, r := range s.Results {
@@ -140,7 +141,7 @@ func (s Saved) WithoutResults() Saved {
 	return Saved{LastCall: s.LastCall, Strays: slices.Concat(s.Strays, slices.Sorted(maps.Keys(runs)))}
 }
 
-// entries lists all operations by call id.
+// entries returns all operations, ordered by call ID.
 func (c *Core) entries() []*entry {
 	seen := map[*entry]bool{}
 	var all []*entry
@@ -166,7 +167,7 @@ func (c *Core) entries() []*entry {
 	return all
 }
 
-// Counts returns how many operations run, and how many wait for their turn.
+// Counts returns the number of running and of queued operations.
 func (c *Core) Counts() (running, waiting int) {
 	for _, r := range c.resources {
 		waiting += len(r.queue)
@@ -174,7 +175,7 @@ func (c *Core) Counts() (running, waiting int) {
 	return len(c.running), waiting
 }
 
-// String shows the state for tests and debugging.
+// String describes the state, for tests and debugging.
 func (c *Core) String() string {
 	var b strings.Builder
 	for _, e := range c.entries() {

@@ -11,12 +11,14 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// BlockedReason is the exit reason of an operation that waited in vain for an unkillable agent.
+// BlockedReason is the exit reason of an operation that timed out waiting for an
+// unkillable agent to exit.
 const BlockedReason = "an earlier agent of the resource cannot be killed and may still act"
 
-// Abandon is [Core.Finished] for a run with a process that survived SIGKILL. That process may
-// still change the resource, as a hung mount does when its disk returns, so the resource is
-// blocked until [Core.Unblock]. A monitor changes nothing and blocks nothing.
+// Abandon is like [Core.Finished], but for a run whose process survived SIGKILL. That
+// process may still change the resource, as a hung mount does when its disk comes back,
+// so the resource is blocked until [Core.Unblock] is called. A monitor changes nothing
+// and therefore does not block the resource.
 func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked bool, out []Output) {
 	e := c.running[run]
 	blocked = e != nil && e.op.Action != "monitor"
@@ -26,8 +28,9 @@ func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked boo
 	return blocked, c.Finished(now, run, res)
 }
 
-// Block keeps the operations of a resource from starting until each call of Block is matched by
-// one of [Core.Unblock]. An operation that waits for longer than its timeout fails.
+// Block prevents a resource's operations from starting until each call to Block has been
+// matched by a call to [Core.Unblock]. An operation that waits longer than its timeout
+// fails.
 func (c *Core) Block(now time.Duration, name string) {
 	c.blocked[name]++
 	r := c.resources[name]
@@ -40,7 +43,7 @@ func (c *Core) Block(now time.Duration, name string) {
 	}
 }
 
-// Unblock notes that a process that blocked a resource has ended.
+// Unblock records that a process that was blocking a resource has exited.
 func (c *Core) Unblock(now time.Duration, name string) []Output {
 	c.blocked[name]--
 	if c.blocked[name] > 0 {
@@ -57,7 +60,7 @@ func (c *Core) Unblock(now time.Duration, name string) []Output {
 	return c.take()
 }
 
-// expire fails an operation of a blocked resource.
+// expire fails an operation that timed out while its resource was blocked.
 func (c *Core) expire(now time.Duration, e *entry) {
 	r := c.resources[e.op.Resource]
 	r.queue = remove(r.queue, e)
@@ -71,7 +74,8 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled lists the resources that a surviving agent of a former executor may act on.
+// Unsettled returns the resources that a surviving agent of the previous executor may
+// still be acting on.
 func (s Saved) Unsettled() []string {
 	names := slices.Clone(s.Strays)
 	for _, p := range s.Once {

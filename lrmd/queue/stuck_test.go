@@ -20,7 +20,7 @@ func TestUnkillableStartBlocksStop(t *testing.T) {
 		}
 		c.Abandon(time.Second, 1, lrmd.Result{Status: lrmd.StatusTimeout})
 		if running, _ := c.Counts(); running != 0 {
-			t.Fatal("the stop runs beside the start")
+			t.Fatal("the stop runs while the start is still running")
 		}
 		if ends {
 			c.Unblock(2*time.Second, "disk")

@@ -3,7 +3,7 @@
 
 package queue
 
-// timers is a heap of the entries that wait, by when they are due, then by call.
+// timers is a heap of waiting entries, ordered by due time and then by call ID.
 type timers []*entry
 
 func (t timers) Len() int { return len(t) }

@@ -9,28 +9,28 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// DefaultTimeout is the time an operation has that says nothing of it.
+// DefaultTimeout is the timeout of an operation that does not specify one.
 const DefaultTimeout = 20 * time.Second
 
-// maxSpan bounds intervals, delays and timeouts.
+// maxSpan is the maximum interval, start delay or timeout.
 const maxSpan = 10 * 365 * 24 * time.Hour
 
-// Config bounds the core.
+// Config holds the limits of a Core.
 type Config struct {
-	// MaxOnce and MaxRecurring are how many one-shot operations, and how many
-	// recurring ones, run at a time.
+	// MaxOnce and MaxRecurring limit how many one-shot and recurring operations run
+	// concurrently.
 	MaxOnce, MaxRecurring int
-	// MaxOps is how many operations may be known at a time.
+	// MaxOps limits the total number of running, queued and idle recurring operations.
 	MaxOps int
 }
 
-// DefaultConfig returns the bounds for a machine with that many processors.
+// DefaultConfig returns the default limits for a machine with the given number of CPUs.
 func DefaultConfig(cpus int) Config {
 	n := max(4, 2*cpus)
 	return Config{MaxOnce: n, MaxRecurring: n, MaxOps: 20_000}
 }
 
-// A Key names an operation of a resource.
+// A Key identifies an operation on a resource.
 type Key struct {
 	Resource, Action string
 	Interval         time.Duration
@@ -39,38 +39,38 @@ type Key struct {
 // KeyOf returns the operation's key.
 func KeyOf(op lrmd.Op) Key { return Key{op.Resource, op.Action, op.Interval} }
 
-// A Run numbers one start of one operation.
+// A Run identifies one execution of an operation.
 type Run uint64
 
-// An Output is something for the shell to do.
+// An Output is an action that the caller of the Core must perform.
 type Output interface{ output() }
 
-// Start says to run an operation now.
+// Start tells the caller to run an operation now.
 type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
 }
 
-// Kill says to kill a run; its end is still awaited.
+// Kill tells the caller to kill a run. The caller must still report when the run ends.
 type Kill struct{ Run Run }
 
-// Report says to send a result to watchers.
+// Report tells the caller to send a result to the watchers.
 type Report struct{ Result lrmd.Result }
 
-// Save says to note a change of state durably.
+// Save tells the caller to write a change to the journal.
 type Save struct{ Change Change }
 
-// A Change is one step of the state that survives the executor's death.
+// A Change is an update to the state that survives a crash of the executor.
 type Change struct {
-	// Accepted is a new operation, with its call id.
+	// Accepted is a newly accepted operation, and CallID is its call ID.
 	Accepted *lrmd.Op
 	CallID   int
-	// Result is a result to remember.
+	// Result is a result to add to the history.
 	Result *lrmd.Result
-	// Dropped says that the operation of CallID has ended without a result.
+	// Dropped is set if the operation with this CallID ended without a result.
 	Dropped bool
-	// Forgotten is a resource whose history is no more.
+	// Forgotten names a resource whose history was deleted.
 	Forgotten string
 }
 
@@ -79,18 +79,18 @@ func (Kill) output()   {}
 func (Report) output() {}
 func (Save) output()   {}
 
-// A Saved is what survives the executor's death.
+// Saved is the state that survives a crash of the executor.
 type Saved struct {
 	LastCall  int
 	Results   []lrmd.Result
 	Recurring []Pending
-	// Once are the one-shot operations that were accepted and have no result.
+	// Once lists the one-shot operations that were accepted but have no result yet.
 	Once []Pending
-	// Strays are as in [lrmd.Snapshot].
+	// Strays has the same meaning as in [lrmd.Snapshot].
 	Strays []string
 }
 
-// A Pending is an operation with its call id.
+// A Pending is an accepted operation and its call ID.
 type Pending struct {
 	CallID int
 	Op     lrmd.Op

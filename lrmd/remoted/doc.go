@@ -1,10 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package remoted is the daemon of a machine that runs resources without being a member of
-// the ring: the executor behind a [link.Door], and sockets for the tools that lead to the
-// cluster node that holds the connection.
+// Package remoted implements the daemon of a remote node, which runs resources without
+// being a member of the ring. The daemon serves an executor through a [link.Door], and
+// forwards connections from local tools to the cluster node that holds the remote node.
 //
-// It decides nothing. Resources run on while no node is attached, and the next holder
-// finds them as they are. Told to end, it has the cluster move them away first.
+// The daemon makes no decisions. Resources keep running while no cluster node is
+// attached, and the next holder takes them over as they are. When the daemon is told to
+// stop, it first asks the cluster to move its resources away.
 package remoted

@@ -16,14 +16,15 @@ import (
 )
 
 const (
-	// movePatience is how long a tool waits for a connection that moves.
-	movePatience = 2 * time.Second
-	// maxTools bounds the connections of tools to one socket; more wait.
+	// reattachTimeout is how long a tool waits while the connection moves to another
+	// cluster node.
+	reattachTimeout = 2 * time.Second
+	// maxTools limits the concurrent connections to one socket. Further connections wait.
 	maxTools = 100
 )
 
-// relay passes the connections of tools on to a service of the holder. Who may use the
-// socket acts as this node there.
+// relay forwards connections from local tools to a service on the holder. The holder
+// treats anyone who can connect to the socket as this remote node.
 func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Service) {
 	var tools errgroup.Group
 	tools.SetLimit(maxTools)
@@ -31,7 +32,7 @@ func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Servic
 	for ctx.Err() == nil {
 		tool, err := socket.Accept()
 		if err != nil {
-			<-m.env.Clock.NewTimer(10 * time.Millisecond).C() // out of descriptors
+			<-m.env.Clock.NewTimer(10 * time.Millisecond).C() // probably out of file descriptors
 			continue
 		}
 		tools.Go(func() error {
@@ -48,7 +49,7 @@ func (m *machine) pass(ctx context.Context, tool net.Conn, to link.Service) {
 	if hold, _, _ := m.door.State(); hold == (link.Hold{}) {
 		return
 	}
-	soon, cancel := context.WithTimeout(ctx, movePatience)
+	soon, cancel := context.WithTimeout(ctx, reattachTimeout)
 	defer cancel()
 	s, err := m.session(soon)
 	if err != nil {
@@ -61,7 +62,7 @@ func (m *machine) pass(ctx context.Context, tool net.Conn, to link.Service) {
 	var wg sync.WaitGroup
 	for _, way := range [][2]net.Conn{{tool, stream}, {stream, tool}} {
 		wg.Go(func() {
-			_, _ = io.Copy(way[0], way[1]) // both ends notice by the close
+			_, _ = io.Copy(way[0], way[1]) // closing the connection signals the error to both ends
 			way[0].Close()
 		})
 	}

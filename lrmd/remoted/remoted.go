@@ -27,21 +27,23 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// Times of a shutdown.
+// Timeouts for shutting down.
 const (
-	// lonelyLimit is waited for a cluster node that could move the resources away.
-	lonelyLimit = 30 * time.Second
-	drainLimit  = 30 * time.Minute
-	closeGrace  = 10 * time.Second // for operations that still run then
+	// detachedTimeout is how long a shutdown waits for a cluster node to attach and move
+	// the resources away.
+	detachedTimeout = 30 * time.Second
+	drainTimeout    = 30 * time.Minute
+	closeGrace      = 10 * time.Second // for operations that are still running at exit
 )
 
-// Setup defines the daemon's own flags and returns its body.
+// Setup defines the daemon's flags and returns the function that runs the daemon.
 func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
-	address := fs.String("address", os.Getenv("PCMK_remote_address"), "`address` to listen on; all if empty")
+	address := fs.String("address", os.Getenv("PCMK_remote_address"), "`address` to listen on (default: all addresses)")
 	port := fs.String("port", cmp.Or(os.Getenv("PCMK_remote_port"), link.DefaultPort), "TCP `port` to listen on")
-	fs.StringVar(port, "p", *port, "the same as -port")
+	fs.StringVar(port, "p", *port, "same as -port")
 	return func(ctx context.Context, env *daemon.Env) error {
-		// Before the umask: others go through this folder to their sockets.
+		// Create the directory before setting the umask, because other users need to
+		// reach the sockets in it.
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
@@ -55,13 +57,14 @@ func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	}
 }
 
-// Run serves the cluster on lis until ctx has ended and the node is drained.
+// Run serves the cluster on lis until ctx is done and the node's resources have been
+// moved away.
 func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	sockets := map[link.Service]net.Listener{}
 	for service, name := range map[link.Service]string{link.CIB: "cibd", link.Controller: "crmd"} {
 		socket, err := ipc.Listen(env.Paths.Socket(name))
 		if err != nil {
-			return fmt.Errorf("%w; a machine is a cluster node or a remote node, not both", err)
+			return fmt.Errorf("%w; a machine cannot be both a cluster node and a remote node", err)
 		}
 		defer socket.Close()
 		sockets[service] = socket
@@ -114,17 +117,19 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 	m.tunnel.Take(stream)
 }
 
-// forget has the next holder probe: outside the cluster things may be changed by hand.
+// forget deletes the operation history, so that the next holder probes all resources.
+// They may be changed manually while the node is outside the cluster.
 func (m *machine) forget(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
 	if err := m.executor.Forget(ctx, ""); err != nil {
-		m.env.Log.Warn("executor keeps its history", "error", err)
+		m.env.Log.Warn("cannot clear the operation history", "error", err)
 	}
 }
 
-// awaitCluster holds monitors back while no node is attached. Those of databases ask the
-// CIB, and would fail for nothing while the connection moves.
+// awaitCluster delays recurring operations while no cluster node is attached. Some
+// monitors, such as those of databases, query the CIB and would fail needlessly while the
+// connection moves.
 func (m *machine) awaitCluster(ctx context.Context, req agents.Request) error {
 	if req.Interval == 0 {
 		return nil
@@ -133,7 +138,7 @@ func (m *machine) awaitCluster(ctx context.Context, req agents.Request) error {
 	return err
 }
 
-// session waits for a node to be attached.
+// session waits until a cluster node is attached and returns its session.
 func (m *machine) session(ctx context.Context) (*link.Session, error) {
 	for ctx.Err() == nil {
 		_, s, changed := m.door.State()
@@ -148,26 +153,27 @@ func (m *machine) session(ctx context.Context) (*link.Session, error) {
 	return nil, ctx.Err()
 }
 
-// drain asks the cluster to move everything away, until it lets the machine go.
+// drain asks the cluster to move all resources away and waits until the cluster releases
+// this node.
 func (m *machine) drain() {
 	m.door.Closing()
 	began := m.env.Clock.Now()
-	for attended := began; ; {
+	for lastAttached := began; ; {
 		hold, s, changed := m.door.State()
 		now := m.env.Clock.Now()
 		switch {
 		case hold == link.Hold{}:
 			return
-		case now-attended > lonelyLimit || now-began > drainLimit:
-			m.env.Log.Error("the cluster has not moved the resources away: they run on", "host", hold.Host, "waited", now-began)
+		case now-lastAttached > detachedTimeout || now-began > drainTimeout:
+			m.env.Log.Error("the cluster did not move the resources away; they are still running", "host", hold.Host, "waited", now-began)
 			return
 		case s != nil:
-			attended = now
+			lastAttached = now
 			if stream, err := s.Open(link.Leaving); err == nil {
 				stream.Close()
 			}
 		}
-		m.env.Stopping("stopping, waits for " + hold.Host + " to move the resources away")
+		m.env.Stopping("stopping: waiting for " + hold.Host + " to move the resources away")
 		again := m.env.Clock.NewTimer(time.Second)
 		select {
 		case <-changed:

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package reset restarts the machine at once, without stopping or writing
-// anything: for a node that must not go on. It owns the watchdog, and watches the
-// node's mailboxes on SBD disks.
+// Package reset reboots the machine immediately, without stopping services or syncing
+// disks, when the node must not keep running. It also owns the watchdog and monitors the
+// node's slots on SBD disks.
 package reset

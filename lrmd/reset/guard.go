@@ -25,47 +25,49 @@ import (
 )
 
 const (
-	// dutyFile exists while the cluster relies on this node's mailboxes being watched. It is
-	// not in the folder of the sockets, where users other than root may write.
-	dutyFile = "/run/quorate-sbd.json"
-	// diskPatience is how long a start waits for its disks, beyond what their timeouts ask for.
-	diskPatience = 30 * time.Second
+	// stateFile exists while the cluster relies on this node monitoring its SBD slots. It
+	// is not in the socket directory, because users other than root can write there.
+	stateFile = "/run/quorate-sbd.json"
+	// diskStartTimeout is how long startup waits for the disks, in addition to the
+	// timeouts stored on them.
+	diskStartTimeout = 30 * time.Second
 )
 
-// A duty is what an executor that is restarted takes over from the one before it.
-type duty struct {
+// A savedState is the state that a restarted executor takes over from its predecessor.
+type savedState struct {
 	Settings sbd.Settings
 	Timeouts sbd.Timeouts
-	ByQuorum time.Duration // the timeout that the controller asked for
+	ByQuorum time.Duration // watchdog timeout requested by the controller
 }
 
-// A Guard feeds a node's watchdog, for the controller and for the SBD disks, which it
-// watches. It is safe for concurrent use.
+// A Guard monitors a node's SBD disks and feeds the watchdog on behalf of both the disks
+// and the controller. It is safe for concurrent use.
 type Guard struct {
 	Paths paths.Tree
 	Clock clock.Clock
 	Log   *slog.Logger
-	// Watchdog is [Watchdog.Feed], and End is [Watchdog.End].
+	// Watchdog and End are normally [Watchdog.Feed] and [Watchdog.End].
 	Watchdog func(timeout time.Duration) (string, error)
 	End      func(sbd.Message) error
 
-	mu       sync.Mutex
-	claims   claims       // guarded by mu
-	name     string       // guarded by mu; of the watchdog
-	watcher  *sbd.Watcher // guarded by mu; nil unless disks are watched
-	settings sbd.Settings // guarded by mu
-	onDuty   bool         // guarded by mu
-	said     string       // guarded by mu; the faults that were last logged
+	mu           sync.Mutex
+	claims       claims       // guarded by mu
+	name         string       // guarded by mu; name of the watchdog
+	watcher      *sbd.Watcher // guarded by mu; nil unless disks are being monitored
+	settings     sbd.Settings // guarded by mu
+	reliedOn     bool         // guarded by mu; stateFile exists
+	loggedFaults string       // guarded by mu; the faults that were last logged
 }
 
-// Feed feeds the watchdog for the controller and returns its name. A timeout of 0 ends that.
+// Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
+// timeout of 0 withdraws the controller's use of the watchdog.
 func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	was := g.claims[byQuorum]
 	err := g.feedLocked(byQuorum, timeout, g.Clock.Now())
 	if err != nil {
-		g.claims[byQuorum] = claim{} // a timeout that the device refuses must not take it from the disks
+		g.claims[byQuorum] = claim{} // drop the rejected timeout, so that the disks can still use the watchdog
 	}
 	if errors.Is(err, syscall.EBUSY) && g.sbdRuns() {
 		err = errors.New("sbd holds the watchdog: unset stonith-watchdog-timeout, or move SBD_DEVICE to /etc/default/quorate")
@@ -84,8 +86,8 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) (err error) {
 	return err
 }
 
-// Vouch takes in the controller's word, and returns the program that watches this node's
-// mailboxes, or "".
+// Vouch records the controller's report on the node's health. It returns the name of the
+// program that monitors this node's SBD slots, or "" if there is none.
 func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -94,30 +96,31 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 		return "sbd", nil
 	case g.watcher == nil:
 		return "", nil
-	case s.Left && g.onDuty:
-		g.onDuty, err = false, os.Remove(g.Paths.Abs(dutyFile))
-	case !s.Left && !g.onDuty:
+	case s.Left && g.reliedOn:
+		g.reliedOn, err = false, os.Remove(g.Paths.Abs(stateFile))
+	case !s.Left && !g.reliedOn:
 		err = g.saveLocked()
 	}
-	return "lrmd", errors.Join(err, g.obeyLocked(s.Sound))
+	return "lrmd", errors.Join(err, g.applyLocked(s.Sound))
 }
 
 func (g *Guard) sbdRuns() bool {
-	pid, _ := os.ReadFile(g.Paths.Abs("/run/sbd.pid")) // without it, the next file is missing too
+	pid, _ := os.ReadFile(g.Paths.Abs("/run/sbd.pid")) // if this fails, so does the next read
 	name, _ := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/comm")
 	return string(name) == "sbd\n"
 }
 
 func (g *Guard) saveLocked() error {
-	text, _ := json.Marshal(duty{g.settings, g.watcher.Timeouts(), g.claims[byQuorum].timeout}) // of strings and numbers
-	err := atomicfile.WriteFile(g.Paths.Abs(dutyFile), text, 0o600)
-	g.onDuty = g.onDuty || err == nil
+	text, _ := json.Marshal(savedState{g.settings, g.watcher.Timeouts(), g.claims[byQuorum].timeout}) // cannot fail for strings and numbers
+	err := atomicfile.WriteFile(g.Paths.Abs(stateFile), text, 0o600)
+	g.reliedOn = g.reliedOn || err == nil
 	return err
 }
 
-// Watch begins to watch the disks that the variables name, if any, and returns once
-// resources may run. Until then it keeps telling waiting why not. stop ends the watch; it
-// leaves the watchdog armed unless the controller has left.
+// Watch starts monitoring the SBD disks named in v, if any, and returns once resources
+// may run. Until then, it calls waiting periodically with the reason for the delay. The
+// stop function ends the monitoring. It leaves the watchdog armed unless the controller
+// has left the cluster.
 func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
 	s, err := g.prepare(v)
 	if err != nil || len(s.Devices) == 0 {
@@ -133,7 +136,7 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 		g.release()
 	}
 	for began, ready := g.Clock.Now(), false; !ready; {
-		if err = g.turn(ctx, turns, tick); err == nil {
+		if err = g.step(ctx, turns, tick); err == nil {
 			ready, err = g.ready(began, waiting)
 		}
 		if err != nil {
@@ -144,41 +147,43 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	g.Log.Info("sbd disks are watched", "devices", s.Devices, "slot", s.Node)
 	wg.Go(func() {
 		for running.Err() == nil {
-			_ = g.turn(running, turns, tick) // it is logged, and the next turn tries again
+			_ = g.step(running, turns, tick) // errors are logged, and the next step retries
 		}
 	})
 	return stop, nil
 }
 
-// prepare makes the watcher. A node that is in use keeps the settings that it started with.
+// prepare creates the watcher. If the cluster already relies on this node's watcher, the
+// saved settings are used instead of the current ones.
 func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var d duty
-	text, err := os.ReadFile(g.Paths.Abs(dutyFile))
+	var d savedState
+	text, err := os.ReadFile(g.Paths.Abs(stateFile))
 	switch {
 	case err == nil:
-		g.onDuty, err = true, json.Unmarshal(text, &d)
+		g.reliedOn, err = true, json.Unmarshal(text, &d)
 	case !errors.Is(err, fs.ErrNotExist) && len(v.Devices()) > 0:
 	case len(v.Devices()) == 0:
 		return d.Settings, nil
 	case g.sbdRuns():
-		g.Log.Warn("sbd still runs and keeps the disks", "remedy", "systemctl restart corosync")
+		g.Log.Warn("sbd is still running and keeps monitoring the disks", "remedy", "systemctl restart corosync")
 		return d.Settings, nil
 	default:
-		host, _ := os.Hostname() // an empty name is refused
+		host, _ := os.Hostname() // Settings rejects an empty name
 		d.Settings, err = v.Settings(host)
 	}
 	if err != nil {
-		return d.Settings, fmt.Errorf("settings of SBD: %w", err)
+		return d.Settings, fmt.Errorf("SBD settings: %w", err)
 	}
 	for _, line := range v.Idle() {
 		g.Log.Warn("a setting has no effect", "setting", line)
 	}
 	g.settings, g.watcher = d.Settings, sbd.NewWatcher(d.Settings, g.Clock.Now())
-	if g.onDuty {
+	if g.reliedOn {
 		g.watcher.Resume(d.Timeouts)
-		// Both deadlines count as passed: a restart must not put either off.
+		// Treat both deadlines as expired, so that a restart cannot postpone either of
+		// them.
 		g.claims = claims{byQuorum: {timeout: d.ByQuorum}, byDisks: {timeout: d.Timeouts.Watchdog}}
 	}
 	return d.Settings, nil
@@ -194,7 +199,7 @@ func (g *Guard) ready(began time.Duration, waiting func(string)) (bool, error) {
 		return true, nil
 	case faults == nil:
 		waiting("waiting for the SBD disks and SBD_DELAY_START")
-	case errors.Is(faults, sbd.ErrUnclean), now > began+diskPatience+t.Allocate+t.MsgWait+g.watcher.Delay():
+	case errors.Is(faults, sbd.ErrUnclean), now > began+diskStartTimeout+t.Allocate+t.MsgWait+g.watcher.Delay():
 		return false, faults
 	default:
 		waiting("waiting for " + faults.Error())
@@ -202,8 +207,8 @@ func (g *Guard) ready(began time.Duration, waiting func(string)) (bool, error) {
 	return false, nil
 }
 
-// turn waits for a reading or a tick, and acts on it.
-func (g *Guard) turn(ctx context.Context, turns <-chan disks.Turn, tick clock.ChanTimer) error {
+// step waits for a disk reading or a tick and acts on it.
+func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.ChanTimer) error {
 	var read *disks.Turn
 	select {
 	case <-ctx.Done():
@@ -218,22 +223,22 @@ func (g *Guard) turn(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 	if read != nil {
 		read.Then(g.watcher.Read(read.Reading), g.watcher.Pause())
 	}
-	err := g.obeyLocked(false)
-	if faults := errors.Join(err, g.watcher.Faults(g.Clock.Now())); faults == nil && g.said != "" {
-		g.said = ""
+	err := g.applyLocked(false)
+	if faults := errors.Join(err, g.watcher.Faults(g.Clock.Now())); faults == nil && g.loggedFaults != "" {
+		g.loggedFaults = ""
 		g.Log.Info("all sbd disks are usable")
-	} else if faults != nil && faults.Error() != g.said {
-		g.said = faults.Error()
-		g.Log.Warn("not all sbd disks are usable", "why", g.said)
+	} else if faults != nil && faults.Error() != g.loggedFaults {
+		g.loggedFaults = faults.Error()
+		g.Log.Warn("not all sbd disks are usable", "why", g.loggedFaults)
 	}
 	return err
 }
 
-func (g *Guard) obeyLocked(vouched bool) error {
+func (g *Guard) applyLocked(healthy bool) error {
 	now := g.Clock.Now()
-	switch o := g.watcher.Order(now, vouched); {
+	switch o := g.watcher.Order(now, healthy); {
 	case o.End.Pill():
-		g.Log.Error("this machine ends now", "how", o.End.String(), "why", o.Why)
+		g.Log.Error("self-fencing this machine now", "how", o.End.String(), "why", o.Why)
 		return g.End(o.End)
 	case o.Feed > 0:
 		return g.feedLocked(byDisks, o.Feed, now)
@@ -245,11 +250,11 @@ func (g *Guard) release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.watcher = nil
-	if g.onDuty {
-		g.Log.Warn("the node has not left its cluster: the watchdog resets it unless lrmd is back", "within", g.claims[byDisks].timeout)
+	if g.reliedOn {
+		g.Log.Warn("the node has not left the cluster; the watchdog will reset it unless lrmd restarts", "within", g.claims[byDisks].timeout)
 	} else if g.name != "" {
 		if err := g.feedLocked(byDisks, 0, g.Clock.Now()); err != nil {
-			g.Log.Error("the watchdog is not disarmed", "error", err.Error())
+			g.Log.Error("cannot disarm the watchdog", "error", err.Error())
 		}
 	}
 }

@@ -20,7 +20,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A machine has a file for a disk, and only notes how it would have ended.
+// A machine is a simulated node. It uses a file as its SBD disk and only records how it
+// would have been reset.
 type machine struct {
 	*Guard
 	t     *testing.T
@@ -71,7 +72,8 @@ func (m *machine) start() error {
 	return err
 }
 
-// after lets the bubble's time pass, with the controller doing something twice a second.
+// after advances the fake clock by d, calling the controller functions twice a second,
+// and then checks whether and how the machine was reset.
 func (m *machine) after(d time.Duration, ended any, controller ...func()) {
 	m.t.Helper()
 	for range d / (500 * time.Millisecond) {
@@ -88,7 +90,7 @@ func (m *machine) after(d time.Duration, ended any, controller ...func()) {
 func (m *machine) vouch() { m.Vouch(lrmd.Standing{Sound: true}) }
 func (m *machine) feed()  { m.Feed(4 * time.Second) }
 
-func TestAStopDisarmsOnlyAfterTheControllerHasLeft(t *testing.T) {
+func TestStopDisarmsWatchdogOnlyAfterControllerHasLeft(t *testing.T) {
 	for left, ended := range map[bool]any{true: nil, false: "watchdog"} {
 		onMachine(t, func(m *machine) {
 			m.vouch()
@@ -99,7 +101,7 @@ func TestAStopDisarmsOnlyAfterTheControllerHasLeft(t *testing.T) {
 	}
 }
 
-func TestARestartedExecutorObeysThePillThatItFinds(t *testing.T) {
+func TestRestartedExecutorActsOnPendingPoisonPill(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.vouch()
 		m.stop()
@@ -114,7 +116,7 @@ func TestARestartedExecutorObeysThePillThatItFinds(t *testing.T) {
 	})
 }
 
-func TestTheDisksDoNotFeedForTheControllerEvenAfterARestart(t *testing.T) {
+func TestHealthyDisksDoNotExtendControllerDeadlineAcrossRestart(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.after(20*time.Second, nil, m.feed)
 		m.Feed(0)
@@ -127,7 +129,7 @@ func TestTheDisksDoNotFeedForTheControllerEvenAfterARestart(t *testing.T) {
 	})
 }
 
-func TestOnlyTheControllersWordReplacesTheDisks(t *testing.T) {
+func TestNodeSurvivesDiskLossOnlyWhileControllerReportsHealthy(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Remove(m.disk()))
 		m.after(20*time.Second, nil, m.feed, m.vouch)
@@ -135,7 +137,7 @@ func TestOnlyTheControllersWordReplacesTheDisks(t *testing.T) {
 	})
 }
 
-func TestAStartWithoutDisksFailsAndArmsNothing(t *testing.T) {
+func TestStartWithMissingDisksFailsWithoutArmingWatchdog(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		m.must(os.Remove(m.disk()))

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// guestInit gets its variables from the kernel's command line.
+// guestInit is the guest's init script. Its variables come from the kernel command line.
 const guestInit = `#!/bin/sh
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 mount -t proc proc /proc
@@ -31,8 +31,9 @@ $TREE/bin/busybox insmod $TREE/usr/lib/uml/modules/*/kernel/drivers/watchdog/sof
 $PROGRAM -test.run '^TestGuest$'
 `
 
-// QUORATE_UML names a folder into which Debian's user-mode-linux and busybox-static were
-// unpacked. Each row boots that kernel on a read-only view of this machine's files.
+// Each case boots a User-Mode Linux kernel with a read-only view of this machine's files.
+// QUORATE_UML must name a directory into which Debian's user-mode-linux and
+// busybox-static packages have been unpacked.
 func TestWithTheWatchdogOfARealKernel(t *testing.T) {
 	tree := os.Getenv("QUORATE_UML")
 	if tree == "" {
@@ -49,7 +50,7 @@ func TestWithTheWatchdogOfARealKernel(t *testing.T) {
 	} {
 		t.Run(row, func(t *testing.T) {
 			if row == "sbd" && os.Getenv("E2E_SBD") == "" {
-				t.Skip("set E2E_SBD to the folder that test/e2e has filled")
+				t.Skip("set E2E_SBD to the directory in which test/e2e installed sbd")
 			}
 			if got := bootGuest(t, tree, row); !regexp.MustCompile("(?s)" + console).MatchString(got) {
 				t.Errorf("no %q in\n%s", console, got)
@@ -58,7 +59,7 @@ func TestWithTheWatchdogOfARealKernel(t *testing.T) {
 	}
 }
 
-// bootGuest returns the console up to the guest's end.
+// bootGuest boots a guest and returns its console output up to the reset.
 func bootGuest(t *testing.T, tree, row string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -80,15 +81,16 @@ func bootGuest(t *testing.T, tree, row string) string {
 		fmt.Fprintln(&console, lines.Text())
 	}
 	cancel()
-	_ = cmd.Wait() // it is killed
+	_ = cmd.Wait() // the guest was killed, so an error is expected
 	return console.String()
 }
 
-// TestGuest resets the machine that it runs on, and waits in real time for a real watchdog.
+// TestGuest runs only inside the guest. It waits in real time for a real watchdog and
+// resets the machine that it runs on.
 func TestGuest(t *testing.T) {
 	row := os.Getenv("GUEST_ROW")
 	if cpu, _ := os.ReadFile("/proc/cpuinfo"); row == "" || !strings.Contains(string(cpu), "User Mode Linux") {
-		t.Skip("for the guest of TestWithTheWatchdogOfARealKernel")
+		t.Skip("runs only in the guest of TestWithTheWatchdogOfARealKernel")
 	}
 	const timeout = 2 * time.Second
 	names, _ := filepath.Glob("/dev/watchdog[0-9]")
@@ -110,7 +112,7 @@ func TestGuest(t *testing.T) {
 			feed(timeout)
 		}
 		say(0, "fed for long")
-		m.must(dog.file.Close()) // as the death of an executor does
+		m.must(dog.file.Close()) // simulate a crash of the executor
 		dog.file = nil
 		feed(0)
 		say(2*timeout, "disarmed for long")

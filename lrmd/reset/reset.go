@@ -9,24 +9,25 @@ import (
 	"os"
 )
 
-// ErrRelocated keeps a node that shares its machine with others from resetting it.
-var ErrRelocated = errors.New("reset: a node below a folder of its own does not reset the machine")
+// ErrRelocated is returned for a node that has its own root directory. Such a node may
+// share the machine with other nodes and must not reset it.
+var ErrRelocated = errors.New("reset: a node with its own root directory may not reset the machine")
 
-// The kernel's files that allow a reset and order one.
+// The kernel files that enable and trigger a SysRq reset.
 const (
 	allowFile   = "/proc/sys/kernel/sysrq"
 	triggerFile = "/proc/sysrq-trigger"
 )
 
-// Machine has the kernel restart the machine at once. It returns only where that
-// fails. root is the folder that the node's paths are under, if any.
-func Machine(root string) error { return by(root, allowFile, triggerFile, "b") }
+// Machine reboots the machine immediately. It returns only if that fails. root is the
+// node's root directory, if it has one.
+func Machine(root string) error { return sysrq(root, allowFile, triggerFile, "b") }
 
-func by(root, allow, trigger, key string) error {
+func sysrq(root, allow, trigger, key string) error {
 	if root != "" && root != "/" {
 		return ErrRelocated
 	}
-	_ = os.WriteFile(allow, []byte("1"), 0) // where that is refused, resets may be allowed all the same
+	_ = os.WriteFile(allow, []byte("1"), 0) // the reset may work even if this write is refused
 	if err := os.WriteFile(trigger, []byte(key), 0); err != nil {
 		return fmt.Errorf("reset the machine: %w", err)
 	}

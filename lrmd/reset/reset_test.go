@@ -10,26 +10,26 @@ import (
 	"testing"
 )
 
-func TestOnlyANodeWithAMachineOfItsOwnResetsIt(t *testing.T) {
+func TestRelocatedNodeDoesNotResetMachine(t *testing.T) {
 	allow, trigger := filepath.Join(t.TempDir(), "sysrq"), filepath.Join(t.TempDir(), "trigger")
 	for _, f := range []string{allow, trigger} {
 		if err := os.WriteFile(f, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := by("/srv/node1", allow, trigger, "b"); !errors.Is(err, ErrRelocated) {
+	if err := sysrq("/srv/node1", allow, trigger, "b"); !errors.Is(err, ErrRelocated) {
 		t.Errorf("got %v", err)
 	}
 	if b, _ := os.ReadFile(trigger); len(b) != 0 {
-		t.Errorf("the kernel was told %q", b)
+		t.Errorf("the trigger file contains %q", b)
 	}
-	if err := by("", allow, trigger, "b"); err != nil {
+	if err := sysrq("", allow, trigger, "b"); err != nil {
 		t.Error(err)
 	}
 	if b, _ := os.ReadFile(trigger); string(b) != "b" {
-		t.Errorf("the kernel was told %q", b)
+		t.Errorf("the trigger file contains %q", b)
 	}
-	if err := by("/", allow, filepath.Join(t.TempDir(), "none", "trigger"), "b"); err == nil {
-		t.Error("a reset that failed counts as done")
+	if err := sysrq("/", allow, filepath.Join(t.TempDir(), "none", "trigger"), "b"); err == nil {
+		t.Error("a failed reset returned no error")
 	}
 }

@@ -8,20 +8,22 @@ import (
 	"time"
 )
 
-// The two that feed the one watchdog.
+// The two users that share the watchdog.
 const (
 	byQuorum = iota
 	byDisks
 )
 
-// A claim says that the machine must be reset at a deadline. The zero claim is none.
+// A claim demands that the machine be reset at a deadline unless the claim is renewed.
+// The zero value demands nothing.
 type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// feeding returns the timeout for the device, 0 to disarm it, and whether it may be fed now
-// without putting off any deadline. While both feed it, each at its own moments, the
-// timeout is a second shorter than either asks for.
+// feeding returns the timeout to set on the device (0 to disarm it) and reports whether
+// feeding it now keeps every deadline. The two users renew their claims at different
+// times, so if both are active, the timeout is one second less than the shorter of their
+// timeouts.
 func (c claims) feeding(now time.Duration) (time.Duration, bool) {
 	a, b := c[byQuorum].timeout, c[byDisks].timeout
 	timeout := max(a, b)

@@ -17,27 +17,30 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// Software is the name of the watchdog that is only a timer of this process.
+// Software is the device name that selects a timer in this process instead of a kernel
+// watchdog.
 const Software = "software"
 
 // disableCard is the kernel's WDIOS_DISABLECARD.
 const disableCard = 1
 
-var errNoWayOut = errors.New("it cannot be disarmed and will reset this machine: load its driver with nowayout=0")
+var errNoWayOut = errors.New("the device cannot be disarmed and will reset this machine: load its driver with nowayout=0")
 
 // A Watchdog resets the machine unless it is fed. It is safe for concurrent use.
 type Watchdog struct {
-	// Root is as for [Machine]. Device is a path or [Software]; "" is /dev/watchdog.
+	// Root is the node's root directory, as for [Machine]. Device is a path or
+	// [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
 
 	mu      sync.Mutex
 	file    *os.File      // guarded by mu
-	timeout time.Duration // guarded by mu; of file
+	timeout time.Duration // guarded by mu; timeout set on the open device
 	timer   clock.Timer   // guarded by mu
 }
 
-// Feed arms the watchdog again and returns its name. A timeout of 0 disarms it.
+// Feed arms the watchdog or restarts its countdown, and returns its name. A timeout of 0
+// disarms it.
 func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -46,7 +49,7 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 	case w.Root != "" && w.Root != "/":
 		return "", ErrRelocated
 	case path == Software:
-		return "a software watchdog, which a hung kernel or executor defeats", w.feedTimerLocked(timeout)
+		return "a software watchdog, which does not work if the kernel or the executor hangs", w.feedTimerLocked(timeout)
 	}
 	if err := w.feedDeviceLocked(path, timeout); errors.Is(err, unix.EBUSY) {
 		return "", fmt.Errorf("watchdog: %w; another program holds it, such as systemd with RuntimeWatchdogSec", err)
@@ -58,7 +61,8 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 	return path, nil
 }
 
-// End ends the machine as a pill says, without waiting for the watchdog. That stays armed.
+// End resets, powers off or crashes the machine as the poison pill demands, without
+// waiting for the watchdog. The watchdog stays armed.
 func (w *Watchdog) End(pill sbd.Message) error {
 	key, call := "b", unix.LINUX_REBOOT_CMD_RESTART
 	switch pill {
@@ -67,11 +71,11 @@ func (w *Watchdog) End(pill sbd.Message) error {
 	case sbd.Crashdump:
 		key = "c"
 	}
-	err := by(w.Root, allowFile, triggerFile, key)
+	err := sysrq(w.Root, allowFile, triggerFile, key)
 	if errors.Is(err, ErrRelocated) {
 		return err
 	}
-	return errors.Join(err, unix.Reboot(call)) // for a kernel without sysrq
+	return errors.Join(err, unix.Reboot(call)) // fallback for a kernel without SysRq
 }
 
 func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
@@ -83,13 +87,14 @@ func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
 	}
 	var caps [2]unix.CapUserData
 	if err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0]); err != nil || caps[0].Effective&(1<<unix.CAP_SYS_BOOT) == 0 {
-		return errors.New("the software watchdog may not restart this machine: it lacks CAP_SYS_BOOT")
+		return errors.New("the software watchdog cannot reboot this machine: the executor lacks CAP_SYS_BOOT")
 	}
-	w.timer = w.Clock.AfterFunc(timeout, func() { _ = w.End(sbd.Reset) }) // nothing else is left to try
+	w.timer = w.Clock.AfterFunc(timeout, func() { _ = w.End(sbd.Reset) }) // there is no fallback if this fails
 	return nil
 }
 
-// feedDeviceLocked opens the device also to disarm it: an executor that died may have armed it.
+// feedDeviceLocked feeds or disarms the device. It opens the device even to disarm it,
+// because a crashed executor may have left it armed.
 func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 	if w.file == nil {
 		f, err := os.OpenFile(path, os.O_WRONLY|unix.O_NONBLOCK, 0)
@@ -97,7 +102,7 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 			return err
 		}
 		if _, err := unix.IoctlGetWatchdogInfo(int(f.Fd())); err != nil {
-			return errors.Join(fmt.Errorf("%s is no watchdog", path), f.Close())
+			return errors.Join(fmt.Errorf("%s is not a watchdog device", path), f.Close())
 		}
 		w.file, w.timeout = f, 0
 	}
@@ -109,7 +114,7 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		want := int(timeout.Seconds())
 		err := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, want)
 		if got, _ := unix.IoctlGetUint32(fd, unix.WDIOC_GETTIMEOUT); err != nil || got == 0 || int(got) > want {
-			return errors.Join(fmt.Errorf("%s does not take a timeout of %v", path, timeout), w.disarmLocked())
+			return errors.Join(fmt.Errorf("%s does not support a timeout of %v", path, timeout), w.disarmLocked())
 		}
 		w.timeout = timeout
 	}
@@ -119,7 +124,7 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 func (w *Watchdog) disarmLocked() error {
 	f := w.file
 	w.file = nil
-	_, err := f.WriteString("V") // tells the driver that the close is meant
+	_, err := f.WriteString("V") // the magic close character, which lets the driver disarm
 	if errors.Is(unix.IoctlSetPointerInt(int(f.Fd()), unix.WDIOC_SETOPTIONS, disableCard), unix.EBUSY) {
 		err = errNoWayOut
 	}

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-func TestWhatIsNoWatchdogIsRefusedAndNotWritten(t *testing.T) {
+func TestRegularFileIsRejectedAsWatchdogAndNotModified(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "disk")
 	if err := os.WriteFile(path, []byte("data"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, timeout := range []time.Duration{time.Minute, 0} {
 		if _, err := (&Watchdog{Device: path}).Feed(timeout); err == nil {
-			t.Errorf("a file is taken for a watchdog of %v", timeout)
+			t.Errorf("a regular file was accepted as a watchdog with timeout %v", timeout)
 		}
 	}
 	if text, _ := os.ReadFile(path); string(text) != "data" {

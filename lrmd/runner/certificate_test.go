@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-func TestAStartWithoutAValidCertificateFails(t *testing.T) {
+func TestStartWithInvalidCertificateFails(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	e := open(t, config(t, d))

@@ -80,11 +80,12 @@ func (e *Executor) Classes(ctx context.Context) ([]string, error) {
 	return e.cfg.Classes.Names(ctx), nil
 }
 
-// Healthy reports whether the owner of the queue answers.
+// Healthy returns an error if the event loop does not respond.
 func (e *Executor) Healthy(ctx context.Context) error { return e.do(ctx, func() {}) }
 
-// Close ends the executor: what runs has the configured grace, then it is killed
-// and reported as lost. The next executor knows nothing of this one's operations.
+// Close stops the executor. Running operations get the configured grace period and are
+// then killed and reported as lost. The next executor starts without any operation
+// history.
 func (e *Executor) Close() error {
 	e.once.Do(func() { close(e.quit) })
 	<-e.done

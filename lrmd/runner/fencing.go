@@ -9,19 +9,21 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// fencing marks a fence agent that runs for the controller and not for an operation.
-const fencing = "QUORATE_FENCING=1"
+// fencingMark is the environment entry that marks a fence agent that is fencing a node
+// for the controller, as opposed to running a resource operation.
+const fencingMark = "QUORATE_FENCING=1"
 
-// FenceEnv returns what such an agent must have in its environment, so that it does
-// not outlive this executor unnoticed.
-func (e *Executor) FenceEnv() []string { return []string{e.mark(e.boot), fencing} }
+// FenceEnv returns the environment entries for a fence agent that runs for the
+// controller. They allow the agent to be found and killed when this executor ends.
+func (e *Executor) FenceEnv() []string { return []string{e.mark(e.boot), fencingMark} }
 
-// EndFencing kills the fence agents that run for the controller, which asks the next
-// executor. One that went on alone could turn off a node that is back.
+// EndFencing kills the fence agents that are running for the controller, which then
+// retries with the next executor. An orphaned agent could power off a node that has
+// already rejoined.
 func (e *Executor) EndFencing() {
-	for _, p := range exec.FindMarked(e.mark(e.boot), fences) {
+	for _, p := range exec.FindMarked(e.mark(e.boot), isFencing) {
 		exec.KillLeftOver(p)
 	}
 }
 
-func fences(_, env []string) bool { return slices.Contains(env, fencing) }
+func isFencing(_, env []string) bool { return slices.Contains(env, fencingMark) }

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// metrics are what the executor counts.
+// metrics holds the executor's Prometheus metrics.
 type metrics struct {
 	operations       *prometheus.CounterVec
 	duration         *prometheus.HistogramVec
@@ -29,22 +29,22 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		operations: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "quorate_lrmd_operations_total",
-			Help: "Runs of operations that ended, by class of agent, action and result.",
+			Help: "Number of completed operation runs, by agent class, action and result.",
 		}, []string{"class", "action", "result"}),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "quorate_lrmd_operation_duration_seconds",
-			Help:    "How long runs of operations took.",
+			Help:    "Duration of operation runs.",
 			Buckets: []float64{.002, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120},
 		}, []string{"class", "action"}),
 		timeouts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "quorate_lrmd_timeouts_total",
-			Help: "Runs of operations that were killed because their time was over.",
+			Help: "Number of operation runs that timed out.",
 		}, []string{"class", "action"}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "quorate_lrmd_operations_in_flight", Help: "Operations that run at this moment.",
+			Name: "quorate_lrmd_operations_in_flight", Help: "Number of operations that are currently running.",
 		}),
 		queued: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "quorate_lrmd_operations_queued", Help: "Operations that wait for their turn.",
+			Name: "quorate_lrmd_operations_queued", Help: "Number of operations that are waiting to run.",
 		}),
 	}
 	if reg != nil {
@@ -53,14 +53,15 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// actions bounds the values of the action label: anything else is other.
+// actions lists the allowed values of the action label. Any other action is counted as
+// "other".
 var actions = map[string]bool{
 	"start": true, "stop": true, "monitor": true, "promote": true, "demote": true, "notify": true,
 	"migrate_to": true, "migrate_from": true, "reload": true, "reload-agent": true, "validate-all": true,
 }
 
-// done counts a run. The class of an operation is whatever the CIB says, so one that
-// the table lacks is other.
+// done records the metrics for a finished run. The class comes from the CIB and can be
+// any string, so an unknown class is counted as "other".
 func (m *metrics) done(table *classes.Table, op lrmd.Op, r agents.Result, took time.Duration) {
 	class, action := op.Agent.Class, op.Action
 	if !actions[action] {
@@ -87,9 +88,9 @@ func opAttrs(call int, op lrmd.Op) []any {
 	}
 }
 
-// logEnd logs a run's end: of one-shot operations always, of recurring
-// ones where it is news and not good.
-func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, news bool) {
+// logEnd logs the end of a run. A recurring operation is logged above debug level only if
+// its result has changed to a failure.
+func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, changed bool) {
 	attrs := append(opAttrs(s.CallID, s.Op), "rc", int(r.Exit), "status", r.Status.String(), "took_ms", took.Milliseconds())
 	if r.Reason != "" {
 		attrs = append(attrs, "reason", r.Reason)
@@ -97,7 +98,7 @@ func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, ne
 	switch {
 	case r.Stuck:
 		e.cfg.Log.Error("agent cannot be killed", attrs...)
-	case news && !good(s.Op, r):
+	case changed && !good(s.Op, r):
 		e.cfg.Log.Warn("operation failed", append(attrs, "output", tail(output(r), maxLogged))...)
 	case s.Op.Interval == 0:
 		e.cfg.Log.Info("finished", attrs...)
@@ -106,11 +107,11 @@ func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, ne
 	}
 }
 
-// maxLogged bounds what is logged of an agent's output, in bytes.
+// maxLogged is the maximum number of bytes of agent output in a log message.
 const maxLogged = 1024
 
-// good reports whether a result is nothing to worry about, as far as can be told
-// without knowing what the cluster expects: a monitor may find any state.
+// good reports whether a result looks healthy. The executor does not know which state the
+// cluster expects, so a probe may find the resource running or stopped.
 func good(op lrmd.Op, r agents.Result) bool {
 	switch {
 	case r.Status == agents.StatusCancelled:
@@ -129,14 +130,15 @@ func good(op lrmd.Op, r agents.Result) bool {
 	return false
 }
 
-// resultOf is what an operation's result has of its agent's.
+// resultOf converts an agent's result to an operation result.
 func resultOf(r agents.Result) lrmd.Result {
 	return lrmd.Result{
 		ExitCode: r.Exit, Status: r.Status, ExitReason: r.Reason, Output: output(r), Started: r.Started, Ended: r.Ended,
 	}
 }
 
-// output joins what an agent printed, errors last, within the bound.
+// output returns an agent's standard output followed by its standard error, truncated to
+// the last MaxOutput bytes.
 func output(r agents.Result) string {
 	b := r.Stdout
 	if len(b) > MaxOutput {
@@ -156,7 +158,7 @@ func output(r agents.Result) string {
 	return tail(s, MaxOutput)
 }
 
-// tail is the end of s, beginning with a whole character.
+// tail returns at most the last n bytes of s, without splitting a UTF-8 character.
 func tail(s string, n int) string {
 	if len(s) <= n {
 		return s

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// kernelBoot is the kernel's name for the boot of the machine.
+// kernelBoot returns the kernel's boot ID.
 func kernelBoot() string {
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -26,44 +26,46 @@ func kernelBoot() string {
 	return strings.TrimSpace(string(b))
 }
 
-// mark is the environment entry by which what an executor started is known.
+// mark returns the environment entry that identifies the processes started by the
+// executor with the given boot ID.
 func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
-// killLeftOvers ends what a dead executor left running: the processes that it
-// noted, and the agents that it started but had no time to note. Services that
-// agents started are none of them.
+// killLeftOvers kills the agents that a crashed executor left running, including those
+// that it started but had not yet recorded in the journal. It does not kill services that
+// the agents started.
 func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
 	}
 	left := slices.Concat(old.Running, exec.FindMarked(e.mark(old.Boot), func(args, env []string) bool {
-		return fences(args, env) || ranOne(slices.Concat(old.Once, old.Recurring), args, env)
+		return isFencing(args, env) || isAgentOfAny(slices.Concat(old.Once, old.Recurring), args, env)
 	}))
 	slices.SortFunc(left, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })
 	for _, p := range slices.Compact(left) {
 		if exec.KillLeftOver(p) {
-			e.cfg.Log.Warn("killed an agent that the former executor left running", "pid", p.PID)
+			e.cfg.Log.Warn("killed an agent that the previous executor left running", "pid", p.PID)
 		}
 		if exec.GroupSurvives(p) {
 			e.blockLeftOver(p, old.Unsettled())
 		}
 	}
 	if n := len(old.Once); n > 0 {
-		e.cfg.Log.Warn("operations were lost with the former executor", "count", n)
+		e.cfg.Log.Warn("operations were lost when the previous executor stopped", "count", n)
 	}
 }
 
-// ranOne reports, by a program's arguments and environment, whether it is the agent
-// of one of the operations.
-func ranOne(ops []queue.Pending, args, env []string) bool {
+// isAgentOfAny reports whether a process with these arguments and this environment is the
+// agent of one of the operations.
+func isAgentOfAny(ops []queue.Pending, args, env []string) bool {
 	return slices.ContainsFunc(ops, func(p queue.Pending) bool { return isAgentOf(p.Op, args, env) })
 }
 
-// isAgentOf knows an agent by its program's name, which is the type, itself or
-// behind an interpreter or the operator program, and by its action. A daemon
-// that is the agent's own program runs with other arguments.
+// isAgentOf reports whether a process is the agent of op. The agent type must appear as
+// the program name, possibly after an interpreter or the quorate command, and the last
+// argument must be the action. A daemon that uses the agent's own executable has
+// different arguments and does not match.
 func isAgentOf(op lrmd.Op, args, env []string) bool {
-	const maxBefore = 3 // /bin/sh -e AGENT, quorate ocf AGENT
+	const maxBefore = 3 // as in "/bin/sh -e AGENT" or "quorate ocf AGENT"
 	named := slices.ContainsFunc(args[:min(len(args), maxBefore)], func(a string) bool { return filepath.Base(a) == op.Agent.Type })
 	if !named {
 		return false

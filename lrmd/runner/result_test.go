@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-// TestResultHasWhatItsAgentSays fails for a field of the agent's result that a
-// watcher would not get.
+// TestResultHasWhatItsAgentSays fails if a field of the agent's result does not reach
+// the watchers.
 func TestResultHasWhatItsAgentSays(t *testing.T) {
-	kept := map[string]bool{"Stuck": true} // the executor alone acts on it
+	kept := map[string]bool{"Stuck": true} // used only inside the executor
 	none := resultOf(agents.Result{})
 	var r agents.Result
 	for field, value := range reflect.ValueOf(&r).Elem().Fields() {

@@ -26,26 +26,26 @@ import (
 )
 
 const (
-	// maxEvents bounds what waits for the owner of the queue.
+	// maxEvents limits how many events can wait for the event loop.
 	maxEvents = 1024
-	// maxResults bounds what waits for a watcher; one that falls behind by more
-	// is cut off.
+	// maxResults limits how many results can wait for a watcher. A watcher that falls
+	// further behind is disconnected.
 	maxResults = 4096
-	// MaxOutput bounds what a result carries of an agent's output, in bytes.
+	// MaxOutput is the maximum number of bytes of agent output in a result.
 	MaxOutput = 8 << 10
 )
 
-// Config says what an executor works with.
+// Config configures an Executor.
 type Config struct {
 	Classes *classes.Table
 	Queue   queue.Config
-	// Dir holds the journal. It must not survive a boot of the machine.
+	// Dir is the directory for the journal. Its content must not survive a reboot.
 	Dir string
-	// CloseGrace is how long Close waits for what runs before it is killed.
+	// CloseGrace is how long Close waits for running operations before it kills them.
 	CloseGrace time.Duration
 	Clock      clock.Clock
 	Log        *slog.Logger
-	Metrics    prometheus.Registerer // nil is none
+	Metrics    prometheus.Registerer // nil disables metrics
 }
 
 // An Executor implements [lrmd.Executor].
@@ -56,27 +56,28 @@ type Executor struct {
 	metrics *metrics
 	events  chan func()
 	quit    chan struct{} // closed by Close
-	done    chan struct{} // closed when the owner has returned
+	done    chan struct{} // closed when the event loop has returned
 	once    sync.Once
 	runs    sync.WaitGroup
 
-	// What follows belongs to the owner goroutine.
+	// The remaining fields belong to the event loop.
 	core    *queue.Core
 	journal *journal.Journal
 	procs   map[queue.Run]agents.Process
-	stuck   []stuckAgent // could not be killed when their run was given up
+	stuck   []stuckAgent // agents that could not be killed
 	cancels map[queue.Run]context.CancelFunc
 	watches map[*watch]struct{}
 	closing bool
-	broken  bool // the journal could not be written; said once
+	broken  bool // the journal cannot be written; logged only once
 }
 
 var _ lrmd.Executor = (*Executor)(nil)
 
-// New starts an executor on what a former one left in the journal.
+// New starts an executor and recovers any state that the previous executor left in the
+// journal.
 func New(cfg Config) (*Executor, error) {
 	if cfg.Clock == nil || cfg.Log == nil || cfg.Dir == "" || cfg.Classes == nil {
-		return nil, errors.New("runner: classes, clock, logger and folder must be given")
+		return nil, errors.New("runner: classes, clock, logger and directory are required")
 	}
 	id := make([]byte, 8)
 	if _, err := rand.Read(id); err != nil {
@@ -100,12 +101,12 @@ func New(cfg Config) (*Executor, error) {
 	out := e.core.Restore(cfg.Clock.Now(), cfg.Clock.Wall(), old.Trusted(kernel))
 	e.rewrite()
 	e.apply(out)
-	go e.own()
+	go e.loop()
 	return e, nil
 }
 
-// own is the goroutine that the queue belongs to.
-func (e *Executor) own() {
+// loop is the event loop. It is the only goroutine that uses the queue.
+func (e *Executor) loop() {
 	defer close(e.done)
 	timer := e.cfg.Clock.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -136,9 +137,9 @@ func (e *Executor) own() {
 	e.end()
 }
 
-// end reports how everything ends that is still known, and leaves nothing for
-// the next executor to believe: what runs when it starts may have been changed
-// by hand, and probes will tell.
+// end sends the final report for every remaining operation and leaves no results in the
+// journal. Resources may be changed manually before the next executor starts, so they
+// must be probed again.
 func (e *Executor) end() {
 	for _, o := range e.core.End(e.cfg.Clock.Wall()) {
 		if r, ok := o.(queue.Report); ok {
@@ -148,12 +149,12 @@ func (e *Executor) end() {
 	for w := range e.watches {
 		w.end(lrmd.ErrClosed)
 	}
-	// Call ids go on, since they order the results of a resource; an agent that
-	// could not be killed must be gone before another one runs.
+	// Keep the last call ID, because call IDs order a resource's results. Also keep the
+	// unkillable agents, which must exit before another agent runs.
 	left := e.state()
 	left.Saved = e.core.Left()
 	if err := e.journal.End(left); err != nil {
-		e.cfg.Log.Error("journal is not closed", "error", err)
+		e.cfg.Log.Error("cannot close the journal", "error", err)
 	}
 }
 
@@ -168,7 +169,7 @@ func (e *Executor) arm(t clock.ChanTimer) {
 	t.Reset(d)
 }
 
-// do has the owner call f and waits for it.
+// do runs f on the event loop and waits for it to return.
 func (e *Executor) do(ctx context.Context, f func()) error {
 	ran := make(chan struct{})
 	select {
@@ -186,7 +187,7 @@ func (e *Executor) do(ctx context.Context, f func()) error {
 	}
 }
 
-// post has the owner call f.
+// post schedules f to run on the event loop.
 func (e *Executor) post(f func()) {
 	select {
 	case e.events <- f:
@@ -194,7 +195,7 @@ func (e *Executor) post(f func()) {
 	}
 }
 
-// apply does what the queue says.
+// apply executes the queue's outputs.
 func (e *Executor) apply(out []queue.Output) {
 	var failed error
 	saves := false
@@ -227,8 +228,9 @@ func (e *Executor) state() journal.State {
 	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuckProcesses()}
 }
 
-// saved follows each write to the journal. The executor goes on without a journal: an
-// operation that cannot be journaled is still better run than not.
+// saved is called after each write to the journal, and rewrites the journal if the write
+// failed or the file is large. The executor continues even without a journal, because
+// running an operation unrecorded is better than not running it.
 func (e *Executor) saved(err error) {
 	if err != nil || e.journal.Grown() {
 		e.rewrite()
@@ -246,8 +248,8 @@ func (e *Executor) rewrite() {
 	}
 }
 
-// start begins a run. While the executor closes nothing begins: it is reported
-// as lost.
+// start starts a run. While the executor is closing, nothing is started, and the
+// operation is later reported as lost.
 func (e *Executor) start(s queue.Start) {
 	if e.closing {
 		return
@@ -268,12 +270,12 @@ func (e *Executor) start(s queue.Start) {
 	})
 }
 
-// run runs an operation to its end; it is called outside the owner.
+// run runs an operation to completion. It is not called on the event loop.
 func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.Duration) {
 	began, wall := e.cfg.Clock.Now(), e.cfg.Clock.Wall()
 	var res agents.Result
 	if c, err := e.cfg.Classes.Class(s.Op.Agent.Class); err != nil {
-		res = agents.NoSuchName(s.Op.Action, "no class of agents is called %q", s.Op.Agent.Class)
+		res = agents.NoSuchName(s.Op.Action, "unknown agent class %q", s.Op.Agent.Class)
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 	} else {
@@ -289,7 +291,7 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 	return res, took
 }
 
-// request is what a class is asked for a run.
+// request builds the request that is passed to the agent class for a run.
 func (e *Executor) request(s queue.Start) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
@@ -316,7 +318,7 @@ func (e *Executor) finished(s queue.Start, r agents.Result, took time.Duration) 
 	e.metrics.done(e.cfg.Classes, s.Op, r, took)
 	if e.closing && r.Status == agents.StatusCancelled {
 		e.logEnd(s, r, took, true)
-		return // killed by Close: reported as lost
+		return // killed by Close, and reported as lost by end
 	}
 	res := resultOf(r)
 	res.Ran = took
@@ -327,8 +329,8 @@ func (e *Executor) finished(s queue.Start, r agents.Result, took time.Duration) 
 		out = e.core.Finished(e.cfg.Clock.Now(), s.Run, res)
 	}
 	e.logEnd(s, r, took, slices.ContainsFunc(out, func(o queue.Output) bool {
-		_, news := o.(queue.Report)
-		return news
+		_, changed := o.(queue.Report)
+		return changed
 	}))
 	e.apply(out)
 }
@@ -337,7 +339,7 @@ func (e *Executor) report(r lrmd.Result) {
 	for w := range e.watches {
 		if !w.offer(r) {
 			delete(e.watches, w)
-			e.cfg.Log.Warn("watcher is cut off", "behind", maxResults)
+			e.cfg.Log.Warn("disconnected a watcher that reads too slowly", "behind", maxResults)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestRecurringOperationRunsItsIntervalAfterItsEnd(t *testing.T) {
+func TestIntervalIsMeasuredFromEndOfPreviousRun(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		d := conformance.NewDouble()
@@ -95,7 +95,7 @@ func TestStartDelay(t *testing.T) {
 	})
 }
 
-func TestSlowWatcherIsCutOffAndOthersAreNot(t *testing.T) {
+func TestOnlySlowWatcherIsDisconnected(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	e := open(t, config(t, d))
@@ -108,7 +108,7 @@ func TestSlowWatcherIsCutOffAndOthersAreNot(t *testing.T) {
 		t.Fatal(err)
 	}
 	op := conformance.Op("web", "start", 0)
-	op.UserData = "" // each is another request
+	op.UserData = "" // so that no request is treated as a retry
 	for range maxResults + 1 {
 		if _, err := e.Execute(t.Context(), op); err != nil {
 			t.Fatal(err)
@@ -127,7 +127,7 @@ func TestSlowWatcherIsCutOffAndOthersAreNot(t *testing.T) {
 	}
 }
 
-func TestOrderlyStopReportsHowEverythingEndsAndTheNextExecutorKnowsNothing(t *testing.T) {
+func TestCleanShutdownReportsAllOperationsAndLeavesNoHistory(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		d := conformance.NewDouble()
@@ -186,9 +186,8 @@ func TestOrderlyStopReportsHowEverythingEndsAndTheNextExecutorKnowsNothing(t *te
 	})
 }
 
-// An agent of the tests: through a fifo it tells its pid, its child's and that
-// of a service in a session of its own; then it hangs, unless the action is
-// monitor.
+// hanging is a test agent that hangs in every action except monitor. It first writes
+// three PIDs to a FIFO: its own, its child's and that of a service in a separate session.
 const hanging = `#!/bin/sh
 [ "$1" = monitor ] && exit 0
 trap '' TERM
@@ -242,10 +241,10 @@ func waitDead(t *testing.T, pid int) (died func(ms int) bool) {
 	}
 }
 
-// TestDeadExecutorsAgentsAreKilled is what follows a kill -9: the executor is
-// left as it is, and another opens its journal. In the second case the old one
-// had no time to note the process.
-func TestDeadExecutorsAgentsAreKilled(t *testing.T) {
+// TestAgentsOfCrashedExecutorAreKilled simulates kill -9 by leaving the old executor
+// running and opening a copy of its journal with a new one. In the second case, the old
+// executor had not yet recorded the agent's process.
+func TestAgentsOfCrashedExecutorAreKilled(t *testing.T) {
 	for _, noted := range []bool{true, false} {
 		t.Run("noted="+strconv.FormatBool(noted), func(t *testing.T) {
 			agentDir := t.TempDir()
@@ -274,7 +273,7 @@ func TestDeadExecutorsAgentsAreKilled(t *testing.T) {
 				t.Fatalf("pids %v", pids)
 			}
 			leader, child, service := waitDead(t, pids[0]), waitDead(t, pids[1]), waitDead(t, pids[2])
-			_ = old.Healthy(t.Context()) // the process is noted before this returns
+			_ = old.Healthy(t.Context()) // the process is recorded before this returns
 			next := cfg
 			next.Dir = copyJournal(t, cfg.Dir, func(l string) string {
 				if !noted && strings.Contains(l, "\"process\":") {
@@ -284,7 +283,7 @@ func TestDeadExecutorsAgentsAreKilled(t *testing.T) {
 			})
 			e := open(t, next)
 			if !leader(10_000) || !child(10_000) {
-				t.Error("the agent or its child lives")
+				t.Error("the agent or its child is still running")
 			}
 			if service(0) {
 				t.Error("the service that the agent started is dead")
@@ -316,7 +315,7 @@ func TestDeadExecutorsAgentsAreKilled(t *testing.T) {
 	}
 }
 
-func TestJournalOfAnotherBootOfTheMachineIsNotBelieved(t *testing.T) {
+func TestJournalFromPreviousBootIsIgnored(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("monitor", agents.Result{})
 	cfg := config(t, d)
@@ -340,15 +339,15 @@ func TestJournalOfAnotherBootOfTheMachineIsNotBelieved(t *testing.T) {
 	}
 }
 
-// A journal of version 1 may be one of an orderly stop: it does not show.
-func TestJournalOfTheFirstVersionIsNotBelieved(t *testing.T) {
+// A version 1 journal does not show whether its writer crashed or shut down cleanly.
+func TestVersion1JournalIsIgnored(t *testing.T) {
 	b, err := os.ReadFile("../journal/testdata/v1.journal")
 	if err != nil {
 		t.Fatal(err)
 	}
 	cfg := config(t, conformance.NewDouble())
 	text := regexp.MustCompile(`"kernel":"[^"]*"`).ReplaceAllString(string(b), `"kernel":"`+kernelBoot()+`"`)
-	text = regexp.MustCompile(`(?m)^.*"process":.*\n`).ReplaceAllString(text, "") // these numbers are others' here
+	text = regexp.MustCompile(`(?m)^.*"process":.*\n`).ReplaceAllString(text, "") // these PIDs belong to unrelated processes
 	if err := os.WriteFile(filepath.Join(cfg.Dir, "journal"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -365,7 +364,8 @@ func TestJournalOfTheFirstVersionIsNotBelieved(t *testing.T) {
 	}
 }
 
-// copyJournal copies a journal as a kill would leave it, with each line changed.
+// copyJournal copies a journal as a crash would leave it, passing each line through
+// change.
 func copyJournal(t *testing.T, dir string, change func(line string) string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "journal"))

@@ -17,8 +17,8 @@ const stuckPoll = time.Second
 
 // A stuckAgent is a process group that survived SIGKILL.
 type stuckAgent struct {
-	process agents.Process // zero if its class did not report it; then it never counts as ended
-	blocks  []string       // resources
+	process agents.Process // zero if the class did not report it; the agent then never counts as exited
+	blocks  []string       // names of the blocked resources
 }
 
 // abandon finishes the run whose agent was added to e.stuck last.
@@ -30,16 +30,17 @@ func (e *Executor) abandon(s queue.Start, res lrmd.Result) []queue.Output {
 	return out
 }
 
-// blockLeftOver blocks the resources that an unkillable agent of the former executor may belong to.
+// blockLeftOver blocks the resources that an unkillable agent of the previous executor
+// may be acting on.
 func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
-	e.cfg.Log.Error("an agent of the former executor cannot be killed", "pid", p.PID, "blocks", resources)
+	e.cfg.Log.Error("an agent of the previous executor cannot be killed", "pid", p.PID, "blocks", resources)
 	e.stuck = append(e.stuck, stuckAgent{process: p, blocks: resources})
 	for _, name := range resources {
 		e.core.Block(e.cfg.Clock.Now(), name)
 	}
 }
 
-// reapStuck unblocks the resources of the agents that have ended at last.
+// reapStuck unblocks the resources whose unkillable agents have finally exited.
 func (e *Executor) reapStuck() {
 	var left []stuckAgent
 	var free []string

@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A watch is one watcher's bounded queue.
+// A watch is the bounded queue of results for one watcher.
 type watch struct {
 	e       *Executor
 	snap    lrmd.Snapshot
 	results chan lrmd.Result
 	once    sync.Once
-	err     error // why it ended; set before results is closed
+	err     error // why the watch ended; set before results is closed
 }
 
 // Snapshot implements [lrmd.Watch].
@@ -42,12 +42,13 @@ func (w *watch) Close() error {
 		w.end(lrmd.ErrClosed)
 	})
 	if err != nil {
-		return nil //nolint:nilerr // the executor is gone, and with it the watch
+		return nil //nolint:nilerr // the watch already ended with the executor
 	}
 	return nil
 }
 
-// offer is called by the owner. It reports whether the watcher keeps up.
+// offer queues a result, or ends the watch and returns false if the queue is full. It
+// must be called on the event loop.
 func (w *watch) offer(r lrmd.Result) bool {
 	select {
 	case w.results <- r:
@@ -58,7 +59,8 @@ func (w *watch) offer(r lrmd.Result) bool {
 	}
 }
 
-// end is called by the owner, the only sender.
+// end ends the watch. It must be called on the event loop, which is the only sender on
+// the channel.
 func (w *watch) end(err error) {
 	w.once.Do(func() {
 		w.err = err

@@ -17,28 +17,30 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// Power is what fences nodes, and this machine itself.
+// Power holds the executor's privileged services other than resource operations: fencing
+// other nodes, resetting this machine and running alert agents.
 type Power struct {
 	Devices Devices
-	// Env is what fence agents have in their environment besides.
+	// Env holds additional environment entries for fence agents.
 	Env []string
-	// Reset restarts the machine at once; it returns only where that fails.
+	// Reset reboots the machine immediately. It returns only if that fails.
 	Reset func() error
 	// Feed feeds the watchdog and returns its name.
 	Feed func(timeout time.Duration) (string, error)
-	// Vouch takes in how the node stands, and returns what watches its SBD disks.
+	// Vouch records the node's health and returns the name of the program that monitors
+	// its SBD disks.
 	Vouch func(lrmd.Standing) (string, error)
 	// Alert starts an alert agent.
 	Alert func(lrmd.Alert) error
 }
 
-// Devices runs fence agents; [fence.Class] is one.
+// Devices runs fence agents. [fence.Class] implements it.
 type Devices interface {
 	Call(ctx context.Context, call fence.Call) agents.Result
 	Hosts(ctx context.Context, call fence.Call) ([]string, agents.Result)
 }
 
-// maxFencing bounds the fence agents that run at once.
+// maxFencing limits how many fence agents run at once.
 const maxFencing = 256
 
 type power struct {
@@ -48,8 +50,9 @@ type power struct {
 
 func newPower(p Power) power { return power{p, semaphore.NewWeighted(maxFencing)} }
 
-// Fence runs a fence agent. An agent whose caller dies goes on until its time is
-// up: killed halfway it could leave a node off that was to be rebooted.
+// Fence runs a fence agent. If the caller disconnects, the agent keeps running until it
+// finishes or times out, because killing it in the middle of a reboot could leave the
+// target powered off.
 func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.FenceResponse, error) {
 	if req.GetAction() == "" {
 		return &lrmdv1.FenceResponse{}, nil
@@ -57,10 +60,10 @@ func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.
 	call := wire.ToFenceCall(req)
 	call.Env = s.power.Env
 	if call.Timeout <= 0 {
-		return nil, fmt.Errorf("%w: %s of device %s without a timeout", lrmd.ErrInvalid, call.Action, call.Device)
+		return nil, fmt.Errorf("%w: %s action on device %s has no timeout", lrmd.ErrInvalid, call.Action, call.Device)
 	}
 	if !s.power.free.TryAcquire(1) {
-		return nil, fmt.Errorf("%w: %d fence agents run", lrmd.ErrBusy, maxFencing)
+		return nil, fmt.Errorf("%w: %d fence agents are already running", lrmd.ErrBusy, maxFencing)
 	}
 	ended := make(chan *lrmdv1.FenceResponse, 1)
 	go func() {
@@ -83,7 +86,7 @@ func (p power) run(ctx context.Context, call fence.Call) *lrmdv1.FenceResponse {
 	return wire.FromFencing(p.Devices.Call(ctx, call), nil)
 }
 
-// Reset restarts the machine.
+// Reset reboots the machine.
 func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetResponse, error) {
 	return &lrmdv1.ResetResponse{}, s.power.Reset()
 }
@@ -94,7 +97,8 @@ func (s *service) Feed(_ context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Feed
 	return &lrmdv1.FeedResponse{Name: name}, err
 }
 
-// Vouch passes the controller's word on, unless that has given up on the call.
+// Vouch forwards the controller's health report. If the controller has already canceled
+// the call, the report is stale and the node does not count as healthy.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil

@@ -15,8 +15,8 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// Methods says who may call what. Running programs as root, and seeing their
-// parameters, is for root alone.
+// Methods returns the access level that each method requires. Methods that run programs
+// as root or reveal their parameters require administrator access.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		lrmdv1.Executor_Execute_FullMethodName:   ipc.AccessAdmin,
@@ -35,15 +35,15 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// New returns a gRPC server for the executor, and for what fences.
+// New returns a gRPC server for the executor and the services in p.
 func New(e lrmd.Executor, p Power, log *slog.Logger) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log)
 	lrmdv1.RegisterExecutorServer(s, &service{e: e, power: newPower(p)})
 	return s
 }
 
-// NewRemote returns a gRPC server for the executor of a remote node, which neither fences
-// nor alerts.
+// NewRemote returns a gRPC server for the executor of a remote node, which runs neither
+// fence agents nor alert agents.
 func NewRemote(e lrmd.Executor, log *slog.Logger) *ipc.Server {
 	methods := Methods()
 	for _, m := range []string{lrmdv1.Executor_Fence_FullMethodName, lrmdv1.Executor_Reset_FullMethodName, lrmdv1.Executor_Alert_FullMethodName, lrmdv1.Executor_Feed_FullMethodName, lrmdv1.Executor_Vouch_FullMethodName} {

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire translates between the executor's types and their protobuf form,
-// for lrmd/server and lrmd/client and nobody else. It holds no state and makes no
-// decision.
+// Package wire converts between the executor's types and their protobuf messages. It is
+// stateless and meant only for lrmd/server and lrmd/client.
 package wire

@@ -15,7 +15,7 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// Errors is how the executor's errors cross.
+// Errors returns the mapping between the executor's errors and gRPC statuses.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: lrmd.ErrClosed, Code: codes.Aborted, Reason: "CLOSED"},
@@ -26,17 +26,17 @@ func Errors() ipc.ErrorTable {
 	}
 }
 
-// FromAgent makes the wire form of an agent's name.
+// FromAgent converts an agent name to its protobuf message.
 func FromAgent(a lrmd.Agent) *lrmdv1.Agent {
 	return &lrmdv1.Agent{Class: a.Class, Provider: a.Provider, Type: a.Type}
 }
 
-// ToAgent is the way back.
+// ToAgent is the inverse of [FromAgent].
 func ToAgent(a *lrmdv1.Agent) lrmd.Agent {
 	return lrmd.Agent{Class: a.GetClass(), Provider: a.GetProvider(), Type: a.GetType()}
 }
 
-// FromOp makes the wire form of an operation.
+// FromOp converts an operation to its protobuf message.
 func FromOp(op lrmd.Op) *lrmdv1.Op {
 	return &lrmdv1.Op{
 		Resource: op.Resource, Agent: FromAgent(op.Agent), Action: op.Action,
@@ -45,7 +45,7 @@ func FromOp(op lrmd.Op) *lrmdv1.Op {
 	}
 }
 
-// ToOp is the way back.
+// ToOp is the inverse of [FromOp].
 func ToOp(op *lrmdv1.Op) lrmd.Op {
 	return lrmd.Op{
 		Resource: op.GetResource(), Agent: ToAgent(op.GetAgent()), Action: op.GetAction(),
@@ -54,7 +54,7 @@ func ToOp(op *lrmdv1.Op) lrmd.Op {
 	}
 }
 
-// FromResult makes the wire form of a result.
+// FromResult converts a result to its protobuf message.
 func FromResult(r lrmd.Result) *lrmdv1.Result {
 	return &lrmdv1.Result{
 		Op: FromOp(r.Op), CallId: int64(r.CallID), ExitCode: int32(r.ExitCode), Status: int32(r.Status),
@@ -63,7 +63,7 @@ func FromResult(r lrmd.Result) *lrmdv1.Result {
 	}
 }
 
-// ToResult is the way back.
+// ToResult is the inverse of [FromResult].
 func ToResult(r *lrmdv1.Result) lrmd.Result {
 	return lrmd.Result{
 		Op: ToOp(r.GetOp()), CallID: int(r.GetCallId()), ExitCode: lrmd.ExitCode(r.GetExitCode()), Status: lrmd.OpStatus(r.GetStatus()),
@@ -86,7 +86,7 @@ func instant(t *timestamppb.Timestamp) time.Time {
 	return t.AsTime()
 }
 
-// FromSnapshot makes the wire form of a snapshot.
+// FromSnapshot converts a snapshot to its protobuf message.
 func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
 	p := &lrmdv1.Snapshot{Boot: s.Boot, Strays: s.Strays}
 	for _, r := range s.Results {
@@ -101,7 +101,7 @@ func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
 	return p
 }
 
-// ToSnapshot is the way back.
+// ToSnapshot is the inverse of [FromSnapshot].
 func ToSnapshot(p *lrmdv1.Snapshot) lrmd.Snapshot {
 	s := lrmd.Snapshot{Boot: p.GetBoot(), Strays: p.GetStrays()}
 	for _, r := range p.GetResults() {

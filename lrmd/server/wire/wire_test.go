@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-// TestEveryFieldCrosses fails for a field of a result, an operation or a snapshot
-// that the messages do not carry.
+// TestEveryFieldCrosses fails if the protobuf messages omit a field of a
+// result, an operation or a snapshot.
 func TestEveryFieldCrosses(t *testing.T) {
 	var s lrmd.Snapshot
 	conformance.Fill(reflect.ValueOf(&s).Elem())

@@ -25,38 +25,40 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// Bounds of connections that have not proven anything yet. The oldest make room, so that
-// silent ones lock nobody out.
+// Limits on connections that have not authenticated yet. At a limit, the oldest
+// connection is closed, so that idle connections cannot lock out a cluster node.
 const (
-	maxStrangers  = 256
-	maxPerAddress = 16
+	maxUnauthenticated = 256
+	maxPerAddress      = 16
 )
 
-// DoorConfig is what the remote machine's side works with.
+// DoorConfig configures the remote node's side of the connection.
 type DoorConfig struct {
 	Files Files
-	// HoldFile keeps the holder over a restart of the daemon. It must not outlast a boot.
+	// HoldFile stores the holder across restarts of the daemon. It must not survive a
+	// reboot.
 	HoldFile string
-	// Take is given the streams that the holder opens.
+	// Take is called for each stream that the holder opens.
 	Take func(Service, net.Conn)
-	// Released is called before a release is answered.
+	// Released is called before the reply to a release request is sent.
 	Released func()
 	Log      *slog.Logger
 }
 
-// A Door lets the nodes of a cluster in at a remote machine. It is safe for concurrent
-// use.
+// A Door is the server on a remote node that accepts connections from cluster nodes. It
+// is safe for concurrent use.
 type Door struct {
 	cfg      DoorConfig
-	complain rate.Sometimes
-	// shown is read without mu: what Released waits for may ask for it.
-	shown atomic.Pointer[state]
+	logLimit rate.Sometimes
+	// published is read without holding mu, because the Released callback runs under mu
+	// and may wait for code that calls State.
+	published atomic.Pointer[state]
 
-	mu        sync.Mutex
-	hold      Hold       // guarded by mu
-	session   *Session   // guarded by mu
-	closing   bool       // guarded by mu
-	strangers []net.Conn // guarded by mu; the oldest first
+	mu              sync.Mutex
+	hold            Hold       // guarded by mu
+	session         *Session   // guarded by mu
+	closing         bool       // guarded by mu
+	unauthenticated []net.Conn // guarded by mu; oldest first
 }
 
 type state struct {
@@ -65,24 +67,25 @@ type state struct {
 	changed chan struct{}
 }
 
-// NewDoor returns the door of a machine, held by whoever held it when the daemon died.
+// NewDoor returns the server for a remote node. It restores the holder from the hold
+// file.
 func NewDoor(cfg DoorConfig) *Door {
 	if _, err := cfg.Files.server(); err != nil {
 		cfg.Log.Warn("no cluster node can connect yet", "error", err)
 	}
-	d := &Door{cfg: cfg, hold: ReadHold(cfg.HoldFile), complain: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
-	d.shown.Store(&state{hold: d.hold, changed: make(chan struct{})})
+	d := &Door{cfg: cfg, hold: ReadHold(cfg.HoldFile), logLimit: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
+	d.published.Store(&state{hold: d.hold, changed: make(chan struct{})})
 	return d
 }
 
-// ReadHold returns what a hold file says, nobody where there is none.
+// ReadHold reads a hold file. It returns the zero Hold if the file does not exist.
 func ReadHold(file string) Hold {
 	text, _ := os.ReadFile(file)
 	node, host, _ := strings.Cut(string(text), "\n")
 	return Hold{Node: node, Host: host}
 }
 
-// WriteHold stores a hold; for nobody it removes the file.
+// WriteHold writes a hold file, or removes the file if h is the zero Hold.
 func WriteHold(file string, h Hold) error {
 	if h == (Hold{}) {
 		return os.RemoveAll(file)
@@ -96,18 +99,19 @@ func WriteHold(file string, h Hold) error {
 // State returns the holder and its session, if any, and a channel that is closed when
 // either changes.
 func (d *Door) State() (Hold, *Session, <-chan struct{}) {
-	s := d.shown.Load()
+	s := d.published.Load()
 	return s.hold, s.session, s.changed
 }
 
-// Closing says that the daemon ends once it is released: nobody can claim it after that.
+// Closing announces that the daemon will exit once it has been released. After the
+// release, all claims are refused.
 func (d *Door) Closing() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closing = true
 }
 
-// Serve answers on lis until ctx ends.
+// Serve accepts connections on lis until ctx is done.
 func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -118,7 +122,7 @@ func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 			return
 		}
 		if err != nil {
-			d.complain.Do(func() { d.cfg.Log.Warn("connection not accepted", "error", err) })
+			d.logLimit.Do(func() { d.cfg.Log.Warn("cannot accept a connection", "error", err) })
 			<-time.After(retryPause)
 			continue
 		}
@@ -126,12 +130,12 @@ func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 		wg.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() {
-				d.mu.Lock() // the answer to the last release goes out first
+				d.mu.Lock() // wait until the reply to the final release has been sent
 				defer d.mu.Unlock()
 				conn.Close()
 			})()
-			if err := d.talk(conn); err != nil {
-				d.complain.Do(func() { d.cfg.Log.Warn("connection refused", "from", conn.RemoteAddr().String(), "error", err) })
+			if err := d.handle(conn); err != nil {
+				d.logLimit.Do(func() { d.cfg.Log.Warn("connection refused", "from", conn.RemoteAddr().String(), "error", err) })
 			}
 		})
 	}
@@ -141,17 +145,17 @@ func (d *Door) admit(conn net.Conn) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	from := hostOf(conn)
-	crowd := slices.DeleteFunc(slices.Clone(d.strangers), func(c net.Conn) bool { return hostOf(c) != from })
-	if len(crowd) >= maxPerAddress {
-		d.dropLocked(crowd[0]).Close()
-	} else if len(d.strangers) >= maxStrangers {
-		d.dropLocked(d.strangers[0]).Close()
+	sameHost := slices.DeleteFunc(slices.Clone(d.unauthenticated), func(c net.Conn) bool { return hostOf(c) != from })
+	if len(sameHost) >= maxPerAddress {
+		d.dropLocked(sameHost[0]).Close()
+	} else if len(d.unauthenticated) >= maxUnauthenticated {
+		d.dropLocked(d.unauthenticated[0]).Close()
 	}
-	d.strangers = append(d.strangers, conn)
+	d.unauthenticated = append(d.unauthenticated, conn)
 }
 
 func (d *Door) dropLocked(conn net.Conn) net.Conn {
-	d.strangers = slices.DeleteFunc(d.strangers, func(c net.Conn) bool { return c == conn })
+	d.unauthenticated = slices.DeleteFunc(d.unauthenticated, func(c net.Conn) bool { return c == conn })
 	return conn
 }
 
@@ -160,17 +164,19 @@ func hostOf(c net.Conn) string {
 	return host
 }
 
-// talk answers one request, and serves the session where it was for one.
-func (d *Door) talk(raw net.Conn) error {
+// handle answers one request. For an attach request, it also serves the session until the
+// session ends.
+func (d *Door) handle(raw net.Conn) error {
 	conn := tls.Server(raw, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return d.cfg.Files.server() }})
 	var req request
-	err := conn.SetDeadline(time.Now().Add(greetLimit))
+	err := conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	if err == nil {
 		err = receive(conn, &req)
 	}
 	var s *Session
 	d.mu.Lock()
-	if d.dropLocked(raw); err == nil {
+	d.dropLocked(raw)
+	if err == nil {
 		s, err = d.answerLocked(conn, req)
 	}
 	d.mu.Unlock()
@@ -181,7 +187,7 @@ func (d *Door) talk(raw net.Conn) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.session == s {
-		d.cfg.Log.Info("the cluster node is gone; resources run on", "host", d.hold.Host)
+		d.cfg.Log.Info("lost the connection to the cluster node; resources keep running", "host", d.hold.Host)
 		d.setSessionLocked(nil)
 	}
 	return nil
@@ -192,9 +198,9 @@ func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
 	var err error
 	switch {
 	case req.Hold.Node == "" || req.Hold.Host == "" || strings.Contains(req.Hold.Node, "\n"):
-		err = errors.New("the request names no node")
+		err = errors.New("the request has no valid node name")
 	case req.Verb == Claim && d.closing && d.hold == Hold{}:
-		return nil, nil // as if the daemon were gone already
+		return nil, nil // behave as if the daemon had already exited
 	case req.Verb == Claim && (d.session == nil || d.hold.Node == req.Hold.Node):
 		err = d.setHoldLocked(req.Hold)
 		a.Hold = d.hold
@@ -211,7 +217,7 @@ func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
 		d.setSessionLocked(s)
 		return s, err
 	default:
-		err = fmt.Errorf("this release does not know the request %.40q", req.Verb)
+		err = fmt.Errorf("this release does not support the request %.40q", req.Verb)
 	}
 	if err != nil {
 		a.Fault = err.Error()
@@ -237,5 +243,5 @@ func (d *Door) setSessionLocked(s *Session) {
 		d.session.Close()
 	}
 	d.session = s
-	close(d.shown.Swap(&state{d.hold, s, make(chan struct{})}).changed)
+	close(d.published.Swap(&state{d.hold, s, make(chan struct{})}).changed)
 }

@@ -16,12 +16,14 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// initEnv has settings for a container, a NAME=VALUE a line.
+// initEnv is a file of environment variables for a container, with one NAME=VALUE per
+// line.
 const initEnv = "/etc/pacemaker/pcmk-init.env"
 
-// AsFirstProcess is the main function of process 1 of a container. That one inherits all
-// orphans and has to reap them, which would take the executor's own children from it; so
-// the daemon is its child. It returns the daemon's exit code.
+// AsFirstProcess is the main function for running as PID 1 of a container. PID 1 must
+// reap all orphaned processes, which would interfere with the executor waiting for its
+// own children, so the daemon runs as a child process. AsFirstProcess returns the
+// daemon's exit code.
 func AsFirstProcess() int {
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGCHLD)
@@ -32,7 +34,7 @@ func AsFirstProcess() int {
 	}
 	for {
 		if s := <-signals; s != syscall.SIGCHLD {
-			_ = daemon.Signal(s) // it may have ended just now
+			_ = daemon.Signal(s) // the daemon may have just exited
 		}
 		for {
 			var how syscall.WaitStatus
@@ -48,12 +50,12 @@ func AsFirstProcess() int {
 }
 
 func startChild() (*os.Process, error) {
-	// A container that is started again has booted, though its /run may be the old one.
+	// A container restart counts as a reboot, even if /run still has its old content.
 	tree := paths.Tree{Root: os.Getenv(paths.RootVariable)}
 	if err := errors.Join(link.WriteHold(tree.RemoteHold(), link.Hold{}), os.RemoveAll(filepath.Join(tree.RunDir(), "remoted"))); err != nil {
 		return nil, err
 	}
-	text, _ := os.ReadFile(initEnv) // most images have none
+	text, _ := os.ReadFile(initEnv) // most images do not have this file
 	for line := range strings.Lines(string(text)) {
 		name, value, ok := strings.Cut(strings.TrimSpace(line), "=")
 		if _, set := os.LookupEnv(name); ok && !set && !strings.HasPrefix(name, "#") {
