@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/internal/outcome"
 )
 
-// An ExitCode is an agent's answer in OCF's numbers.
+// An ExitCode is an agent's OCF exit code.
 type ExitCode = outcome.ExitCode
 
-// The exit codes that an agent may give.
+// The exit codes that an agent can return.
 const (
 	OK               = outcome.OK
 	GenericError     = outcome.GenericError
@@ -32,7 +32,7 @@ const (
 	ExitUnknown      = outcome.NoExitCode
 )
 
-// A Status is how the run of an action ended, in Pacemaker's numbers.
+// A Status describes how an action ended. The values are Pacemaker's.
 type Status = outcome.Status
 
 // The statuses that a class returns.
@@ -47,55 +47,57 @@ const (
 	StatusNoSecrets    = outcome.NoSecrets
 )
 
-// A Request asks for one action of one agent.
+// A Request describes one action to be run by one agent.
 type Request struct {
 	Provider string // OCF only
 	Type     string
-	Instance string // the resource as the agent sees it: web, clone:0
+	Instance string // resource name as the agent sees it, such as web or clone:0
 	Action   string // start, stop, monitor, …
 	Interval time.Duration
-	Timeout  time.Duration // 0 is none
-	// Params are the instance attributes and the CRM_meta_ ones, without any
-	// prefix.
+	Timeout  time.Duration // 0 means no timeout
+	// Params holds the instance attributes and the CRM_meta_* attributes, without the
+	// OCF_RESKEY_ prefix.
 	Params map[string]string
-	// Env is added to the agent's environment as it is: KEY=value.
+	// Env holds KEY=value entries that are added unchanged to the agent's environment.
 	Env []string
-	// Started is called once for each process that is started for the request,
-	// before anything waits for it.
+	// Started is called once for each process that is started for the request, before the
+	// process is waited for.
 	Started func(Process)
 }
 
-// Probe reports whether the request only looks whether the resource is there.
+// Probe reports whether the request is a probe, that is, a one-shot monitor.
 func (r Request) Probe() bool { return r.Action == "monitor" && r.Interval == 0 }
 
-// A Process is a running process and what tells it from a later one with the
-// same number.
+// A Process identifies a running process. The start time distinguishes it from a later
+// process with the same PID.
 type Process struct {
-	PID int `json:"pid"` // and the number of its process group and session
-	// Start is the time of its start in clock ticks since boot.
+	PID int `json:"pid"` // also the process group ID and session ID
+	// Start is the process's start time, in clock ticks since boot.
 	Start uint64 `json:"start"`
 }
 
-// A Result is the end of an action.
+// A Result is the outcome of an action.
 type Result struct {
 	Exit   ExitCode
 	Status Status
-	// Reason is a short text for people: the agent's own, or why it did not run.
+	// Reason is a short explanation for humans: either the agent's exit reason or why the
+	// agent did not run.
 	Reason string
-	// Stdout and Stderr are the last bytes printed.
+	// Stdout and Stderr hold the end of the agent's output.
 	Stdout, Stderr []byte
 	Started, Ended time.Time
-	// Stuck says that the agent's process could not be killed and goes on.
+	// Stuck is set if the agent's process could not be killed and is still running.
 	Stuck bool
 }
 
-// Failed is a result that an agent had no part in.
+// Failed returns a failure result for an error that did not come from the agent itself.
 func Failed(exit ExitCode, status Status, format string, args ...any) Result {
 	return Result{Exit: exit, Status: status, Reason: fmt.Sprintf(format, args...)}
 }
 
-// NoSuchName is the result of an action of an agent that cannot exist, since no
-// agent can have its name. Nothing of it can run, so that a stop is done.
+// NoSuchName returns the result of an action for an agent whose name is invalid. Such an
+// agent cannot have started anything, so a stop succeeds. Every other action fails as not
+// installed.
 func NoSuchName(action, format string, args ...any) Result {
 	if action == "stop" {
 		return Result{}
@@ -103,7 +105,8 @@ func NoSuchName(action, format string, args ...any) Result {
 	return Failed(NotInstalled, StatusNotInstalled, format, args...)
 }
 
-// Readable writes a time as status displays do: 20s, 1m40s, 500ms, 1.500s.
+// Readable formats a duration as the status displays do, for example 20s, 1m40s, 500ms or
+// 1.500s.
 func Readable(d time.Duration) string {
 	ms := d.Milliseconds()
 	if ms <= 0 {

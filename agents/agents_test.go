@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestExitCodesOutsideTheStandardBecomeGeneric(t *testing.T) {
+func TestNonStandardExitCodesBecomeGenericError(t *testing.T) {
 	for code, want := range map[ExitCode]ExitCode{
 		0: OK, 7: NotRunning, 9: FailedPromoted, 10: GenericError, 77: GenericError,
 		189: GenericError, 190: Degraded, 191: DegradedPromoted, 193: GenericError, 255: GenericError, -1: GenericError,
@@ -19,7 +19,7 @@ func TestExitCodesOutsideTheStandardBecomeGeneric(t *testing.T) {
 	}
 }
 
-func TestReadableTimes(t *testing.T) {
+func TestReadableFormatsDurations(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 20 * time.Second: "20s", time.Minute: "1m", 100 * time.Second: "1m40s",
 		500 * time.Millisecond: "500ms", 1500 * time.Millisecond: "1.500s",

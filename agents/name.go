@@ -5,11 +5,12 @@ package agents
 
 import "strings"
 
-// maxName is the longest name that a file can have, in bytes.
+// maxName is the maximum length of a file name in bytes.
 const maxName = 255
 
-// ValidName reports whether s can name a file: it is one part of a path and
-// nothing else. No agent, provider or resource with files has any other name.
+// ValidName reports whether s is a valid file name, that is, a single path element. The
+// names of agents, providers and resources must satisfy this before they are used in a
+// path.
 func ValidName(s string) bool {
 	return s != "" && s != "." && s != ".." && len(s) <= maxName && !strings.ContainsAny(s, "/\x00")
 }

@@ -18,61 +18,63 @@ import (
 )
 
 const (
-	// KeepOutput is how many of the last bytes of each stream are kept.
+	// KeepOutput is the default number of bytes kept from the end of each output stream.
 	KeepOutput = 64 << 10
-	// UnkillableAfter is how long a killed process may take to go away before
-	// it is given up.
+	// UnkillableAfter is how long a killed process may take to exit before it is
+	// abandoned.
 	UnkillableAfter = 5 * time.Second
-	// maxDrain bounds what is read after the program's end: a pipe's largest
-	// capacity for an unprivileged process.
+	// maxDrain limits how much output is read after the program has exited. It is the
+	// largest pipe capacity that an unprivileged process can set.
 	maxDrain = 1 << 20
 )
 
 // A Command is a program to run.
 type Command struct {
 	Path string
-	Args []string // without the program's name
+	Args []string // arguments, without the program name
 	Env  []string
-	// Dir is where the program starts; "" is /, and so is a folder that is gone or
-	// cannot be entered.
+	// Dir is the working directory. If it is empty, missing or inaccessible, the program
+	// runs in /.
 	Dir string
-	// Stdin is given to the program, then end of file; nil is /dev/null.
+	// Stdin is the program's standard input. If it is nil, the program reads from
+	// /dev/null.
 	Stdin   []byte
-	Timeout time.Duration // 0 is none
-	// User is whom the program runs as; nil is this process's.
+	Timeout time.Duration // 0 means no timeout
+	// User is the user to run the program as. If it is nil, the current user is used.
 	User *syscall.Credential
-	// Keep is how many of the last bytes of each stream are kept; 0 is
+	// Keep is the number of bytes kept from the end of each output stream. The default is
 	// [KeepOutput].
 	Keep int
-	// Started is called with the new process before anything waits for it.
+	// Started is called with the new process before it is waited for.
 	Started func(agents.Process)
 }
 
-// An Outcome is how a program ended. Exactly one of Err, Signal, TimedOut,
-// Cancelled and a plain exit holds.
+// An Outcome describes how a program ended. At most one of Err, Signal, TimedOut and
+// Cancelled is set. If none is, the program exited normally with Code.
 type Outcome struct {
-	Code   int            // exit code of a plain exit
-	Signal syscall.Signal // that ended it, if no kill of ours did
-	// Err says why the program could not be started; a lack of memory, processes or
-	// descriptors only after half of the timeout, within which it may pass.
+	Code   int            // exit code, if the program exited normally
+	Signal syscall.Signal // signal that killed the program, unless Run sent it
+	// Err is the reason why the program could not be started. If the system is short of
+	// memory, processes or file descriptors, Run first retries for half of the timeout.
 	Err error
-	// TimedOut and Cancelled tell that the group was killed by the timeout or
-	// because the context ended.
+	// TimedOut and Cancelled report that the process group was killed because the timeout
+	// expired or the context was canceled.
 	TimedOut, Cancelled bool
-	// Stuck says that the process or a child was still there UnkillableAfter the kill.
+	// Stuck is set if the process or one of its children was still running
+	// UnkillableAfter after it was killed.
 	Stuck          bool
 	Stdout, Stderr []byte
 	Started, Ended time.Time
 }
 
-// A Runner starts programs. The zero value is ready; it is safe for concurrent
+// A Runner runs programs. The zero value is ready to use, and it is safe for concurrent
 // use.
 type Runner struct {
-	// Clock is for timeouts; nil is the runtime's.
+	// Clock measures timeouts. If it is nil, the runtime clock is used.
 	Clock clock.Clock
 }
 
-// Run runs the program and returns when it has ended.
+// Run runs the program and waits for it to finish.
 func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	ck := r.Clock
 	if ck == nil {
@@ -83,8 +85,8 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 		out.Cancelled, out.Ended = true, out.Started
 		return out
 	}
-	keepToOneself()
-	s, p, err := startPatiently(ctx, ck, c)
+	preventInheritance()
+	s, p, err := startWithRetry(ctx, ck, c)
 	if err != nil {
 		out.Cancelled, out.Ended = ctx.Err() != nil, ck.Wall()
 		if !out.Cancelled {
@@ -95,7 +97,7 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	if c.Timeout > 0 {
 		c.Timeout = max(c.Timeout-s.waited, time.Millisecond)
 	}
-	beOrdinary(p.Pid)
+	resetOOMScore(p.Pid)
 	if c.Started != nil {
 		c.Started(agents.Process{PID: p.Pid, Start: StartTime(p.Pid)})
 	}
@@ -108,8 +110,8 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	return out
 }
 
-// A waiter waits for one process. The kill and the reaping exclude each other,
-// so that a kill never reaches a stranger that got the same number.
+// A waiter waits for one process. Killing and reaping are mutually exclusive, so that a
+// kill never hits an unrelated process that has reused the PID.
 type waiter struct {
 	p      *os.Process
 	exited chan struct{}
@@ -118,10 +120,10 @@ type waiter struct {
 	state  *os.ProcessState // set before exited is closed
 }
 
-// wait returns when the process has exited and is reaped.
+// wait waits for the process to exit and reaps it.
 func (w *waiter) wait() {
 	defer close(w.exited)
-	awaitEnd(w.p.Pid)
+	awaitExit(w.p.Pid)
 	for {
 		err := unix.Waitid(unix.P_PID, w.p.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
 		if !errors.Is(err, unix.EINTR) {
@@ -134,7 +136,7 @@ func (w *waiter) wait() {
 	w.state, _ = w.p.Wait()
 }
 
-// kill ends the whole process group, if the process is not reaped yet.
+// kill kills the whole process group, unless the process has already been reaped.
 func (w *waiter) kill() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -143,7 +145,8 @@ func (w *waiter) kill() {
 	}
 }
 
-// supervise waits for the process, killing it when its time is over.
+// supervise waits for the process, and kills it if the timeout expires or ctx is
+// canceled.
 func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Duration, out *Outcome) {
 	var late <-chan time.Time
 	if timeout > 0 {
@@ -153,7 +156,7 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 	}
 	select {
 	case <-w.exited:
-		w.plainEnd(out)
+		w.recordExit(out)
 		return
 	case <-late:
 		out.TimedOut = true
@@ -169,7 +172,7 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 		out.Stuck = true
 		return
 	}
-	// The agent has ended, but a child of it may be the one that hangs.
+	// The agent has exited, but one of its children may still be stuck.
 	for GroupSurvives(agents.Process{PID: w.p.Pid}) {
 		select {
 		case <-t.C():
@@ -181,12 +184,13 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 	}
 }
 
-// groupPollMillis is the pause between checks whether a killed process group has ended.
+// groupPollMillis is the interval at which a killed process group is checked for
+// surviving members.
 const groupPollMillis = 20
 
-func (w *waiter) plainEnd(out *Outcome) {
+func (w *waiter) recordExit(out *Outcome) {
 	if w.state == nil {
-		out.Err = errors.New("exec: process was reaped by another")
+		out.Err = errors.New("exec: process was reaped elsewhere")
 		return
 	}
 	ws, ok := w.state.Sys().(syscall.WaitStatus)
@@ -197,13 +201,13 @@ func (w *waiter) plainEnd(out *Outcome) {
 	out.Code = w.state.ExitCode()
 }
 
-// streams are a program's standard streams.
+// streams holds a program's standard input, output and error.
 type streams struct {
 	child          [3]*os.File
-	in             *os.File // write end, nil without input
+	in             *os.File // write end of stdin; nil if there is no input
 	stdout, stderr *capture
 	readers        sync.WaitGroup
-	waited         time.Duration // until the program could be started
+	waited         time.Duration // time spent retrying the start
 }
 
 func openStreams(c Command) (*streams, error) {
@@ -247,7 +251,7 @@ func (s *streams) closeChild() {
 	}
 }
 
-// abandon releases what a program that never started would have used.
+// abandon closes the pipes of a program that could not be started.
 func (s *streams) abandon() {
 	if s.in != nil {
 		_ = s.in.Close()
@@ -259,12 +263,12 @@ func (s *streams) abandon() {
 	}
 }
 
-// pump starts to feed and to drain the program.
+// pump starts goroutines that write the program's input and read its output.
 func (s *streams) pump(stdin []byte) {
 	if s.in != nil {
 		s.readers.Go(func() {
-			// A program that does not read its input gets no more of it: the
-			// error (EPIPE, or the deadline set at the end) is no news.
+			// A program need not read its input, so the error (EPIPE, or the deadline
+			// that finish sets) is ignored.
 			_, _ = s.in.Write(stdin)
 			_ = s.in.Close()
 		})
@@ -273,7 +277,8 @@ func (s *streams) pump(stdin []byte) {
 	s.readers.Go(s.stderr.drain)
 }
 
-// finish takes what is still in the pipes, without waiting for their end.
+// finish reads the data left in the pipes, without waiting for EOF, and returns the
+// output.
 func (s *streams) finish() (stdout, stderr []byte) {
 	past := time.Unix(1, 0)
 	if s.in != nil {
@@ -287,7 +292,7 @@ func (s *streams) finish() (stdout, stderr []byte) {
 	return s.stdout.bytes(), s.stderr.bytes()
 }
 
-// A capture drains one stream and keeps its last bytes.
+// A capture reads one output stream and keeps its last bytes.
 type capture struct {
 	pipe *os.File
 	tail tail
@@ -315,7 +320,7 @@ func (c *capture) drain() {
 	}
 }
 
-// rest reads what is in the pipe at this moment and closes it.
+// rest reads the data that is currently in the pipe and then closes the pipe.
 func (c *capture) rest() {
 	defer func() { _ = c.pipe.Close() }()
 	if c.pipe.SetReadDeadline(time.Time{}) != nil {

@@ -34,7 +34,8 @@ func fifo(t *testing.T) (path string, lines func() string) {
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// Both ways, so that opening does not wait and no end of file is seen.
+	// Open for reading and writing, so that the open does not block and reads never see
+	// EOF.
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +53,8 @@ func fifo(t *testing.T) (path string, lines func() string) {
 	}
 }
 
-// pidfd is opened while the process lives; died waits for its end.
+// pidfd opens a pidfd for a running process. It returns a function that waits for the
+// process to exit.
 func pidfd(t *testing.T, pid string) (died func() bool) {
 	t.Helper()
 	n, err := strconv.Atoi(pid)
@@ -86,7 +88,7 @@ func TestExitCodeOutputAndInput(t *testing.T) {
 	}
 }
 
-func TestProgramThatIgnoresItsInputEnds(t *testing.T) {
+func TestProgramMayIgnoreItsInput(t *testing.T) {
 	c := sh("exit 3")
 	c.Stdin = bytes.Repeat([]byte("x"), 4<<20)
 	if o := (Runner{}).Run(t.Context(), c); o.Code != 3 || o.Err != nil {
@@ -103,7 +105,7 @@ func TestProgramHasItsOwnSessionAndDevNull(t *testing.T) {
 	c := sh("read x; echo $$ $x; cut -d' ' -f5,6 /proc/$$/stat; read y <" + gate)
 	c.Started = func(q agents.Process) {
 		p = q
-		if err := os.WriteFile(gate, []byte("\n"), 0); err != nil { // the program runs until then
+		if err := os.WriteFile(gate, []byte("\n"), 0); err != nil { // lets the program exit
 			t.Error(err)
 		}
 	}
@@ -117,8 +119,8 @@ func TestProgramHasItsOwnSessionAndDevNull(t *testing.T) {
 	}
 }
 
-func TestProgramInheritsNothing(t *testing.T) {
-	r, w, err := os.Pipe() // of this process alone
+func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
+	r, w, err := os.Pipe() // must not be inherited
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,8 +128,9 @@ func TestProgramInheritsNothing(t *testing.T) {
 	c := sh("ls /proc/self/fd; cat /proc/self/oom_score_adj; grep -E 'Sig(Blk|Ign)' /proc/self/status")
 	c.Dir = "/"
 	o := Runner{}.Run(t.Context(), c)
-	// 3 is the folder that ls reads. The C library keeps signals 32 and 33 to
-	// itself; what this test's own parent made of them, no program can change.
+	// Descriptor 3 is the directory that ls is reading. Signals 32 and 33 are reserved by
+	// the C library, so their disposition is inherited from the test's parent and cannot
+	// be changed.
 	got := regexp.MustCompile(`SigIgn:\t0000000[0-3]80000000|SigIgn:\t0000000[0-3]00000000`).ReplaceAllString(string(o.Stdout), "SigIgn: none")
 	want := "0\n1\n2\n3\n0\nSigBlk:\t0000000000000000\nSigIgn: none\n"
 	if got != want {
@@ -160,47 +163,47 @@ func TestStartErrors(t *testing.T) {
 	}
 }
 
-// hungry is a clock that, when somebody waits on it, ends the lack of descriptors.
-type hungry struct {
+// recoveringClock restores the file descriptor limit when a timer is created.
+type recoveringClock struct {
 	clock.Clock
-	feed func()
+	restoreLimit func()
 }
 
-func (c hungry) NewTimer(d time.Duration) clock.ChanTimer {
-	c.feed()
+func (c recoveringClock) NewTimer(d time.Duration) clock.ChanTimer {
+	c.restoreLimit()
 	return c.Clock.NewTimer(d)
 }
 
-func TestLackOfDescriptorsIsSatOut(t *testing.T) {
-	(Runner{}).Run(t.Context(), sh("exit 0")) // what is opened once only is open now
+func TestStartIsRetriedWhenOutOfDescriptors(t *testing.T) {
+	(Runner{}).Run(t.Context(), sh("exit 0")) // open any lazily opened files before lowering the limit
 	var old unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &old); err != nil {
 		t.Fatal(err)
 	}
-	feed := func() { _ = unix.Setrlimit(unix.RLIMIT_NOFILE, &old) }
-	defer feed()
-	starve := func() {
+	restoreLimit := func() { _ = unix.Setrlimit(unix.RLIMIT_NOFILE, &old) }
+	defer restoreLimit()
+	lowerLimit := func() {
 		if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: old.Max}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	c := sh("exit 7")
 	c.Timeout = time.Minute
-	starve()
-	if o := (Runner{Clock: hungry{clock.Runtime(), feed}}).Run(t.Context(), c); o.Code != 7 || o.Err != nil {
+	lowerLimit()
+	if o := (Runner{Clock: recoveringClock{clock.Runtime(), restoreLimit}}).Run(t.Context(), c); o.Code != 7 || o.Err != nil {
 		t.Errorf("%+v", o)
 	}
-	starve()
+	lowerLimit()
 	c.Timeout = time.Millisecond
 	o := Runner{}.Run(t.Context(), c)
-	feed()
+	restoreLimit()
 	r := o.Result("Resource agent", "/x", c.Timeout, func(int) agents.ExitCode { return agents.OK })
 	if r.Status != agents.StatusError || r.Exit != agents.GenericError || r.Reason != "/x: Too many open files" {
 		t.Errorf("%+v", r)
 	}
 }
 
-func TestDiskThatDoesNotAnswerIsNoMissingAgent(t *testing.T) {
+func TestIOErrorIsNotReportedAsMissingAgent(t *testing.T) {
 	for err, want := range map[error]agents.Status{
 		syscall.ENOENT: agents.StatusNotInstalled, syscall.ENAMETOOLONG: agents.StatusNotInstalled,
 		syscall.EIO: agents.StatusError, syscall.ESTALE: agents.StatusError, syscall.ENOMEM: agents.StatusError,
@@ -211,13 +214,13 @@ func TestDiskThatDoesNotAnswerIsNoMissingAgent(t *testing.T) {
 	}
 }
 
-// An impatient clock ends timers of a minute when the test says so.
-type impatient struct {
+// triggeredClock fires one-minute timers when the test closes due.
+type triggeredClock struct {
 	clock.Clock
 	due chan struct{}
 }
 
-func (c impatient) NewTimer(d time.Duration) clock.ChanTimer {
+func (c triggeredClock) NewTimer(d time.Duration) clock.ChanTimer {
 	t := c.Clock.NewTimer(d)
 	if d == time.Minute {
 		go func() { <-c.due; t.Reset(0) }()
@@ -227,7 +230,7 @@ func (c impatient) NewTimer(d time.Duration) clock.ChanTimer {
 
 func TestTimeoutKillsTheWholeGroupEvenIfItIgnoresSIGTERM(t *testing.T) {
 	path, line := fifo(t)
-	ck := impatient{clock.Runtime(), make(chan struct{})}
+	ck := triggeredClock{clock.Runtime(), make(chan struct{})}
 	c := sh("trap '' TERM INT HUP; (trap '' TERM; exec sleep 1000) & echo $! >$1; wait", path)
 	c.Timeout = time.Minute
 	done := make(chan Outcome, 1)
@@ -251,12 +254,12 @@ func TestCancelKillsTheGroup(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeKilledIsGivenUp(t *testing.T) {
+func TestUnkillableProcessIsAbandoned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		began := time.Now()
-		w := &waiter{exited: make(chan struct{}), gone: true} // a kill does nothing, and it never exits
+		w := &waiter{exited: make(chan struct{}), gone: true} // kill does nothing, and the process never exits
 		var o Outcome
 		w.supervise(ctx, clock.Runtime(), time.Hour, &o)
 		if !o.Cancelled || !o.Stuck || time.Since(began) != UnkillableAfter {
@@ -269,7 +272,7 @@ func TestWhatCannotBeKilledIsGivenUp(t *testing.T) {
 	})
 }
 
-func TestDaemonThatKeepsThePipesDoesNotHoldTheRun(t *testing.T) {
+func TestRunEndsEvenIfDaemonKeepsPipesOpen(t *testing.T) {
 	path, line := fifo(t)
 	o := Runner{}.Run(t.Context(), sh("sleep 1000 & echo $! >$1; echo started", path))
 	if o.Code != 0 || string(o.Stdout) != "started\n" {
@@ -282,7 +285,7 @@ func TestDaemonThatKeepsThePipesDoesNotHoldTheRun(t *testing.T) {
 	_ = syscall.Kill(pid, syscall.SIGKILL)
 }
 
-func TestHundredMegabytesAreDrainedAndOnlyTheEndIsKept(t *testing.T) {
+func TestLargeOutputIsDrainedAndTruncated(t *testing.T) {
 	o := Runner{}.Run(t.Context(), sh("head -c 104857600 /dev/zero; echo -n end; echo ocf-exit-reason:late >&2"))
 	if o.Code != 0 || len(o.Stdout) != KeepOutput || !bytes.HasSuffix(o.Stdout, []byte("end")) {
 		t.Errorf("code %d, %d bytes kept", o.Code, len(o.Stdout))
@@ -292,7 +295,7 @@ func TestHundredMegabytesAreDrainedAndOnlyTheEndIsKept(t *testing.T) {
 	}
 }
 
-func TestWhatIsInThePipeAtTheEndIsRead(t *testing.T) {
+func TestBufferedOutputIsReadAfterExit(t *testing.T) {
 	for range 50 {
 		if o := (Runner{}).Run(t.Context(), sh("echo one; echo two >&2")); string(o.Stdout) != "one\n" || string(o.Stderr) != "two\n" {
 			t.Fatalf("%q %q", o.Stdout, o.Stderr)
@@ -309,7 +312,7 @@ func TestKillLeftOverChecksTheStartTime(t *testing.T) {
 	go func() { done <- Runner{}.Run(t.Context(), c) }()
 	died, p := pidfd(t, line()), <-started
 	if KillLeftOver(agents.Process{PID: p.PID, Start: p.Start + 1}) {
-		t.Error("killed a process of another start time")
+		t.Error("killed a process with a different start time")
 	}
 	if !KillLeftOver(p) || !died() {
 		t.Error("left-over group not killed")

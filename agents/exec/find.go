@@ -12,9 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Find returns the path of the program called name in the first of some folders
-// that has it. [Absent] tells an error that says that none has it from one of a
-// disk that does not answer.
+// Find returns the path of the named program in the first directory that contains it. Use
+// [Absent] to distinguish a missing program from an I/O error.
 func Find(dirs []string, name string) (string, error) {
 	var failed error
 	for _, d := range dirs {
@@ -33,8 +32,8 @@ func Find(dirs []string, name string) (string, error) {
 	return "", syscall.ENOENT
 }
 
-// Missing returns the result for an agent that [Find] did not find: not installed
-// where there is none, an error where that is not known.
+// Missing converts an error from [Find] to a result. The result is "not installed" if the
+// agent certainly does not exist, and a generic error otherwise.
 func Missing(name string, err error) agents.Result {
 	if Absent(err) {
 		return agents.Failed(agents.NotInstalled, agents.StatusNotInstalled, "%s: %s", name, errText(syscall.ENOENT))
@@ -42,11 +41,12 @@ func Missing(name string, err error) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusError, "%s: %s", name, errText(err))
 }
 
-// Absent reports whether err, of looking for a file, says that there is none.
+// Absent reports whether err, returned by a file lookup, means that the file does not
+// exist.
 func Absent(err error) bool {
 	switch errno, _ := Errno(err); errno {
 	case syscall.ENOENT, syscall.ENOTDIR, syscall.ENAMETOOLONG, syscall.ELOOP,
-		syscall.EINVAL: // Go's answer for a zero byte in the name
+		syscall.EINVAL: // returned by Go for a NUL byte in the name
 		return true
 	}
 	return false

@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// StartTime is when a process started, in clock ticks since boot: with the number
-// it tells one process from a later one. It is 0 where there is none, or one that
-// has ended and waits to be reaped.
+// StartTime returns the start time of a process in clock ticks since boot. Together with
+// the PID, it identifies the process uniquely. It returns 0 if the process does not exist
+// or is a zombie.
 func StartTime(pid int) uint64 {
 	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
@@ -39,8 +39,8 @@ type stat struct {
 	start            uint64
 }
 
-// parseStat reads /proc/PID/stat. The second field is the program's name in
-// brackets and may hold anything, so the fields are counted from its end.
+// parseStat parses /proc/PID/stat. The second field is the program name in parentheses
+// and can contain any character, so fields are counted from the last closing parenthesis.
 func parseStat(b []byte) (stat, bool) {
 	i := bytes.LastIndexByte(b, ')')
 	if i < 0 {
@@ -65,12 +65,12 @@ func parseStat(b []byte) (stat, bool) {
 	return s, true
 }
 
-// killWait bounds the wait for a killed left-over to be gone.
+// killWait limits how long KillLeftOver waits for a killed process to exit.
 const killWait = 2 * time.Second
 
-// KillLeftOver kills the process group that a former incarnation of this
-// program started, if its first process is still the one meant, and waits a
-// short time for its end. It reports whether it killed anything.
+// KillLeftOver kills a process group that a previous instance of this program started,
+// provided that the group leader is still the same process. It waits briefly for the
+// leader to exit, and reports whether it killed anything.
 func KillLeftOver(p agents.Process) bool {
 	if p.PID <= 1 || p.Start == 0 {
 		return false
@@ -80,8 +80,8 @@ func KillLeftOver(p agents.Process) bool {
 		return false
 	}
 	defer func() { _ = unix.Close(fd) }()
-	// Looked at after the process is held by the descriptor: what has that
-	// start time now is what the descriptor means.
+	// Check the start time only after opening the pidfd, so that a match proves that the
+	// pidfd refers to the right process.
 	if StartTime(p.PID) != p.Start || syscall.Kill(-p.PID, syscall.SIGKILL) != nil {
 		return false
 	}
@@ -93,10 +93,10 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// FindMarked returns the session leaders whose environment holds the entry mark
-// (KEY=value) and whose arguments and environment match: what a former incarnation started and
-// had no time to note. Daemons that such a process started have inherited the
-// entry but are other programs.
+// FindMarked returns the session leaders whose environment contains the entry mark
+// (KEY=value) and for which match returns true. It finds processes that a previous
+// instance of this program started but did not record. Daemons started by those processes
+// inherit the mark, so match must exclude them.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
 	if err != nil {
@@ -124,7 +124,7 @@ func FindMarked(mark string, match func(args, env []string) bool) []agents.Proce
 	return found
 }
 
-// entries reads a file of strings that each end in a zero byte.
+// entries reads a file of NUL-terminated strings.
 func entries(file string) []string {
 	b, err := os.ReadFile(file)
 	if err != nil || len(b) == 0 {
@@ -133,17 +133,17 @@ func entries(file string) []string {
 	return strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00")
 }
 
-// Errno returns the kernel's number for why a program could not be started.
+// Errno returns the system call error number contained in err.
 func Errno(err error) (syscall.Errno, bool) {
 	var errno syscall.Errno
 	ok := errors.As(err, &errno)
 	return errno, ok
 }
 
-// awaitEnd waits for the end of a child as for a socket, where the kernel can (from Linux
-// 5.10). A thread that waits in a system call keeps Go's monitor thread busy, which was a
-// quarter of what the executor spent on a monitor.
-func awaitEnd(pid int) {
+// awaitExit waits for a child to exit by using a pidfd and the runtime's network poller,
+// which needs Linux 5.10. A thread that blocks in a system call keeps Go's sysmon thread
+// busy, which cost a quarter of the executor's CPU time per monitor.
+func awaitExit(pid int) {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if err != nil {
 		return
@@ -151,7 +151,7 @@ func awaitEnd(pid int) {
 	f := os.NewFile(uintptr(fd), "pidfd")
 	defer f.Close()
 	if raw, err := f.SyscallConn(); err == nil {
-		_ = raw.Read(func(uintptr) bool { // the caller waits again in any case
+		_ = raw.Read(func(uintptr) bool { // errors are harmless: the caller also calls waitid
 			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
 			return n > 0 || err != nil
 		})
@@ -159,7 +159,7 @@ func awaitEnd(pid int) {
 }
 
 // GroupSurvives reports whether the process group that p led has a member that was sent
-// SIGKILL and has not ended, usually because it waits for a device.
+// SIGKILL but has not exited, usually because it is blocked on a device.
 func GroupSurvives(p agents.Process) bool {
 	if p.PID <= 1 || errors.Is(syscall.Kill(-p.PID, 0), syscall.ESRCH) {
 		return false

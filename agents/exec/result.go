@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Result turns the end of a program into an action's result. Kind is what the
-// program is to people (Resource agent, Fence agent), name is the agent's, and
-// code maps its exit code.
+// Result converts a program's outcome to the result of an action. kind ("Resource agent"
+// or "Fence agent") and name are used in the reason, and code maps the program's exit
+// code to an OCF code.
 func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	r := agents.Result{
 		Exit: agents.GenericError, Status: agents.StatusError,
@@ -39,9 +39,9 @@ func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int)
 	return r
 }
 
-// startError says that there is no such program only where that is what the kernel
-// says of it. Whatever else keeps a program from running tells nothing of what the
-// program would have found.
+// startError fills in the result for a program that could not be started. It reports "not
+// installed" only if the kernel says that the program is missing or not executable. Any
+// other error says nothing about the state of the resource.
 func startError(r *agents.Result, name string, err error) {
 	errno, _ := Errno(err)
 	r.Reason = name + ": " + errText(err)
@@ -53,7 +53,8 @@ func startError(r *agents.Result, name string, err error) {
 	}
 }
 
-// errText has the words of the C library: tools compare them.
+// errText returns the error text as the C library words it, because other tools compare
+// it.
 func errText(err error) string {
 	errno, ok := Errno(err)
 	if !ok {
@@ -73,8 +74,8 @@ func signalName(s syscall.Signal) string {
 	return s.String()
 }
 
-// Printable makes an agent's output safe for logs, XML and terminals: valid
-// UTF-8 without control characters other than line ends and tabs.
+// Printable makes an agent's output safe for logs, XML and terminals. The result is valid
+// UTF-8 with no control characters other than newline and tab.
 func Printable(b []byte) string {
 	if plain(b) {
 		return string(b)

@@ -15,28 +15,30 @@ import (
 )
 
 const (
-	// The machine may lack something for a moment: the start is tried again, first
-	// soon, then less and less often.
-	firstPause, lastPause = 20 * time.Millisecond, time.Second
-	// defaultPatience is how long starts are tried for a program without a timeout.
-	defaultPatience = 10 * time.Second
+	// If the system is temporarily short of resources, starting a program is retried with
+	// exponential backoff.
+	minBackoff, maxBackoff = 20 * time.Millisecond, time.Second
+	// defaultRetryLimit is how long starting a program is retried if the program has no
+	// timeout.
+	defaultRetryLimit = 10 * time.Second
 )
 
-// startPatiently starts a program. It tries again while the machine lacks what any
-// program needs, for half of the program's time at most.
-func startPatiently(ctx context.Context, ck clock.Clock, c Command) (*streams, *os.Process, error) {
-	patience := c.Timeout / 2
+// startWithRetry starts a program. It retries after transient errors for at most half of
+// the program's timeout.
+func startWithRetry(ctx context.Context, ck clock.Clock, c Command) (*streams, *os.Process, error) {
+	retryLimit := c.Timeout / 2
 	if c.Timeout <= 0 {
-		patience = defaultPatience
+		retryLimit = defaultRetryLimit
 	}
 	var waited time.Duration
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		s, p, err := start(c)
 		if err == nil {
 			s.waited = waited
 			return s, p, nil
 		}
-		if waited += pause; !passing(err) || waited > patience {
+		waited += pause
+		if !isTransient(err) || waited > retryLimit {
 			return nil, nil, err
 		}
 		t := ck.NewTimer(pause)
@@ -49,9 +51,9 @@ func startPatiently(ctx context.Context, ck clock.Clock, c Command) (*streams, *
 	}
 }
 
-// passing reports whether a program could not be started for a reason that has
-// nothing to do with it and may pass.
-func passing(err error) bool {
+// isTransient reports whether starting a program failed for a temporary reason, such as a
+// lack of memory.
+func isTransient(err error) bool {
 	switch errno, _ := Errno(err); errno {
 	case syscall.EAGAIN, syscall.ENOMEM, syscall.EMFILE, syscall.ENFILE, syscall.ETXTBSY, syscall.EINTR:
 		return true
@@ -71,8 +73,8 @@ func start(c Command) (*streams, *os.Process, error) {
 	}
 	p, err := s.startIn(dir, c)
 	if err != nil && dir != "/" {
-		// The kernel's answer is the same for a folder that has just gone and for a
-		// program that is not there; without the folder it is about the program.
+		// The kernel returns the same error for a missing working directory and a missing
+		// program. Retry in / to rule out the directory.
 		p, err = s.startIn("/", c)
 	}
 	if err != nil {

@@ -3,11 +3,11 @@
 
 package exec
 
-// A tail keeps the last bytes written to it. It grows only as far as needed.
+// A tail keeps the last bytes written to it. Its buffer grows on demand.
 type tail struct {
 	keep int
-	buf  []byte // a ring once it is full
-	next int    // where the next byte goes once it is full
+	buf  []byte // used as a ring buffer once it is full
+	next int    // next write position once the buffer is full
 }
 
 func (t *tail) write(p []byte) {

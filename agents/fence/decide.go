@@ -14,21 +14,23 @@ import (
 	"github.com/quorate/quorate/agents/metadata"
 )
 
-// Info is what a fence agent's metadata say that matters here.
+// Info is the part of a fence agent's metadata that the cluster uses.
 type Info struct {
-	// Target is the parameter that names the node's plug: plug, port, or "".
+	// Target is the name of the parameter that identifies the node to fence: "plug",
+	// "port" or "".
 	Target string
-	// Actions are the verbs that the agent knows.
+	// Actions lists the actions that the agent supports.
 	Actions []string
-	// OnAutomatic and OnTarget are attributes of the on action: to be done when a
-	// node joins, and by the node itself.
+	// OnAutomatic and OnTarget are attributes of the "on" action. OnAutomatic means that
+	// a node must be unfenced when it joins, and OnTarget that the node must run the
+	// action itself.
 	OnAutomatic, OnTarget bool
-	// Undescribed is set where the agent's metadata could not be had: it may take
-	// the plug under either name.
+	// Undescribed is set if the agent's metadata is unavailable. The target is then
+	// passed as both plug and port.
 	Undescribed bool
 }
 
-// InfoOf reads an agent's metadata.
+// InfoOf extracts an Info from an agent's metadata.
 func InfoOf(a metadata.Agent) Info {
 	var i Info
 	for _, name := range []string{"plug", "port"} {
@@ -45,11 +47,12 @@ func InfoOf(a metadata.Agent) Info {
 	return i
 }
 
-// Supports tells whether the agent knows the verb.
+// Supports reports whether the agent supports the action.
 func (i Info) Supports(action string) bool { return slices.Contains(i.Actions, action) }
 
-// Check is how to find out which nodes the device can fence: as configured, else
-// derived from what is configured and what the agent can do.
+// Check returns the method for determining which nodes the device can fence. If
+// pcmk_host_check is not set, the method is derived from the other options and the
+// agent's actions.
 func (o Options) Check(i Info) HostCheck {
 	switch {
 	case o.HostCheck != "":
@@ -64,7 +67,7 @@ func (o Options) Check(i Info) HostCheck {
 	return NoCheck
 }
 
-// Port is the name under which the device knows a node.
+// Port returns the name by which the device knows a node.
 func (o Options) Port(node string) string {
 	if p := o.HostMap[strings.ToLower(node)]; p != "" {
 		return p
@@ -72,11 +75,10 @@ func (o Options) Port(node string) string {
 	return node
 }
 
-// Hosts lists the nodes that the configuration names, sorted; none where it leaves
-// that to the device.
+// Hosts returns the sorted names of the nodes in the host list and the host map.
 func (o Options) Hosts() []string {
 	names := slices.Clone(o.HostList)
-	for node := range o.HostMap { // any order: they are sorted below
+	for node := range o.HostMap { // sorted below
 		if !containsFold(names, node) {
 			names = append(names, node)
 		}
@@ -85,7 +87,7 @@ func (o Options) Hosts() []string {
 	return names
 }
 
-// InStatic tells whether the configured list or map has the node.
+// InStatic reports whether the node is in the configured host list or host map.
 func (o Options) InStatic(node string) bool {
 	if _, ok := o.HostMap[strings.ToLower(node)]; ok {
 		return true
@@ -93,8 +95,8 @@ func (o Options) InStatic(node string) bool {
 	return containsFold(o.HostList, node)
 }
 
-// InDynamic tells whether what the device lists has the node, by its own name
-// or by its port.
+// InDynamic reports whether the list returned by the device contains the node's name or
+// its port.
 func (o Options) InDynamic(node string, listed []string) bool {
 	return containsFold(listed, node) || containsFold(listed, o.Port(node))
 }
@@ -103,14 +105,14 @@ func containsFold(list []string, s string) bool {
 	return slices.ContainsFunc(list, func(e string) bool { return strings.EqualFold(e, s) })
 }
 
-// Answers tells by the exit code of the status action whether the device can
-// fence the node: it is on (0) or off (2).
+// Answers reports whether the result of a status action shows that the device can fence
+// the node. That is the case if the node is on (exit code 0) or off (exit code 2).
 func Answers(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == agents.OK || r.Exit == agents.InvalidParam)
 }
 
-// Remap gives the action that is really asked of the device: off where it does
-// not know reboot.
+// Remap returns the action to run on the device. It replaces reboot with off if the
+// device does not support reboot.
 func (o Options) Remap(action string, i Info) string {
 	if action == "reboot" && o.verbs["reboot"] == "" && !i.Supports("reboot") {
 		return "off"
@@ -118,7 +120,7 @@ func (o Options) Remap(action string, i Info) string {
 	return action
 }
 
-// Verb is the word that the device wants for an action.
+// Verb returns the device's name for an action, as set by pcmk_ACTION_action.
 func (o Options) Verb(action string) string {
 	if v := o.verbs[action]; v != "" {
 		return v
@@ -126,8 +128,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout is the time that an action has on this device. A reboot without a time of its
-// own has at least that of off, which an agent that knows no reboot is asked for.
+// Timeout returns the timeout of an action on this device, or def if none is configured.
+// If reboot has no timeout of its own, it gets at least the timeout of off, because it
+// may be remapped to off.
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d
@@ -138,7 +141,7 @@ func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	return def
 }
 
-// Retries is how often an action is tried in all, at least once.
+// Retries returns the total number of attempts for an action, which is at least 1.
 func (o Options) Retries(action string) int {
 	if n, ok := o.retries[action]; ok {
 		return max(1, n)
@@ -146,8 +149,8 @@ func (o Options) Retries(action string) int {
 	return DefaultRetries
 }
 
-// Delay is the shortest and the longest time to wait before a node is fenced by
-// this device, the real one to be chosen between them. Only off and reboot wait.
+// Delay returns the minimum and maximum time to wait before this device fences a node.
+// The caller picks a delay in that range. Only off and reboot are delayed.
 func (o Options) Delay(action, node string) (base, most time.Duration) {
 	if action != "off" && action != "reboot" {
 		return 0, 0
@@ -163,9 +166,9 @@ func (o Options) Delay(action, node string) (base, most time.Duration) {
 	return min(base, most), most
 }
 
-// MayRetry tells whether a failed action should be tried again: it was not
-// the time that ran out, tries are left, and so is at least three tenths of the
-// time.
+// MayRetry reports whether a failed action should be retried. That requires that the
+// action did not time out, that attempts remain and that at least 30% of the time is
+// left.
 func MayRetry(tried, tries int, left, total time.Duration, last agents.Result) bool {
 	if last.Status == agents.StatusDone && last.Exit == agents.OK {
 		return false
@@ -177,8 +180,8 @@ func MayRetry(tried, tries int, left, total time.Duration, last agents.Result) b
 	return tried < tries && left*10 >= total*3
 }
 
-// Input makes the lines that a fence agent reads: the action, the target under
-// its several names, and the device's own parameters.
+// Input returns the standard input for a fence agent: the action, the target's name, ID
+// and port, and the device's parameters.
 func Input(c Call, o Options, i Info) ([]byte, error) {
 	lines := []string{"action=" + o.Verb(c.Action)}
 	own := map[string]string{}
@@ -210,14 +213,14 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	for _, l := range lines {
 		if strings.ContainsAny(l, "\n\x00") {
 			name, _, _ := strings.Cut(l, "=")
-			return nil, fmt.Errorf("fence: parameter %q has a value of several lines", name)
+			return nil, fmt.Errorf("fence: the value of parameter %q contains a newline or a NUL byte", name)
 		}
 	}
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-// targetArguments are the parameters that name the target's plug. Agents ignore those
-// that they do not know.
+// targetArguments returns the names of the parameters that receive the target's port.
+// Agents ignore parameters that they do not know.
 func (o Options) targetArguments(i Info) []string {
 	switch {
 	case strings.EqualFold(o.HostArgument, "none"):
@@ -232,7 +235,8 @@ func (o Options) targetArguments(i Info) []string {
 	return nil
 }
 
-// internalParam tells whether a parameter is the cluster's and not the agent's.
+// internalParam reports whether a parameter is meant for the cluster rather than the
+// agent.
 func internalParam(name string) bool {
 	switch name {
 	case "", "action", "provides", "stonith-timeout", "crm_feature_set":

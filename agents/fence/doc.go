@@ -1,16 +1,17 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package fence runs fence agents: programs called fence_* that take key=value
-// lines on their standard input and cut a node's power, or storage. Any other name,
-// such as external/ipmi, is a plugin of cluster-glue and runs through its stonith program.
+// Package fence runs fence agents. A fence agent is a program named fence_* that reads
+// key=value lines from standard input and cuts off a node's power or storage. Any other
+// name, such as external/ipmi, refers to a cluster-glue plugin, which is run through the
+// stonith program.
 //
-// [Class.Call] runs one action of a device; [ParseOptions] reads the pcmk_
-// parameters, and the pure functions beside it tell which node a device can
-// fence, under which name, and how long and how often to try. Choosing devices,
-// delays and peers is the cluster's business.
+// [Class.Call] runs one action on a device. [ParseOptions] parses the pcmk_* parameters,
+// and the methods of [Options] determine which nodes a device can fence, what it calls
+// them, and the timeouts and retries. The controller chooses the device, the delay and
+// the node that runs the agent.
 //
-// [Class.Run] is what a STONITH resource does on a node: start and monitor ask
-// the device whether it answers, stop does nothing, and a probe reports whether
-// the resource was started here.
+// [Class.Run] implements the actions of a STONITH resource. Start and monitor check that
+// the device responds, stop does not contact the device, and a probe reports whether the
+// resource was started on this node.
 package fence

@@ -23,29 +23,30 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// ErrNotFound says that there is no such fence agent.
+// ErrNotFound means that the fence agent does not exist.
 var ErrNotFound = errors.New("fence: no such fence agent")
 
-// MetadataTimeout bounds an agent's metadata action.
+// MetadataTimeout is the timeout of an agent's metadata action.
 const MetadataTimeout = 30 * time.Second
 
-// maxReason bounds what is taken of an agent's complaints, in bytes.
+// maxReason is the maximum length of an exit reason in bytes.
 const maxReason = 128
 
-// Config says where fence agents are and what they start with.
+// Config specifies where fence agents are installed and how they are run.
 type Config struct {
 	Dirs []string // in order of preference; see [Dirs]
 	Env  []string
-	// Secrets is the folder of the devices' secrets; "" is the machine's.
+	// Secrets is the directory of the devices' secret parameters. If it is empty, the
+	// system default is used.
 	Secrets string
 	Exec    exec.Runner
-	// State is the folder in which started STONITH resources are noted. "" is
-	// for a class that runs no resources.
+	// State is the directory that records which STONITH resources are started. It may be
+	// empty if the class is not used to run resources.
 	State string
 }
 
-// Dirs returns the folders to look for fence agents in, for a node whose paths
-// are under root.
+// Dirs returns the directories to search for fence agents on a node with the given root
+// directory.
 func Dirs(root string) []string {
 	const machine = "/usr/sbin"
 	if root == "" || root == "/" {
@@ -60,19 +61,20 @@ type Class struct {
 	cache *metadata.Cache
 }
 
-// New returns the class.
+// New returns a Class with the given configuration.
 func New(cfg Config) *Class { return &Class{cfg: cfg, cache: metadata.NewCache(cfg.Exec.Clock)} }
 
-// A Call is one action of one device.
+// A Call describes one action on one fence device.
 type Call struct {
-	// Device is the name of the resource that the device is in the configuration:
-	// the secrets among its parameters are found by it.
+	// Device is the ID of the device's resource in the CIB. It is used to look up secret
+	// parameters.
 	Device string
-	Agent  string            // fence_ipmilan
-	Params map[string]string // of the device, all of them
+	Agent  string            // such as fence_ipmilan
+	Params map[string]string // all parameters of the device
 	// Action is on, off, reboot, status, list or monitor.
 	Action string
-	// Target is the node, "" for list and monitor; NodeID its number, if known.
+	// Target is the node to fence, or "" for list and monitor. NodeID is its ID, if
+	// known.
 	Target  string
 	NodeID  uint32
 	Timeout time.Duration
@@ -100,8 +102,8 @@ func (c *Class) Find(agent string) (string, error) {
 	return "", fmt.Errorf("%w: %s (looked in %s)", ErrNotFound, agent, strings.Join(c.cfg.Dirs, ", "))
 }
 
-// Call runs an action of a device once, with the device's secrets in place. Exit OK is success; status answers
-// InvalidParam (2) for a node that is off.
+// Call runs an action on a device once, substituting any secret parameters. The exit code
+// is OK on success. The status action returns InvalidParam (2) for a node that is off.
 func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	path, err := c.Find(call.Agent)
 	switch {
@@ -124,7 +126,7 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	o := c.cfg.Exec.Run(ctx, cmd)
 	o.Stderr = secrets.Blank(o.Stderr)
-	if call.Action != "list" { // a list is read, and a node may be called like a password
+	if call.Action != "list" { // the list is parsed, and a node name may equal a password
 		o.Stdout = secrets.Blank(o.Stdout)
 	}
 	r := o.Result("Fence agent", path, call.Timeout, func(code int) agents.ExitCode {
@@ -137,15 +139,14 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 		return agents.OK
 	})
 	if r.Status == agents.StatusDone && r.Exit != agents.OK {
-		r.Reason = complaint(o.Stderr)
+		r.Reason = lastErrorLine(o.Stderr)
 	}
 	return r
 }
 
-// command returns the program that carries out a call, with its input.
+// command returns the command, including its input, that executes a call.
 func (c *Class) command(ctx context.Context, path string, call Call) (exec.Command, error) {
-	// Faulty options are reported where the device is registered; here the rest
-	// of them has to do.
+	// Invalid options are reported when the device is registered. Here they are ignored.
 	opts, _ := ParseOptions(call.Params)
 	if isPlugin(call.Agent) {
 		return c.pluginCommand(call, opts)
@@ -166,9 +167,10 @@ func (c *Class) env(more []string) []string {
 	return append(env, more...)
 }
 
-// complaint is the last line that says what is wrong. The library of fence-agents ends
-// with a pointer to its help, and puts the time and the level before each line.
-func complaint(stderr []byte) (s string) {
+// lastErrorLine returns the last meaningful line of an agent's standard error. It skips
+// the usage hint that the fence-agents library prints last, and strips that library's
+// timestamp and log level.
+func lastErrorLine(stderr []byte) (s string) {
 	for line := range strings.Lines(exec.Printable(stderr)) {
 		if before, text, ok := strings.Cut(line, " ERROR: "); ok && strings.Trim(before, "0123456789-:, ") == "" {
 			line = text
@@ -193,7 +195,7 @@ func (c *Class) Hosts(ctx context.Context, call Call) ([]string, agents.Result) 
 	return ParseHosts(exec.Printable(r.Stdout)), r
 }
 
-// Info returns what an agent's metadata say.
+// Info returns a summary of an agent's metadata.
 func (c *Class) Info(ctx context.Context, agent string) (Info, error) {
 	text, err := c.metadata(ctx, agent)
 	if err != nil {
@@ -206,7 +208,8 @@ func (c *Class) Info(ctx context.Context, agent string) (Info, error) {
 	return InfoOf(a), nil
 }
 
-// Metadata returns an agent's metadata, completed for display.
+// Metadata returns an agent's metadata, with the additions that configuration tools
+// expect.
 func (c *Class) Metadata(ctx context.Context, _, agent string) (string, error) {
 	text, err := c.metadata(ctx, agent)
 	if err != nil {
@@ -246,7 +249,7 @@ func (c *Class) describe(ctx context.Context, path string, cmd exec.Command) (st
 	return string(o.Stdout), nil
 }
 
-// List returns the agents that there are, sorted.
+// List returns the sorted names of the installed fence agents and plugins.
 func (c *Class) List(context.Context, string) ([]string, error) {
 	names := slices.Collect(maps.Keys(c.plugins()))
 	for _, d := range c.cfg.Dirs {

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestInputIsWhatFenceAgentsRead(t *testing.T) {
+func TestInputFormat(t *testing.T) {
 	plug := Info{Target: "plug"}
 	for name, c := range map[string]struct {
 		call Call
@@ -64,9 +64,9 @@ func TestInputIsWhatFenceAgentsRead(t *testing.T) {
 	}
 }
 
-func TestInputRefusesValuesOfSeveralLines(t *testing.T) {
+func TestInputRejectsMultilineValues(t *testing.T) {
 	if _, err := Input(Call{Action: "off", Params: map[string]string{"ip": "a\naction=on"}}, Options{}, Info{}); err == nil {
-		t.Error("a value smuggles a line in")
+		t.Error("a value with a newline was accepted")
 	}
 }
 
@@ -109,7 +109,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-func TestFaultyOptionsAreAllReportedAndTheRestUsed(t *testing.T) {
+func TestInvalidOptionsAreReportedAndValidOnesUsed(t *testing.T) {
 	o, err := ParseOptions(map[string]string{
 		"pcmk_host_map": "a;b:", "pcmk_host_check": "perhaps", "pcmk_action_limit": "0", "pcmk_off_timeout": "soon",
 		"pcmk_off_retries": "-1", "pcmk_delay_max": "x", "pcmk_delay_base": "y z", "pcmk_host_list": "n",
@@ -122,7 +122,7 @@ func TestFaultyOptionsAreAllReportedAndTheRestUsed(t *testing.T) {
 	}
 }
 
-func TestHowToFindOutWhomADeviceCanFence(t *testing.T) {
+func TestHostCheckSelection(t *testing.T) {
 	list, status := Info{Actions: []string{"list", "status"}}, Info{Actions: []string{"status"}}
 	for _, c := range []struct {
 		params map[string]string
@@ -146,11 +146,11 @@ func TestHowToFindOutWhomADeviceCanFence(t *testing.T) {
 		t.Error("lists")
 	}
 	if o.Remap("reboot", status) != "off" || o.Remap("reboot", Info{Actions: []string{"reboot"}}) != "reboot" {
-		t.Error("reboot of a device that cannot")
+		t.Error("reboot is not remapped correctly")
 	}
 }
 
-func TestListsOfDevices(t *testing.T) {
+func TestParseHosts(t *testing.T) {
 	for in, want := range map[string]string{
 		"node1,\nnode2,alias,OFF\r\n":  "node1 node2 alias",
 		"1,node1,on\n2,node2,UNKNOWN":  "1 node1 2 node2 UNKNOWN",
@@ -165,9 +165,9 @@ func TestListsOfDevices(t *testing.T) {
 	}
 }
 
-// An agent that knows no reboot is asked to switch the node off instead, and may need
-// the time that is configured for that.
-func TestARebootHasTheTimeOfSwitchingOff(t *testing.T) {
+// An agent that does not support reboot gets an off action instead, so reboot must allow
+// the time configured for off.
+func TestRebootTimeoutFallsBackToOffTimeout(t *testing.T) {
 	for want, params := range map[time.Duration]map[string]string{
 		time.Minute:      {},
 		3 * time.Minute:  {"pcmk_off_timeout": "3min"},
@@ -180,11 +180,11 @@ func TestARebootHasTheTimeOfSwitchingOff(t *testing.T) {
 		}
 	}
 	if o, _ := ParseOptions(map[string]string{"pcmk_off_timeout": "5s"}); o.Timeout("reboot", time.Minute) != time.Minute {
-		t.Error("a reboot has less time than usual")
+		t.Error("a short off timeout shortened the reboot timeout")
 	}
 }
 
-func TestWhenAFailedActionIsTriedAgain(t *testing.T) {
+func TestMayRetry(t *testing.T) {
 	failed := agents.Result{Exit: agents.GenericError}
 	for _, c := range []struct {
 		name  string
@@ -206,7 +206,8 @@ func TestWhenAFailedActionIsTriedAgain(t *testing.T) {
 	}
 }
 
-// agent writes a fence agent that answers as told and counts its calls.
+// agent installs a fence agent that runs script and logs its input. It returns the class
+// and a function that reads the log.
 func agent(t *testing.T, script string) (*Class, func() string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -224,7 +225,7 @@ func agent(t *testing.T, script string) (*Class, func() string) {
 	}
 }
 
-func TestCallAsksTheMetadataForTheTargetsParameterOnce(t *testing.T) {
+func TestCallFetchesMetadataOnce(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	for range 2 {
 		if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "off", Target: "n1", Timeout: time.Minute}); r.Exit != agents.OK || r.Status != agents.StatusDone {
@@ -239,9 +240,9 @@ func TestCallAsksTheMetadataForTheTargetsParameterOnce(t *testing.T) {
 	}
 }
 
-// On a machine that has too much to do an agent may fail to describe itself, and still
-// do its work.
-func TestAnAgentThatDoesNotDescribeItselfIsGivenTheTargetUnderBothNames(t *testing.T) {
+// On an overloaded machine, an agent's metadata action may fail even though fencing still
+// works.
+func TestAgentWithoutMetadataGetsTargetAsPlugAndPort(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	path, err := c.Find("fence_x")
 	if err != nil {
@@ -273,23 +274,23 @@ func TestFailedCallsCarryTheReason(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if _, err := c.Find("../fence_x"); err == nil {
-		t.Error("found by a path")
+		t.Error("a name containing a path was accepted")
 	}
 }
 
-func TestWhatFenceAgentsPrintHasNoSecrets(t *testing.T) {
+func TestSecretsAreRedactedFromFenceAgentOutput(t *testing.T) {
 	c, _ := agent(t, `echo "node1,"; echo "cannot log in with node1" >&2; case "$in" in *action=list*) exit 0;; esac; exit 1`)
 	call := Call{Agent: "fence_x", Action: "monitor", Params: map[string]string{"passwd": "node1"}, Timeout: time.Minute}
 	if r := c.Call(t.Context(), call); r.Reason != "cannot log in with ***" || string(r.Stdout) != "***,\n" {
 		t.Errorf("%q, %q", r.Reason, r.Stdout)
 	}
-	// The list of nodes is what the device says, whatever its password is.
+	// The node list must not be redacted, even if a node name equals the password.
 	if hosts, r := c.Hosts(t.Context(), call); !slices.Equal(hosts, []string{"node1"}) {
 		t.Errorf("%v, %+v", hosts, r)
 	}
 }
 
-func TestResourceMonitorIsRetriedAndStartedIsRemembered(t *testing.T) {
+func TestStonithResourceRetriesMonitorAndRemembersStart(t *testing.T) {
 	c, log := agent(t, "exit 1")
 	req := agents.Request{Type: "fence_x", Instance: "st", Action: "start", Timeout: time.Minute}
 	if r := c.Run(t.Context(), req); r.Exit != agents.GenericError {
@@ -359,11 +360,11 @@ func FuzzParseHostMap(f *testing.F) {
 	})
 }
 
-// keep puts a secret of a device where cibsecret does.
-func keep(t *testing.T, dir, device, name, value string) {
+// storeSecret stores a device's secret parameter as cibsecret does.
+func storeSecret(t *testing.T, dir, device, name, value string) {
 	t.Helper()
 	path := filepath.Join(dir, device, name)
-	sum := md5.Sum([]byte(value)) //nolint:gosec // the format of cibsecret
+	sum := md5.Sum([]byte(value)) //nolint:gosec // cibsecret's file format uses MD5
 	if err := errors.Join(
 		os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(value), 0o600),
 		os.WriteFile(path+".sign", []byte(hex.EncodeToString(sum[:])), 0o600),
@@ -375,7 +376,7 @@ func keep(t *testing.T, dir, device, name, value string) {
 func TestFencingLogsInWithTheStoredSecret(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	c.cfg.Secrets = t.TempDir()
-	keep(t, c.cfg.Secrets, "ipmi-1", "passwd", "geheim")
+	storeSecret(t, c.cfg.Secrets, "ipmi-1", "passwd", "geheim")
 	call := Call{
 		Device: "ipmi-1", Agent: "fence_x", Action: "off", Target: "n1", Timeout: time.Minute,
 		Params: map[string]string{"passwd": "lrm://", "pcmk_host_argument": "port"},
@@ -393,6 +394,6 @@ func TestFencingLogsInWithTheStoredSecret(t *testing.T) {
 		}
 	}
 	if n := strings.Count(log(), "\n"); n != 1 {
-		t.Errorf("the agent ran %d times, also without its secret", n)
+		t.Errorf("the agent ran %d times; it must not run without its secret", n)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A HostCheck is how it is found out which nodes a device can fence.
+// A HostCheck is a method for determining which nodes a device can fence.
 type HostCheck string
 
 // The values of pcmk_host_check.
@@ -25,35 +25,37 @@ const (
 	NoCheck     HostCheck = "none"
 )
 
-// maxCount bounds the numbers of retries and of actions at once.
+// maxCount is the upper limit for retry counts and for pcmk_action_limit.
 const maxCount = 1000
 
-// DefaultRetries is how often a failed action is tried in all.
+// DefaultRetries is the default total number of attempts for an action.
 const DefaultRetries = 2
 
-// Options are the parameters of a device that the cluster reads itself.
+// Options holds the device parameters that the cluster interprets itself, such as
+// pcmk_host_map.
 type Options struct {
-	// HostArgument is the parameter that names the target; "" is what the agent's
-	// metadata say, none is no parameter.
+	// HostArgument is the name of the parameter that receives the target. If it is empty,
+	// the name is taken from the agent's metadata. If it is "none", the target is not
+	// passed.
 	HostArgument string
-	HostMap      map[string]string // node → port, by lower-case node
+	HostMap      map[string]string // maps lower-case node names to ports
 	HostList     []string
-	// HostCheck is "" where nothing is configured: see [Options.Check].
+	// HostCheck is empty if pcmk_host_check is not set. See [Options.Check].
 	HostCheck HostCheck
 	DelayMax  time.Duration
-	// ActionLimit is how many actions of the device may run at once; -1 is any
-	// number.
+	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.
 	ActionLimit int
 
 	delayBase time.Duration
-	delays    map[string]time.Duration // base by lower-case node
+	delays    map[string]time.Duration // base delay by lower-case node name
 	verbs     map[string]string
 	timeouts  map[string]time.Duration
 	retries   map[string]int
 }
 
-// ParseOptions reads a device's parameters. It uses what it can and reports the
-// rest: the options are usable although there is an error.
+// ParseOptions parses a device's parameters. The error lists all invalid parameters. Even
+// if there is an error, the returned options contain the valid parameters and can be
+// used.
 func ParseOptions(params map[string]string) (Options, error) {
 	o := Options{
 		HostArgument: params["pcmk_host_argument"], ActionLimit: 1,
@@ -97,7 +99,8 @@ func ParseOptions(params map[string]string) (Options, error) {
 	return o, errors.Join(errs...)
 }
 
-// parsePerAction reads pcmk_ACTION_action, _timeout and _retries.
+// parsePerAction parses pcmk_ACTION_action, pcmk_ACTION_timeout and pcmk_ACTION_retries.
+// It returns false if the value is invalid.
 func (o *Options) parsePerAction(name, text string) bool {
 	rest, ok := strings.CutPrefix(name, "pcmk_")
 	if !ok {
@@ -127,7 +130,8 @@ func (o *Options) parsePerAction(name, text string) bool {
 	return true
 }
 
-// parseDelayBase reads one delay for all nodes, or node:delay pairs.
+// parseDelayBase parses pcmk_delay_base, which is either one delay for all nodes or a
+// list of node:delay pairs.
 func (o *Options) parseDelayBase(v string) bool {
 	v = strings.TrimSpace(v)
 	if v == "" {
@@ -150,12 +154,11 @@ func (o *Options) parseDelayBase(v string) bool {
 	return ok
 }
 
-// ParseHosts reads a list of nodes as administrators and agents write it:
-// separated by commas, semicolons and white space, or by the two characters \n.
-// Of an agent's list, a line is a node followed by its aliases, so that all names
-// are wanted; power states among them, and lines in which a device complains
-// about parameters, are not. A name ends where a character follows that node
-// names do not have. The result has no name twice.
+// ParseHosts parses a list of node names from the configuration or from an agent's list
+// action. Names are separated by commas, semicolons, white space or the two characters
+// \n. An agent prints each node followed by its aliases, and all of them are returned.
+// Power states, duplicates and lines that complain about parameters are skipped. A name
+// is cut off at the first character that is not valid in a node name.
 func ParseHosts(s string) []string {
 	seen := map[string]bool{}
 	var names []string
@@ -177,7 +180,7 @@ func ParseHosts(s string) []string {
 	return names
 }
 
-// hostPrefix is the part of s that can be a node's name.
+// hostPrefix returns the longest prefix of s that is a valid node name.
 func hostPrefix(s string) string {
 	for i := range len(s) {
 		switch c := s[i]; {
@@ -189,10 +192,10 @@ func hostPrefix(s string) string {
 	return s
 }
 
-// ParseHostMap reads node:port pairs separated by semicolons or blanks; the
-// backslash takes the meaning from the character after it, and = may stand for
-// the colon. Names of nodes come out in lower case. It tells whether all pairs
-// were well formed; the others are left out.
+// ParseHostMap parses node:port or node=port pairs that are separated by semicolons or
+// spaces. A backslash escapes the next character. Node names are converted to lower case.
+// Malformed pairs are skipped, and the boolean result reports whether all pairs were well
+// formed.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true

@@ -15,13 +15,13 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// pluginRunner is cluster-glue's program that loads a plugin and runs one action.
+// pluginRunner is the cluster-glue program that loads a plugin and runs one action.
 const pluginRunner = "stonith"
 
-// isPlugin reports whether an agent's name stands for a plugin of cluster-glue.
+// isPlugin reports whether an agent name refers to a cluster-glue plugin.
 func isPlugin(agent string) bool { return !strings.HasPrefix(agent, "fence_") }
 
-// plugins returns the files of the installed plugins by their names.
+// plugins maps the names of the installed plugins to their files.
 func (c *Class) plugins() map[string]string {
 	runner, err := exec.Find(c.cfg.Dirs, pluginRunner)
 	if err != nil {
@@ -36,14 +36,14 @@ func (c *Class) plugins() map[string]string {
 			}
 		}
 	}
-	// These two load other plugins and are no devices themselves.
+	// These two plugins only load other plugins and are not devices themselves.
 	delete(found, "external")
 	delete(found, "rhcs")
 	return found
 }
 
-// pluginCommand returns the command for an action of a plugin. The parameters go into
-// the environment, since every user can read the arguments of a process.
+// pluginCommand returns the command that runs an action of a plugin. The parameters are
+// passed in the environment, because any user can read the arguments of a process.
 func (c *Class) pluginCommand(call Call, o Options) (exec.Command, error) {
 	action, err := pluginAction(o.Verb(call.Action), o.Port(call.Target))
 	if err != nil {
@@ -60,7 +60,7 @@ func (c *Class) pluginCommand(call Call, o Options) (exec.Command, error) {
 	return cmd, err
 }
 
-// pluginAction translates a fence agent's verb into the runner's options.
+// pluginAction converts a fence action to options for the stonith program.
 func pluginAction(verb, target string) ([]string, error) {
 	switch verb {
 	case "monitor", "status":
@@ -72,7 +72,7 @@ func pluginAction(verb, target string) ([]string, error) {
 	case "on", "off", "poweron", "poweroff":
 		verb = strings.TrimPrefix(verb, "power")
 	default:
-		return nil, fmt.Errorf("no action %q: there are reboot, off, on, list, status and monitor", verb)
+		return nil, fmt.Errorf("unknown action %q: use reboot, off, on, list, status and monitor", verb)
 	}
 	if target == "" || strings.HasPrefix(target, "-") {
 		return nil, errors.New(verb + " needs the name of a node")
@@ -80,8 +80,9 @@ func pluginAction(verb, target string) ([]string, error) {
 	return []string{"-T", verb, target}, nil
 }
 
-// withPluginActions adds the actions that every plugin has and its metadata leave out.
-// Without list, a device would count as able to fence any node.
+// withPluginActions adds the actions that all plugins support but omit from their
+// metadata. Without the list action, a device would be assumed to be able to fence any
+// node.
 func withPluginActions(text string) string {
 	const actions = `<action name="list"/><action name="on"/><action name="off"/><action name="reboot"/>`
 	return strings.Replace(text, "</actions>", actions+"\n</actions>", 1)

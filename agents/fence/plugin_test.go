@@ -52,7 +52,7 @@ func TestPluginsAreListedAndAskedForTheirNodes(t *testing.T) {
 	}
 }
 
-func TestPluginsGetParametersOutsideTheirArguments(t *testing.T) {
+func TestPluginParametersArePassedInEnvironment(t *testing.T) {
 	c := withPlugins(t)
 	params := map[string]string{"passwd": "open", "pcmk_host_map": "a:7"}
 	for action, want := range map[string]string{"reboot": "-T reset 7", "off": "-T off 7", "on": "-T on 7", "monitor": "-S"} {
@@ -61,7 +61,7 @@ func TestPluginsGetParametersOutsideTheirArguments(t *testing.T) {
 			t.Errorf("%s: %q, %s", action, got, r.Reason)
 		}
 	}
-	// A plugin's 2 is a failure, not a node that is off.
+	// Exit code 2 from a plugin is a failure and does not mean that the node is off.
 	if r := c.Call(t.Context(), Call{Agent: "null", Action: "status", Target: "a"}); r.Exit != agents.GenericError || r.Reason != "login refused" {
 		t.Errorf("without a password: %+v", r)
 	}

@@ -18,7 +18,7 @@ import (
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	switch {
 	case req.Action == "stop":
-		_ = os.Remove(c.note(req.Instance))
+		_ = os.Remove(c.markerPath(req.Instance))
 		return agents.Result{}
 	case req.Probe():
 		return c.started(req.Instance)
@@ -28,19 +28,20 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		if r := c.started(req.Instance); r.Exit != agents.OK {
 			return r
 		}
-		return c.ask(ctx, req)
+		return c.monitorDevice(ctx, req)
 	}
-	return agents.Failed(agents.Unimplemented, agents.StatusDone, "STONITH resources have no action %q", req.Action)
+	return agents.Failed(agents.Unimplemented, agents.StatusDone, "STONITH resources do not support the action %q", req.Action)
 }
 
-// note is the file that says that a resource was started here.
-func (c *Class) note(instance string) string {
-	// A resource's name may hold a slash in no schema, but it is input.
+// markerPath returns the path of the file that records that a resource is started on this
+// node.
+func (c *Class) markerPath(instance string) string {
+	// The schema forbids a slash in a resource name, but the name is untrusted input.
 	return filepath.Join(c.cfg.State, strings.ReplaceAll(instance, "/", "_")+".started")
 }
 
 func (c *Class) started(instance string) agents.Result {
-	switch _, err := os.Stat(c.note(instance)); {
+	switch _, err := os.Stat(c.markerPath(instance)); {
 	case err == nil:
 		return agents.Result{}
 	case exec.Absent(err):
@@ -51,13 +52,13 @@ func (c *Class) started(instance string) agents.Result {
 }
 
 func (c *Class) start(ctx context.Context, req agents.Request) agents.Result {
-	r := c.ask(ctx, req)
+	r := c.monitorDevice(ctx, req)
 	if r.Status != agents.StatusDone || r.Exit != agents.OK {
 		return r
 	}
 	err := os.MkdirAll(c.cfg.State, 0o700)
 	if err == nil {
-		err = os.WriteFile(c.note(req.Instance), nil, 0o600)
+		err = os.WriteFile(c.markerPath(req.Instance), nil, 0o600)
 	}
 	if err != nil {
 		return agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
@@ -65,8 +66,8 @@ func (c *Class) start(ctx context.Context, req agents.Request) agents.Result {
 	return r
 }
 
-// ask asks the device whether it answers, several times if need be.
-func (c *Class) ask(ctx context.Context, req agents.Request) agents.Result {
+// monitorDevice runs the device's monitor action, with retries.
+func (c *Class) monitorDevice(ctx context.Context, req agents.Request) agents.Result {
 	opts, _ := ParseOptions(req.Params)
 	ck := c.clock()
 	total := opts.Timeout("monitor", req.Timeout)

@@ -1,10 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package heartbeat runs the scripts of heartbeat's resource.d as resource agents.
+// Package heartbeat runs the scripts in Heartbeat's resource.d directory as resource
+// agents.
 //
-// The parameters 1, 2, … are passed in front of the action: "drbddisk r0 start". What the
-// status action prints decides whether the resource runs; its exit code does not count.
-// As under heartbeat, a resource that runs is not started again, and a stop that fails
-// is forgiven if the resource is gone.
+// The parameters named 1, 2 and so on are passed as arguments before the action, as in
+// "drbddisk r0 start". The output of the status action determines whether the resource is
+// running, and its exit code is ignored. As in Heartbeat, a running resource is not
+// started again, and a failed stop counts as successful if the resource is no longer
+// running.
 package heartbeat

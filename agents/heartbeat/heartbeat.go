@@ -17,37 +17,37 @@ import (
 	"github.com/quorate/quorate/agents/lsb"
 )
 
-// MaxArguments bounds the positional parameters of a script.
+// MaxArguments is the maximum number of positional parameters of a script.
 const MaxArguments = 32
 
-// Config says where the scripts are.
+// Config specifies where the scripts are installed and how they are run.
 type Config struct {
 	Dir  string
 	Env  []string
 	Exec exec.Runner
 }
 
-// A Class runs heartbeat's scripts. It is safe for concurrent use.
+// A Class runs Heartbeat scripts. It is safe for concurrent use.
 type Class struct {
-	cfg    Config
-	folder *lsb.Class // lists and describes the scripts, which look like init scripts
+	cfg     Config
+	scripts *lsb.Class // provides listing and metadata, as for init scripts
 }
 
-// New returns the class.
+// New returns a Class with the given configuration.
 func New(cfg Config) *Class { return &Class{cfg, lsb.New(lsb.Config{Dir: cfg.Dir})} }
 
-// Available reports whether the machine has any such script.
+// Available reports whether any Heartbeat scripts are installed.
 func (c *Class) Available(ctx context.Context) bool {
-	names, _ := c.List(ctx, "") // a folder that cannot be read offers none
+	names, _ := c.List(ctx, "") // an unreadable directory counts as empty
 	return len(names) > 0
 }
 
 // List returns the names of the scripts, sorted.
-func (c *Class) List(ctx context.Context, _ string) ([]string, error) { return c.folder.List(ctx, "") }
+func (c *Class) List(ctx context.Context, _ string) ([]string, error) { return c.scripts.List(ctx, "") }
 
-// Metadata describes a script and its numbered parameters.
+// Metadata returns generated metadata for a script, including its numbered parameters.
 func (c *Class) Metadata(ctx context.Context, _, name string) (string, error) {
-	text, err := c.folder.Metadata(ctx, "", name)
+	text, err := c.scripts.Metadata(ctx, "", name)
 	if err != nil {
 		return "", fmt.Errorf("heartbeat: script in %s: %w", c.cfg.Dir, err)
 	}
@@ -58,7 +58,7 @@ func (c *Class) Metadata(ctx context.Context, _, name string) (string, error) {
 	return strings.Replace(text, "<parameters/>", "<parameters>\n"+params.String()+"  </parameters>", 1), nil
 }
 
-// Run runs an action of a script; a monitor asks for its status.
+// Run runs an action of a script. A monitor runs the script's status action.
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	if !agents.ValidName(req.Type) {
 		return agents.NoSuchName(req.Action, "heartbeat: no such script: %q", req.Type)
@@ -83,10 +83,11 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		}
 		return r
 	}
-	return agents.Failed(agents.Unimplemented, agents.StatusDone, "heartbeat's scripts have no action %q", req.Action)
+	return agents.Failed(agents.Unimplemented, agents.StatusDone, "Heartbeat scripts do not support the action %q", req.Action)
 }
 
-// A script is one request under way. Its calls share the request's timeout.
+// A script holds the state of one request, which may call the script several times. The
+// calls share the request's timeout.
 type script struct {
 	cfg  Config
 	path string
@@ -113,7 +114,8 @@ func (s *script) call(ctx context.Context, action string) agents.Result {
 	})
 }
 
-// arguments returns the numbered parameters, each in its place.
+// arguments converts the numbered parameters to positional arguments. Missing numbers
+// become empty strings.
 func arguments(params map[string]string) []string {
 	var args []string
 	for i := range MaxArguments {

@@ -18,15 +18,15 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// ErrNotFound says that there is no such script.
+// ErrNotFound means that the init script does not exist.
 var ErrNotFound = errors.New("lsb: no such init script")
 
-// maxScript bounds what is read of a script for its metadata.
+// maxScript is the maximum number of bytes read from a script to generate its metadata.
 const maxScript = 256 << 10
 
-// Config says where init scripts are.
+// Config specifies where init scripts are installed and how they are run.
 type Config struct {
-	Dir  string // "" is /etc/init.d
+	Dir  string // defaults to /etc/init.d
 	Env  []string
 	Exec exec.Runner
 }
@@ -34,7 +34,7 @@ type Config struct {
 // A Class runs init scripts. It is safe for concurrent use.
 type Class struct{ cfg Config }
 
-// New returns the class.
+// New returns a Class with the given configuration.
 func New(cfg Config) *Class {
 	if cfg.Dir == "" {
 		cfg.Dir = "/etc/init.d"
@@ -42,8 +42,8 @@ func New(cfg Config) *Class {
 	return &Class{cfg: cfg}
 }
 
-// Has reports whether there is a script of that name, or may be one: where the
-// disk does not answer, [Class.Run] says so.
+// Has reports whether the named script exists. It also returns true if an I/O error
+// leaves that unknown, so that [Class.Run] reports the error.
 func (c *Class) Has(name string) bool {
 	_, err := c.find(name)
 	return err == nil || !errors.Is(err, ErrNotFound) && !exec.Absent(err)
@@ -56,7 +56,7 @@ func (c *Class) find(name string) (string, error) {
 	return exec.Find([]string{c.cfg.Dir}, name)
 }
 
-// Run runs an action of a script; a monitor asks for its status.
+// Run runs an action of a script. A monitor runs the script's status action.
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	path, err := c.find(req.Type)
 	switch {
@@ -71,7 +71,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		action, code = "status", StatusCode
 	case "start", "stop", "restart", "reload", "force-reload":
 	default:
-		return agents.Failed(agents.Unimplemented, agents.StatusDone, "init scripts have no action %q", req.Action)
+		return agents.Failed(agents.Unimplemented, agents.StatusDone, "init scripts do not support the action %q", req.Action)
 	}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
 		Path: path, Args: []string{action}, Dir: "/", Env: append(slices.Clone(c.cfg.Env), req.Env...),
@@ -80,8 +80,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return o.Result("Resource agent", path, req.Timeout, code)
 }
 
-// plainCode translates the exit code of an action other than status: the first
-// eight mean the same as in OCF.
+// plainCode translates the exit code of an action other than status. Codes 0 to 7 have
+// the same meaning as in OCF.
 func plainCode(code int) agents.ExitCode {
 	if code < 0 || code > 7 {
 		return agents.GenericError
@@ -89,7 +89,7 @@ func plainCode(code int) agents.ExitCode {
 	return agents.ExitCode(code)
 }
 
-// StatusCode translates the exit code of the status action.
+// StatusCode translates the exit code of the status action to an OCF code.
 func StatusCode(code int) agents.ExitCode {
 	switch code {
 	case 0:
@@ -104,7 +104,7 @@ func StatusCode(code int) agents.ExitCode {
 	return agents.GenericError
 }
 
-// Metadata makes a script's metadata from its comments.
+// Metadata generates metadata from the script's INIT INFO comment block.
 func (c *Class) Metadata(_ context.Context, _, name string) (string, error) {
 	if !c.Has(name) {
 		return "", fmt.Errorf("%w: %s", ErrNotFound, name)

@@ -27,7 +27,7 @@ func run(t *testing.T, c *Class, action string) agents.Result {
 	return c.Run(t.Context(), agents.Request{Type: "web", Action: action, Timeout: time.Minute})
 }
 
-func TestStatusIsTranslated(t *testing.T) {
+func TestStatusExitCodesAreTranslated(t *testing.T) {
 	for script, want := range map[string]agents.ExitCode{
 		"exit 0": agents.OK, "exit 1": agents.NotRunning, "exit 2": agents.NotRunning, "exit 3": agents.NotRunning,
 		"exit 4": agents.GenericError, "exit 150": agents.NotInstalled, "exit 151": agents.InsufficientPriv, "exit 200": agents.GenericError,
@@ -39,7 +39,7 @@ func TestStatusIsTranslated(t *testing.T) {
 	}
 }
 
-func TestOtherActionsMeanWhatTheySay(t *testing.T) {
+func TestExitCodesOfOtherActions(t *testing.T) {
 	for script, want := range map[string]agents.ExitCode{
 		"exit 0": agents.OK, "exit 5": agents.NotInstalled, "exit 6": agents.NotConfigured, "exit 7": agents.NotRunning, "exit 8": agents.GenericError,
 	} {
@@ -69,6 +69,6 @@ func TestListAndMetadata(t *testing.T) {
 		t.Error(text, err)
 	}
 	if _, err := c.Metadata(t.Context(), "", "none"); err == nil {
-		t.Error("metadata of nothing")
+		t.Error("got metadata for a missing script")
 	}
 }

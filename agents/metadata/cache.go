@@ -14,33 +14,33 @@ import (
 )
 
 const (
-	// maxCached bounds how many agents a cache remembers.
+	// maxCached is the maximum number of agents in a cache.
 	maxCached = 4096
-	// askAgainAfter is how long an agent that failed to describe itself is left
-	// alone: one that hangs would else be started again for each who asks.
+	// askAgainAfter is how long a failure to get metadata is cached. Without it, an agent
+	// that hangs would be started again for every caller.
 	askAgainAfter = time.Minute
 )
 
-// A Cache remembers what agents said of themselves until their files change. It
-// is safe for concurrent use; an agent is asked by one at a time.
+// A Cache stores each agent's metadata until the agent's file changes. It is safe for
+// concurrent use, and runs at most one metadata action per agent at a time.
 type Cache struct {
 	clock clock.Clock
 	mu    sync.Mutex
 	files map[string]*entry // by path; guarded by mu
 }
 
-// An entry is what is known of one agent. What follows turn belongs to whoever
-// holds it.
+// An entry is the cached metadata of one agent. The channel acts as a lock that guards
+// the other fields.
 type entry struct {
-	turn chan struct{}
+	lock chan struct{}
 	mod  time.Time
 	size int64
 	text string
 	err  error
-	at   time.Duration // of the failure
+	at   time.Duration // when err occurred
 }
 
-// NewCache returns an empty cache; a nil clock is the runtime's.
+// NewCache returns an empty cache. If ck is nil, the runtime clock is used.
 func NewCache(ck clock.Clock) *Cache {
 	if ck == nil {
 		ck = clock.Runtime()
@@ -48,8 +48,8 @@ func NewCache(ck clock.Clock) *Cache {
 	return &Cache{clock: ck, files: map[string]*entry{}}
 }
 
-// Get returns what the agent whose program is path says of itself. It calls ask
-// where that is not known.
+// Get returns the metadata of the agent at path. It calls ask if the metadata is not
+// cached.
 func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
 	st, err := os.Stat(path)
 	if err != nil {
@@ -57,11 +57,11 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	}
 	e := c.entry(path)
 	select {
-	case e.turn <- struct{}{}:
+	case e.lock <- struct{}{}:
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
-	defer func() { <-e.turn }()
+	defer func() { <-e.lock }()
 	same := e.mod.Equal(st.ModTime()) && e.size == st.Size()
 	switch {
 	case same && e.text != "":
@@ -71,7 +71,7 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	}
 	text, err := ask(ctx)
 	if ctx.Err() != nil {
-		return text, err // it may be the caller that failed, not the agent
+		return text, err // not cached: the caller gave up, and the agent may be fine
 	}
 	e.mod, e.size, e.text, e.err, e.at = st.ModTime(), st.Size(), text, err, c.clock.Now()
 	return text, err
@@ -85,7 +85,7 @@ func (c *Cache) entry(path string) *entry {
 		if len(c.files) >= maxCached {
 			clear(c.files)
 		}
-		e = &entry{turn: make(chan struct{}, 1)}
+		e = &entry{lock: make(chan struct{}, 1)}
 		c.files[path] = e
 	}
 	return e

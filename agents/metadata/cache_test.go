@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-func TestCacheAsksOnceUntilTheFileChanges(t *testing.T) {
+func TestMetadataIsCachedUntilFileChanges(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -38,7 +38,7 @@ func TestCacheAsksOnceUntilTheFileChanges(t *testing.T) {
 	}
 }
 
-func TestAgentThatFailsIsLeftAloneForAWhile(t *testing.T) {
+func TestFailureIsCachedTemporarily(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestAgentThatFailsIsLeftAloneForAWhile(t *testing.T) {
 	}
 }
 
-func TestWhoeverWaitsForAnotherToAskMayGiveUp(t *testing.T) {
+func TestWaitingForConcurrentFetchCanBeCanceled(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)

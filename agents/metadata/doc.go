@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package metadata reads what an agent says of itself (OCF resource agent API
-// 1.0 and 1.1, and the fence agents' dialect) and makes it for classes whose
-// agents say nothing: LSB scripts and systemd units.
+// Package metadata parses agent metadata in the formats of OCF resource agent API 1.0 and
+// 1.1 and of fence agents. It also generates metadata for LSB scripts and systemd units,
+// which have none.
 //
-// What agents print is not trusted: input is bounded by [MaxSize], entities are
-// not expanded, and a document that does not parse is an error, never a panic.
+// Agent output is not trusted. Input is limited to [MaxSize], entities are not expanded,
+// and a malformed document causes an error, never a panic.
 package metadata

@@ -15,21 +15,21 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// MaxSize bounds an agent's metadata in bytes.
+// MaxSize is the maximum size of an agent's metadata in bytes.
 const MaxSize = 1 << 20
 
-// maxDepth bounds the nesting of an agent's metadata.
+// maxDepth is the maximum nesting depth of elements in an agent's metadata.
 const maxDepth = 64
 
-// Errors of reading metadata.
+// Errors returned by Parse.
 var (
-	// ErrTooBig says that the metadata exceeds MaxSize.
+	// ErrTooBig means that the metadata is larger than MaxSize.
 	ErrTooBig = errors.New("metadata: larger than 1 MiB")
-	// ErrNotMetadata says that the text is not an agent's metadata.
+	// ErrNotMetadata means that the document's root element is not resource-agent.
 	ErrNotMetadata = errors.New("metadata: no resource-agent element")
 )
 
-// An Agent is what an agent says of itself.
+// An Agent is the parsed metadata of an agent.
 type Agent struct {
 	Name       string
 	OCFVersion string // 1.0 or 1.1, as written
@@ -39,7 +39,7 @@ type Agent struct {
 	Actions    []Action
 }
 
-// A Parameter is an instance attribute that an agent knows.
+// A Parameter is an instance attribute that an agent supports.
 type Parameter struct {
 	Name       string
 	Short      string
@@ -47,20 +47,20 @@ type Parameter struct {
 	Type       string
 	Default    string
 	Required   bool
-	Unique     bool // or in a unique group
+	Unique     bool // also set if the parameter is in a unique group
 	Reloadable bool
-	Private    bool // secret; by the usual names where the agent marks none
+	Private    bool // holds a secret; guessed from the name if the agent marks none
 	Deprecated bool
 }
 
-// An Action is an operation that an agent knows.
+// An Action is an operation that an agent supports.
 type Action struct {
 	Name      string
 	Role      string
 	Depth     string
 	Timeout   time.Duration
 	Interval  time.Duration
-	Automatic bool // fence agents: done when a node joins
+	Automatic bool // fence agents only: run when a node joins
 	OnTarget  bool
 }
 
@@ -104,7 +104,7 @@ type xmlAgent struct {
 	} `xml:"actions>action"`
 }
 
-// Parse reads an agent's metadata.
+// Parse parses an agent's metadata.
 func Parse(text []byte) (Agent, error) {
 	if len(text) > MaxSize {
 		return Agent{}, ErrTooBig
@@ -161,8 +161,9 @@ func checkDepth(text []byte) error {
 		}
 		switch tok.(type) {
 		case xml.StartElement:
-			if depth++; depth > maxDepth {
-				return fmt.Errorf("metadata: nested deeper than %d", maxDepth)
+			depth++
+			if depth > maxDepth {
+				return fmt.Errorf("metadata: elements are nested more than %d levels deep", maxDepth)
 			}
 		case xml.EndElement:
 			depth--
@@ -187,14 +188,14 @@ func (x xmlAgent) agent() Agent {
 			Name: p.Name, Short: pick(p.Short), Long: pick(p.Long),
 			Type: p.Content.Type, Default: p.Content.Default,
 			Required: isTrue(p.Required), Unique: isTrue(p.Unique) || p.UniqueGroup != "",
-			Reloadable: isTrue(p.Reloadable), Private: isTrue(p.Private) || !marks && secret(p.Name),
+			Reloadable: isTrue(p.Reloadable), Private: isTrue(p.Private) || !marks && hasSecretName(p.Name),
 			Deprecated: isTrue(p.Deprecated) || p.DeprecatedE != nil,
 		})
 	}
 	for _, c := range x.Actions {
 		a.Actions = append(a.Actions, Action{
 			Name: c.Name, Role: c.Role, Depth: c.Depth,
-			Timeout: span(c.Timeout), Interval: span(c.Interval),
+			Timeout: parseDuration(c.Timeout), Interval: parseDuration(c.Interval),
 			Automatic: isTrue(c.Automatic) || isTrue(c.Required), OnTarget: isTrue(c.OnTarget),
 		})
 	}
@@ -204,9 +205,9 @@ func (x xmlAgent) agent() Agent {
 // Modern reports whether the agent follows OCF 1.1 or later.
 func (a Agent) Modern() bool { return a.OCFVersion >= "1.1" }
 
-// ReloadAction is the action by which the agent takes over changed parameters
-// without a restart, or "". Before OCF 1.1 it was reload, which since then means
-// that the service reads its own configuration again.
+// ReloadAction returns the action that makes the agent apply changed parameters without a
+// restart, or "" if there is none. Before OCF 1.1, that action was reload. Since OCF 1.1,
+// reload means that the service rereads its own configuration.
 func (a Agent) ReloadAction() string {
 	switch {
 	case a.Supports("reload-agent"):
@@ -217,12 +218,12 @@ func (a Agent) ReloadAction() string {
 	return ""
 }
 
-// secret reports whether a parameter is secret by its name.
-func secret(name string) bool {
+// hasSecretName reports whether a parameter's name suggests that it holds a secret.
+func hasSecretName(name string) bool {
 	return name == "passwd" || name == "password" || name == "user"
 }
 
-// Supports reports whether the agent names the action.
+// Supports reports whether the metadata lists the action.
 func (a Agent) Supports(action string) bool {
 	for _, c := range a.Actions {
 		if c.Name == action {
@@ -232,7 +233,7 @@ func (a Agent) Supports(action string) bool {
 	return false
 }
 
-// HasParameter reports whether the agent names the parameter.
+// HasParameter reports whether the metadata lists the parameter.
 func (a Agent) HasParameter(name string) bool {
 	for _, p := range a.Parameters {
 		if p.Name == name {
@@ -242,7 +243,8 @@ func (a Agent) HasParameter(name string) bool {
 	return false
 }
 
-// pick prefers the English text, then one without language, then the first.
+// pick returns the English text if there is one, otherwise a text without a language,
+// otherwise the first text.
 func pick(ts []xmlText) string {
 	best := ""
 	for _, want := range []string{"en", ""} {
@@ -258,11 +260,11 @@ func pick(ts []xmlText) string {
 	return best
 }
 
-// isTrue reports whether an attribute says true.
+// isTrue reports whether an attribute value means true.
 func isTrue(s string) bool { return value.True(strings.TrimSpace(s)) }
 
-// span reads a length of time; what is none is 0.
-func span(s string) time.Duration {
+// parseDuration parses a duration and returns 0 if it is invalid.
+func parseDuration(s string) time.Duration {
 	d, _ := value.Duration(s)
 	return d
 }

@@ -54,7 +54,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestSecretParametersAreTheMarkedOnesOrTheUsualNames(t *testing.T) {
+func TestParametersArePrivateIfMarkedOrByName(t *testing.T) {
 	const usual = `<parameter name="passwd"/><parameter name="password"/><parameter name="user"/><parameter name="ip" private="0"/>`
 	for text, want := range map[string]string{
 		`<version>1.0</version><parameters>` + usual + `</parameters>`:                                    "passwd password user",
@@ -65,13 +65,13 @@ func TestSecretParametersAreTheMarkedOnesOrTheUsualNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var secret []string
+		var hasSecretName []string
 		for _, p := range a.Parameters {
 			if p.Private {
-				secret = append(secret, p.Name)
+				hasSecretName = append(hasSecretName, p.Name)
 			}
 		}
-		if got := strings.Join(secret, " "); got != want {
+		if got := strings.Join(hasSecretName, " "); got != want {
 			t.Errorf("%q of %s", got, text)
 		}
 	}
@@ -95,7 +95,7 @@ func TestBadMetadataIsAnError(t *testing.T) {
 	}
 }
 
-func TestLSBScriptIsDescribedByItsComments(t *testing.T) {
+func TestLSBMetadataComesFromInitInfo(t *testing.T) {
 	text := LSB("web", []byte("#!/bin/sh\n### BEGIN INIT INFO\n# Provides:   web httpd\n# Required-Start: $remote_fs\n"+
 		"# Short-Description: A <web> server\n# Description: It serves\n#   pages\n#\tand more\n# Default-Stop: 0 1 6\n### END INIT INFO\n# Provides: no\n"))
 	a, err := Parse([]byte(text))
@@ -115,19 +115,19 @@ func TestLSBScriptIsDescribedByItsComments(t *testing.T) {
 	}
 }
 
-func TestSystemdUnitIsDescribedByItsDescription(t *testing.T) {
+func TestSystemdMetadataUsesUnitDescription(t *testing.T) {
 	a, err := Parse([]byte(Systemd("dbus", "D-Bus & more")))
 	if err != nil || a.Long != "D-Bus & more" || a.Short != "systemd unit file for dbus" || !a.Supports("monitor") {
 		t.Errorf("%+v, %v", a, err)
 	}
 }
 
-func TestTimes(t *testing.T) {
+func TestParseDuration(t *testing.T) {
 	for in, want := range map[string]time.Duration{
 		"20": 20 * time.Second, "20s": 20 * time.Second, "1min": time.Minute, "500ms": 500 * time.Millisecond, "2h": 2 * time.Hour,
 		"": 0, "x": 0, "5 parsecs": 0, "999999999999": value.MaxDuration,
 	} {
-		if got := span(in); got != want {
+		if got := parseDuration(in); got != want {
 			t.Errorf("%q is %v, not %v", in, got, want)
 		}
 	}

@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// Where agents are: those of the distribution, then the copies that Quorate
-// ships for machines that have none.
+// The directories of the distribution's agents, and of the agents that Quorate ships as a
+// fallback.
 const (
 	installedDir = "/usr/lib/ocf/resource.d"
 	shippedDir   = "/usr/lib/quorate/ocf"
 )
 
-// Dirs returns the folders to look for agents in, for a node whose paths are
-// under root ("" is /). An agent path (folders separated by colons, as in
-// OCF_RA_PATH) takes the place of the distribution's. A relocated node falls
-// back to the machine's agents.
+// Dirs returns the directories to search for agents on a node with the given root
+// directory ("" means /). If agentPath is set, its colon-separated directories replace
+// the distribution's directory, as OCF_RA_PATH does. A node with its own root directory
+// also falls back to the machine's agents.
 func Dirs(root, agentPath string) []string {
 	var dirs []string
 	if agentPath != "" {

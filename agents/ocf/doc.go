@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package ocf runs agents of the Open Cluster Framework: programs under
-// resource.d/PROVIDER/TYPE that take their parameters from the environment and
-// answer by exit code.
+// Package ocf runs Open Cluster Framework (OCF) resource agents. These are programs at
+// resource.d/PROVIDER/TYPE that read their parameters from the environment and report
+// their result as an exit code.
 //
-// An agent is looked for in each of the class's directories in turn, so that
-// those of the distribution win over the copies that Quorate ships.
+// The configured directories are searched in order, so the distribution's agents take
+// precedence over those that Quorate ships.
 package ocf

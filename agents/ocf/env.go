@@ -9,16 +9,16 @@ import (
 	"strings"
 )
 
-// private are the variables of a daemon's environment that mean the daemon and
-// nobody else.
-var private = []string{
+// daemonOnly lists the environment variables that are meant only for the daemon and are
+// not passed to agents.
+var daemonOnly = []string{
 	"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_FDS", "LISTEN_PID",
 	"LISTEN_FDNAMES", "JOURNAL_STREAM", "INVOCATION_ID", "MAINPID", "SYSTEMD_EXEC_PID",
 	"MEMORY_PRESSURE_WATCH", "MEMORY_PRESSURE_WRITE", "CREDENTIALS_DIRECTORY",
 }
 
-// options are the cluster-wide settings that agents ask for, each under the
-// prefixes PCMK_ and HA_.
+// options lists the cluster-wide settings that agents read from the environment. Each is
+// set with both the PCMK_ and the HA_ prefix.
 var options = []struct{ name, value string }{
 	{"cluster_type", "corosync"},
 	{"quorum_type", "corosync"},
@@ -29,13 +29,13 @@ var options = []struct{ name, value string }{
 	{"watchdog", "false"},
 }
 
-// BaseEnv makes the environment that agents inherit from the daemon's own.
+// BaseEnv derives the base environment for agents from the daemon's environment.
 func BaseEnv(daemon []string) []string {
 	have := map[string]string{}
 	var env []string
 	for _, e := range daemon {
 		k, v, ok := strings.Cut(e, "=")
-		if !ok || slices.Contains(private, k) || strings.HasPrefix(k, "OCF_RESKEY_") {
+		if !ok || slices.Contains(daemonOnly, k) || strings.HasPrefix(k, "OCF_RESKEY_") {
 			continue
 		}
 		have[k] = v
@@ -61,17 +61,17 @@ func BaseEnv(daemon []string) []string {
 }
 
 const (
-	// maxEntry is the longest entry of an environment that Linux takes, in bytes.
+	// maxEntry is the maximum size of one environment entry on Linux, in bytes.
 	maxEntry = 128 << 10
-	// maxParams bounds what all parameters take of an environment, in bytes: half
-	// of what Linux takes in all.
+	// maxParams is the maximum total size of the parameters in an environment, in bytes.
+	// It is half of Linux's overall limit.
 	maxParams = 1 << 20
 )
 
-// carried returns the parameters that an environment can hold. It names those that
-// are left out because of their value; a name that no variable can have means
-// nothing to any agent.
-func carried(params map[string]string) (kept map[string]string, left []string) {
+// passableParams returns the parameters that can be passed in the environment, and the
+// names of those that cannot because of their value. Parameters whose names are not valid
+// variable names are dropped silently, because no agent could read them.
+func passableParams(params map[string]string) (kept map[string]string, left []string) {
 	kept = make(map[string]string, len(params))
 	total := 0
 	for _, name := range slices.Sorted(maps.Keys(params)) {

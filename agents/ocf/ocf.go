@@ -23,36 +23,38 @@ import (
 )
 
 const (
-	// FeatureSet is the version of the resource agents' view of the cluster;
-	// agents switch their behaviour by it.
+	// FeatureSet is the CRM feature set that is reported to agents. Some agents change
+	// their behavior depending on it.
 	FeatureSet = "3.16.1"
-	// MetadataTimeout bounds an agent's meta-data action.
+	// MetadataTimeout is the timeout of an agent's meta-data action.
 	MetadataTimeout = 30 * time.Second
-	// reasonPrefix introduces an agent's own words for why it failed.
+	// reasonPrefix marks the line of an agent's standard error that contains the exit
+	// reason.
 	reasonPrefix = "ocf-exit-reason:"
-	// maxReason bounds those words in bytes.
+	// maxReason is the maximum length of an exit reason in bytes.
 	maxReason = 128
 )
 
-// Errors of looking agents up.
+// Errors returned when looking up an agent.
 var (
 	ErrNotFound = errors.New("ocf: no such agent")
-	ErrName     = errors.New("ocf: not an agent's name")
+	ErrName     = errors.New("ocf: invalid agent name")
 )
 
-// Config says where agents are and what they start with.
+// Config specifies where agents are installed and how they are run.
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is OCF_ROOT for agents beside whose folder there is no library of
-	// their own; where it has none either it is /usr/lib/ocf.
+	// Root is the OCF_ROOT for agents that have no shell library next to their resource.d
+	// directory. If Root has no library either, /usr/lib/ocf is used.
 	Root string
-	// Env is the environment that every agent has; see [BaseEnv].
+	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
-	// Dir is the working folder, in which core files are looked for; agents run in
-	// / while it is not there. "" is /.
+	// Dir is the agents' working directory, where their core dumps go. If it is empty or
+	// does not exist, agents run in /.
 	Dir string
-	// Secrets is the folder of the resources' secrets; "" is the machine's.
+	// Secrets is the directory of the resources' secret parameters. If it is empty, the
+	// system default is used.
 	Secrets string
 	Exec    exec.Runner
 }
@@ -63,7 +65,7 @@ type Class struct {
 	cache *metadata.Cache
 }
 
-// New returns the class.
+// New returns a Class with the given configuration.
 func New(cfg Config) *Class {
 	if cfg.Dir == "" {
 		cfg.Dir = "/"
@@ -89,7 +91,7 @@ func (c *Class) Find(provider, typ string) (string, error) {
 	return "", fmt.Errorf("ocf: look for ocf:%s:%s: %w", provider, typ, err)
 }
 
-// Run runs an action of an agent to its end.
+// Run runs an action of an agent and waits for it to finish.
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	path, err := c.Find(req.Provider, req.Type)
 	switch {
@@ -100,7 +102,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	case err != nil:
 		return exec.Missing(req.Provider+":"+req.Type, err)
 	case req.Action == "" || strings.ContainsRune(req.Action, 0):
-		return agents.Failed(agents.Unimplemented, agents.StatusDone, "agents have no action %q", req.Action)
+		return agents.Failed(agents.Unimplemented, agents.StatusDone, "invalid action name %q", req.Action)
 	}
 	params, refused := secret.ForAction(c.cfg.Secrets, req.Instance, req.Action, req.Params)
 	if refused != nil {
@@ -108,10 +110,11 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	secrets := secret.Among(req.Params, params)
 	var left []string
-	if req.Params, left = carried(params); len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Nothing was started with these, so that a probe and a stop find nothing.
+	if req.Params, left = passableParams(params); len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
+		// The resource can never have started with these parameters, so probes and stops
+		// can safely run without them.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
-			"no agent can be given %s: a value holds a zero byte or is too long", strings.Join(left, ", "))
+			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
 		Path: path, Args: []string{c.verb(ctx, req)}, Env: c.environ(path, req), Dir: c.cfg.Dir,
@@ -127,8 +130,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return r
 }
 
-// verb is the agent's own word for an action: the cluster asks agents of any
-// version for reload-agent.
+// verb returns the action name to pass to the agent. The cluster always requests
+// reload-agent, but agents older than OCF 1.1 call that action reload.
 func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	if req.Action != "reload-agent" {
 		return req.Action
@@ -143,8 +146,10 @@ func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// root is where an agent finds its library: beside resource.d, where there is
-// one. A relocated node may run agents of its own and those of the machine.
+// root returns the OCF_ROOT for the agent at path. It is the parent of the agent's
+// resource.d directory if that contains a shell library. The value can differ between
+// agents, because a node with its own root directory runs both its own agents and the
+// machine's.
 func (c *Class) root(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {
@@ -158,7 +163,7 @@ func hasLibrary(root string) bool {
 	return err == nil && st.IsDir()
 }
 
-// environ makes the environment of the agent that lies at path.
+// environ returns the environment for running the agent at path.
 func (c *Class) environ(path string, req agents.Request) []string {
 	env := slices.Clone(c.cfg.Env)
 	env = append(env,
@@ -193,8 +198,8 @@ func (c *Class) environ(path string, req agents.Request) []string {
 	return append(env, req.Env...)
 }
 
-// exitReason is what follows the last prefix in what the agent printed, up to
-// the end of the line.
+// exitReason returns the text between the last reasonPrefix in stderr and the end of that
+// line.
 func exitReason(stderr []byte) string {
 	s := string(stderr)
 	i := strings.LastIndex(s, reasonPrefix)
@@ -207,23 +212,23 @@ func exitReason(stderr []byte) string {
 	}
 	s = strings.TrimSpace(exec.Printable([]byte(s)))
 	if len(s) > maxReason {
-		// Not within a character: what is cut there goes altogether.
+		// Drop any partial UTF-8 character at the end.
 		s = strings.TrimSpace(strings.ToValidUTF8(s[:maxReason], ""))
 	}
 	return s
 }
 
-// Metadata returns what the agent's meta-data action prints. It is kept until
+// Metadata returns the output of the agent's meta-data action. The output is cached until
 // the agent's file changes.
 func (c *Class) Metadata(ctx context.Context, provider, typ string) (string, error) {
 	path, err := c.Find(provider, typ)
 	if err != nil {
 		return "", err
 	}
-	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) { return c.ask(ctx, path, provider, typ) })
+	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) { return c.fetchMetadata(ctx, path, provider, typ) })
 }
 
-func (c *Class) ask(ctx context.Context, path, provider, typ string) (string, error) {
+func (c *Class) fetchMetadata(ctx context.Context, path, provider, typ string) (string, error) {
 	req := agents.Request{Provider: provider, Type: typ, Instance: typ, Action: "meta-data", Timeout: MetadataTimeout}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
 		Path: path, Args: []string{"meta-data"}, Env: c.environ(path, req), Dir: c.cfg.Dir,
@@ -239,8 +244,8 @@ func (c *Class) ask(ctx context.Context, path, provider, typ string) (string, er
 	return string(o.Stdout), nil
 }
 
-// List returns the types of a provider's agents, sorted; those of all providers
-// if it is "".
+// List returns the sorted agent types of a provider, or of all providers if provider is
+// "".
 func (c *Class) List(_ context.Context, provider string) ([]string, error) {
 	providers := []string{provider}
 	if provider == "" {
@@ -258,8 +263,8 @@ func (c *Class) List(_ context.Context, provider string) ([]string, error) {
 	return slices.Compact(types), nil
 }
 
-// Providers returns the providers that have agents of a type, or all if it is
-// "", sorted.
+// Providers returns the sorted names of the providers that have an agent of the given
+// type, or of all providers if typ is "".
 func (c *Class) Providers(_ context.Context, typ string) ([]string, error) {
 	all := c.allProviders()
 	if typ == "" {
@@ -289,8 +294,8 @@ func (c *Class) allProviders() []string {
 	return slices.Compact(names)
 }
 
-// Executables lists the programs of a folder that can be agents, sorted; none
-// where it cannot be read.
+// Executables returns the sorted names of the executable files in dir that can be agents.
+// It returns nil if dir cannot be read.
 func Executables(dir string) []string {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// write puts an agent's script in a folder of agents.
+// write installs an agent script under dir.
 func write(t *testing.T, dir, provider, name, script string) string {
 	t.Helper()
 	p := filepath.Join(dir, provider, name)
@@ -36,7 +36,7 @@ func request(action string) agents.Request {
 	return agents.Request{Provider: "p", Type: "T", Instance: "web:0", Action: action, Timeout: time.Minute}
 }
 
-func TestAgentsEnvironment(t *testing.T) {
+func TestAgentEnvironment(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "p", "T", "#!/bin/sh\necho \"argv $#: $1\"; env | grep -E '^(OCF|HA|PCMK|PATH|X)' | sort; cat")
 	c := New(Config{Dirs: []string{dir}, Env: BaseEnv([]string{"PATH=/usr/bin:/bin", "X=y", "NOTIFY_SOCKET=/run/x", "PCMK_debug=1", "OCF_RESKEY_old=1"})})
@@ -106,7 +106,7 @@ func TestProbesHaveNoInterval(t *testing.T) {
 	}
 }
 
-func TestEndsOfAnAgent(t *testing.T) {
+func TestExitCodesAndReasons(t *testing.T) {
 	for name, c := range map[string]struct {
 		script string
 		want   agents.Result
@@ -134,7 +134,7 @@ func TestEndsOfAnAgent(t *testing.T) {
 	}
 }
 
-func TestTimeoutIsToldInTheWordsOfStatusDisplays(t *testing.T) {
+func TestTimeoutReasonMatchesPacemaker(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "p", "T", "#!/bin/sh\nsleep 1000")
 	req := request("start")
@@ -180,9 +180,9 @@ func TestAgentsThatCannotRun(t *testing.T) {
 	}
 }
 
-// Whatever the configuration holds, a probe and a stop say what is true: nothing
-// of it runs. Else the node would be fenced for it.
-func TestNothingInTheConfigurationKeepsAProbeOrAStopFromTheTruth(t *testing.T) {
+// Whatever the configuration contains, a probe must report that the resource is not
+// running and a stop must succeed. Otherwise the node would be fenced.
+func TestProbeAndStopSucceedWithInvalidConfiguration(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "p", "T", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
 	write(t, dir, "p", "my agent\\x2d", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
@@ -215,7 +215,7 @@ func TestNothingInTheConfigurationKeepsAProbeOrAStopFromTheTruth(t *testing.T) {
 	}
 }
 
-func TestAgentsRunWithoutTheirWorkingFolder(t *testing.T) {
+func TestAgentsRunIfWorkingDirectoryIsMissing(t *testing.T) {
 	dir, work := t.TempDir(), filepath.Join(t.TempDir(), "cores")
 	write(t, dir, "p", "T", "#!/bin/sh\npwd\n")
 	c := New(Config{Dirs: []string{dir}, Dir: work})
@@ -231,7 +231,7 @@ func TestAgentsRunWithoutTheirWorkingFolder(t *testing.T) {
 		}
 		r := c.Run(t.Context(), request("monitor"))
 		if got := strings.TrimSpace(string(r.Stdout)); r.Exit != agents.OK || got != want {
-			t.Errorf("folder there: %v: %v in %q: %s", there, r.Exit, got, r.Reason)
+			t.Errorf("directory exists: %v: %v in %q: %s", there, r.Exit, got, r.Reason)
 		}
 	}
 }
@@ -252,7 +252,7 @@ func TestAgentsBeforeOCF11AreAskedToReload(t *testing.T) {
 	}
 }
 
-func TestFirstFolderWinsAndTheSecondFillsIn(t *testing.T) {
+func TestDirectoriesAreSearchedInOrder(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
 	a := write(t, first, "heartbeat", "IPaddr2", "")
 	write(t, second, "heartbeat", "IPaddr2", "")
@@ -283,7 +283,7 @@ func TestFirstFolderWinsAndTheSecondFillsIn(t *testing.T) {
 	}
 }
 
-func TestMetadataIsAskedOnceUntilTheAgentChanges(t *testing.T) {
+func TestMetadataIsCachedUntilAgentChanges(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	script := "#!/bin/sh\necho $1 >>" + log + "\necho '<resource-agent name=\"T\"/>'\n"
@@ -313,7 +313,7 @@ func TestMetadataIsAskedOnceUntilTheAgentChanges(t *testing.T) {
 	}
 }
 
-func TestFoldersOfAgents(t *testing.T) {
+func TestAgentSearchPath(t *testing.T) {
 	for _, c := range []struct{ root, path, want string }{
 		{"", "", "/usr/lib/ocf/resource.d /usr/lib/quorate/ocf"},
 		{"", "/a:/b:c", "/a /b /usr/lib/quorate/ocf"},
@@ -335,7 +335,7 @@ func FuzzExitReason(f *testing.F) {
 	})
 }
 
-func TestMissingSecretsFailAllButAStop(t *testing.T) {
+func TestMissingSecretFailsEveryActionExceptStop(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "p", "T", "#!/bin/sh\necho $OCF_RESKEY_passwd")
 	c := New(Config{Dirs: []string{dir}, Secrets: t.TempDir()})
@@ -348,8 +348,8 @@ func TestMissingSecretsFailAllButAStop(t *testing.T) {
 	}
 }
 
-// What an agent prints is read by more people than the configuration.
-func TestWhatAgentsPrintHasNoSecrets(t *testing.T) {
+// Agent output is visible to more users than the configuration is.
+func TestSecretsAreRedactedFromAgentOutput(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "p", "T", "#!/bin/sh\necho out $OCF_RESKEY_passwd\necho \"ocf-exit-reason:login with $OCF_RESKEY_passwd failed\" >&2\nexit 1")
 	req := request("start")

@@ -13,26 +13,29 @@ import (
 	"time"
 )
 
-// A disk has a sector for its header, and two for each slot: the node's name and its mailbox.
+// A disk has one sector for the header and two for each slot: one for the node's name and
+// one for its mailbox.
 const (
-	// MaxSlots is the number of slots of a new disk, and the most that a header can name.
+	// MaxSlots is the number of slots on a newly formatted disk. It is also the maximum
+	// that the header can express.
 	MaxSlots = 255
 
 	magic   = "SBD_SBD_"
 	version = 2
 	maxName = 63
-	// stampAt is where a mailbox has its stamp, behind all that sbd reads.
+	// stampAt is the offset of the stamp in a mailbox, after all the fields that sbd
+	// reads.
 	stampAt    = 72
 	maxTimeout = time.Hour
 )
 
-// ErrNoHeader says that a disk was never formatted, or was wiped.
-var ErrNoHeader = errors.New("it has no SBD header: format it with quorate sbd create")
+// ErrNoHeader means that a disk was never formatted or has been wiped.
+var ErrNoHeader = errors.New("the disk has no SBD header; format it with quorate sbd create")
 
-// A Message is what a mailbox holds.
+// A Message is the command in a mailbox.
 type Message byte
 
-// The messages, by their numbers on the disk.
+// The messages. Their values are stored on the disk.
 const (
 	Clear Message = iota
 	Test
@@ -44,13 +47,13 @@ const (
 
 var messageNames = []string{"clear", "test", "reset", "off", "exit", "crashdump"}
 
-// ParseMessage returns the message of a name.
+// ParseMessage returns the message with the given name.
 func ParseMessage(name string) (Message, bool) {
 	i := slices.Index(messageNames, name)
 	return Message(max(i, 0)), i >= 0
 }
 
-// String returns sbd's name of the message.
+// String returns the name that sbd uses for the message.
 func (m Message) String() string {
 	if int(m) >= len(messageNames) {
 		return "undefined"
@@ -58,23 +61,26 @@ func (m Message) String() string {
 	return messageNames[m]
 }
 
-// Pill reports whether the message ends the node that reads it.
+// Pill reports whether the message is a poison pill, which makes the receiving node fence
+// itself.
 func (m Message) Pill() bool { return m == Reset || m == Off || m == Crashdump }
 
-// Timeouts are kept on the disks, in whole seconds, so that all nodes have the same.
+// Timeouts are stored on the disks in whole seconds, so that all nodes use the same
+// values.
 type Timeouts struct {
-	Watchdog time.Duration // from the last feeding to the reset
-	Allocate time.Duration // for a rival's claim to a slot to show
-	Loop     time.Duration // between two readings, at most
-	MsgWait  time.Duration // from a pill to when its node counts as fenced
+	Watchdog time.Duration // time from the last feeding of the watchdog to the reset
+	Allocate time.Duration // time to wait for a competing claim to a slot
+	Loop     time.Duration // maximum time between two readings
+	MsgWait  time.Duration // time from writing a pill until the node counts as fenced
 }
 
-// DefaultTimeouts returns those of sbd.
+// DefaultTimeouts returns the same default timeouts that sbd uses.
 func DefaultTimeouts() Timeouts {
 	return Timeouts{Watchdog: 5 * time.Second, Allocate: 2 * time.Second, Loop: time.Second, MsgWait: 10 * time.Second}
 }
 
-// Check returns an error for timeouts with which a node could outlive its fencing.
+// Check returns an error if the timeouts are out of range or would let a node keep
+// running after it counts as fenced.
 func (t Timeouts) Check() error {
 	switch {
 	case t.Watchdog < 2*time.Second || t.Loop < time.Second || max(t.Watchdog, t.Allocate, t.Loop, t.MsgWait) > maxTimeout:
@@ -85,19 +91,19 @@ func (t Timeouts) Check() error {
 	return nil
 }
 
-// fresh is how long a reading justifies feeding. The last quarter is left for a watchdog
-// that fires late and for clocks of different rates.
+// fresh returns how long after a reading the watchdog may still be fed. A quarter of the
+// available time is kept as a margin for a late watchdog and for clock drift.
 func (t Timeouts) fresh() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
 
 // A Header describes a disk.
 type Header struct {
 	Timeouts
 	Slots, SectorSize int
-	Minor             byte // of the version; from 1 on there is a UUID
+	Minor             byte // minor version; the UUID exists from 1 on
 	UUID              [16]byte
 }
 
-// rawHeader is the header as it is stored, most significant byte first.
+// rawHeader is the on-disk layout of the header, in big-endian byte order.
 type rawHeader struct {
 	Magic                                         [8]byte
 	Version, Slots                                byte
@@ -107,14 +113,14 @@ type rawHeader struct {
 	UUID                                          [16]byte
 }
 
-// Size returns the bytes that a header and so many slots take.
+// Size returns the number of bytes that the header and the given number of slots occupy.
 func Size(slots, sectorSize int) int { return (1 + 2*slots) * sectorSize }
 
-// Image returns the contents of a new disk.
+// Image returns the contents of a newly formatted disk.
 func (h Header) Image() []byte {
 	seconds := func(d time.Duration) uint32 { return uint32(d / time.Second) }
 	b := make([]byte, Size(h.Slots, h.SectorSize))
-	_, _ = binary.Encode(b, binary.BigEndian, rawHeader{ // it fits into any sector
+	_, _ = binary.Encode(b, binary.BigEndian, rawHeader{ // the header always fits in a sector
 		Magic: [8]byte([]byte(magic)), Version: version, Slots: byte(h.Slots), SectorSize: uint32(h.SectorSize),
 		Watchdog: seconds(h.Watchdog), Allocate: seconds(h.Allocate), Loop: seconds(h.Loop), MsgWait: seconds(h.MsgWait),
 		Minor: h.Minor, UUID: h.UUID,
@@ -122,23 +128,23 @@ func (h Header) Image() []byte {
 	return b
 }
 
-// A Slot is a node's place on a disk.
+// A Slot is a node's entry on a disk, including its mailbox.
 type Slot struct {
 	Used    bool
 	Node    string
 	Message Message
 	From    string
-	// stamp tells one of our messages from another that says the same. sbd leaves it 0.
+	// stamp distinguishes otherwise identical messages. The sbd program leaves it 0.
 	stamp uint64
 }
 
-// A Table is the contents of a disk, as far as they were read.
+// A Table is the part of a disk that has been read.
 type Table struct {
 	Header Header
 	Slots  []Slot
 }
 
-// Parse reads the beginning of a disk whose sectors have that size, 512 bytes or more.
+// Parse parses the beginning of a disk. The sector size must be at least 512 bytes.
 func Parse(b []byte, sectorSize int) (Table, error) {
 	var raw rawHeader
 	_, err := binary.Decode(b, binary.BigEndian, &raw)
@@ -146,9 +152,9 @@ func Parse(b []byte, sectorSize int) (Table, error) {
 	case err != nil || string(raw.Magic[:]) != magic:
 		return Table{}, ErrNoHeader
 	case raw.Version != version:
-		return Table{}, fmt.Errorf("its SBD header has version %d, not %d", raw.Version, version)
+		return Table{}, fmt.Errorf("unsupported SBD header version %d (expected %d)", raw.Version, version)
 	case int64(raw.SectorSize) != int64(sectorSize):
-		return Table{}, fmt.Errorf("it was formatted with sectors of %d bytes, and has %d here: format it again", raw.SectorSize, sectorSize)
+		return Table{}, fmt.Errorf("the disk was formatted with sectors of %d bytes but has %d-byte sectors on this node; format it again", raw.SectorSize, sectorSize)
 	}
 	seconds := func(n uint32) time.Duration { return time.Duration(n) * time.Second }
 	t := Table{Header: Header{
@@ -168,30 +174,32 @@ func nameIn(sector []byte) string {
 	return string(name)
 }
 
-// CheckName returns an error for a name that no slot can have.
+// CheckName returns an error if node is not a valid slot name.
 func CheckName(node string) error {
 	if node == "" || len(node) > maxName || strings.ContainsFunc(node, func(r rune) bool { return r <= ' ' }) {
-		return fmt.Errorf("%q cannot name an SBD slot: that takes 1 to %d bytes and no spaces", node, maxName)
+		return fmt.Errorf("invalid SBD slot name %q: it must be 1 to %d bytes long and contain no spaces", node, maxName)
 	}
 	return nil
 }
 
-// Find returns the number of a node's slot, or -1.
+// Find returns the index of a node's slot, or -1 if the node has none.
 func (t Table) Find(node string) int {
 	return slices.IndexFunc(t.Slots, func(s Slot) bool { return s.Used && strings.EqualFold(s.Node, node) })
 }
 
-// A Write is whole sectors, and their distance from the header's beginning in bytes.
+// A Write is data to write to a disk. Data consists of whole sectors, and Offset is in
+// bytes from the start of the header.
 type Write struct {
 	Offset int
 	Data   []byte
 }
 
-// Claim returns the write that gives a node the first free slot, with an empty mailbox.
+// Claim returns the write that assigns the first free slot to a node and clears its
+// mailbox.
 func (t Table) Claim(node string) (*Write, error) {
 	free := slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used })
 	if free < 0 {
-		return nil, fmt.Errorf("all of its %d slots are taken: format it again", len(t.Slots))
+		return nil, fmt.Errorf("all %d slots are taken; format the disk again", len(t.Slots))
 	}
 	w := &Write{Size(free, t.Header.SectorSize), make([]byte, 2*t.Header.SectorSize)}
 	w.Data[0] = 1
@@ -208,14 +216,15 @@ func (t Table) post(slot int, m Message, from string, stamp uint64) *Write {
 	return w
 }
 
-// A Reading is one look at one disk: up to the slot of the node in question, or all of it
-// if that has none. A disk's next reading begins after the write that this one led to.
+// A Reading is the result of reading one disk up to the relevant node's slot, or
+// completely if the node has no slot. The next reading of a disk starts only after any
+// write that this reading caused.
 type Reading struct {
 	Table
-	Disk         int // its place in the list of devices
+	Disk         int // index in the list of devices
 	Began, Ended time.Duration
-	Err          error // of this reading, or of the write before it
+	Err          error // error from this reading or from the preceding write
 }
 
-// Majority returns how many of so many disks must carry a message.
+// Majority returns the number of disks on which a message must be delivered.
 func Majority(disks int) int { return disks/2 + 1 }

@@ -15,7 +15,7 @@ import (
 
 // deliver sends a message from the first node to the second.
 func (w *world) deliver(m Message) error {
-	err, done := errors.New("it does not end"), false
+	err, done := errors.New("delivery did not finish"), false
 	w.nodes[0].send(w.nodes[1], m, func(e error) { err, done = e, true })
 	w.Run(w.Now()+time.Minute, func() bool { return done })
 	return err
@@ -28,11 +28,11 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
-func TestWhatANodeOutlives(t *testing.T) {
+func TestWhichDiskFailuresNodeSurvives(t *testing.T) {
 	for _, c := range []struct {
 		disks, bad int
 		how        path
-		vouched    bool
+		healthy    bool
 		runs       bool
 	}{
 		{1, 1, path{lost: true}, false, false},
@@ -47,7 +47,7 @@ func TestWhatANodeOutlives(t *testing.T) {
 		w := newWorld(1, c.disks)
 		n := w.nodes[0]
 		for i := range c.bad {
-			n.paths[i], n.vouched = c.how, c.vouched
+			n.paths[i], n.healthy = c.how, c.healthy
 		}
 		if w.pass(time.Minute); n.runs != c.runs {
 			t.Errorf("%+v: it ended by %v", c, n.ends)
@@ -55,10 +55,10 @@ func TestWhatANodeOutlives(t *testing.T) {
 	}
 }
 
-func TestSettingsDecideHowANodeWithoutDisksEnds(t *testing.T) {
+func TestTimeoutActionAppliesWhenDisksAreLost(t *testing.T) {
 	w := newWorld(1, 1)
 	n := w.nodes[0]
-	n.settings.DisksOnly, n.settings.OnTimeout, n.vouched, n.paths[0].lost = true, Off, true, true
+	n.settings.DisksOnly, n.settings.OnTimeout, n.healthy, n.paths[0].lost = true, Off, true, true
 	n.restart()
 	n.feed(5 * second)
 	if w.pass(time.Minute); fmt.Sprint(n.ends) != "[off]" {
@@ -66,15 +66,15 @@ func TestSettingsDecideHowANodeWithoutDisksEnds(t *testing.T) {
 	}
 }
 
-func TestAPillNeedsAMajorityOfDisks(t *testing.T) {
-	for disks, fault := range map[int]string{1: "/a: it does not answer", 2: "/a: it does not answer", 3: ""} {
+func TestPoisonPillNeedsMajorityOfDisks(t *testing.T) {
+	for disks, fault := range map[int]string{1: "/a: the disk does not answer", 2: "/a: the disk does not answer", 3: ""} {
 		w := newWorld(1, disks)
-		w.nodes[0].paths[0].delay, w.nodes[0].vouched = time.Hour, true
+		w.nodes[0].paths[0].delay, w.nodes[0].healthy = time.Hour, true
 		wantError(t, w.deliver(Reset), fault)
 	}
 }
 
-func TestTwoSendersDoNotHoldEachOtherUp(t *testing.T) {
+func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	w := newWorld(1, 3)
 	w.nodes[2].send(w.nodes[1], Off, func(error) {})
 	w.nodes[0].send(w.nodes[1], Reset, func(error) {})
@@ -83,18 +83,18 @@ func TestTwoSendersDoNotHoldEachOtherUp(t *testing.T) {
 	}
 }
 
-func TestATestShowsWhetherANodeWatches(t *testing.T) {
+func TestTestMessageDetectsRunningWatcher(t *testing.T) {
 	w := newWorld(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
-	for range 2 { // the first leaves the pill there
+	for range 2 { // the first test must not remove the pill
 		wantError(t, w.deliver(Test), ErrPill.Error())
 	}
 	wantError(t, w.deliver(Clear), "")
 	wantError(t, w.deliver(Test), "does it watch this disk?")
 }
 
-func TestANodeThatIsBackAtOnceWaitsUntilItsFencingIsOver(t *testing.T) {
+func TestQuicklyRebootedNodeWaitsForFencingToFinish(t *testing.T) {
 	w := newWorld(1, 1)
 	n := w.nodes[1]
 	w.After(2*second, n.boot)
@@ -106,7 +106,7 @@ func TestANodeThatIsBackAtOnceWaitsUntilItsFencingIsOver(t *testing.T) {
 	}
 }
 
-func TestAStalePillOnADiskThatComesBackResetsNobody(t *testing.T) {
+func TestStalePillOnRecoveredDiskDoesNotResetNode(t *testing.T) {
 	w := newWorld(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -119,7 +119,7 @@ func TestAStalePillOnADiskThatComesBackResetsNobody(t *testing.T) {
 	}
 }
 
-func TestACleanStartWaitsForTheAdministratorAndThenForItsDelay(t *testing.T) {
+func TestCleanStartWaitsForClearAndThenForDelay(t *testing.T) {
 	w := newWorld(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -135,7 +135,7 @@ func TestACleanStartWaitsForTheAdministratorAndThenForItsDelay(t *testing.T) {
 	}
 }
 
-func TestADiskThatIsReplacedCountsOnlyIfItFits(t *testing.T) {
+func TestReplacementDiskIsUsedOnlyIfCompatible(t *testing.T) {
 	for fault, disk := range map[string][]byte{
 		"":                 image(DefaultTimeouts()),
 		"no SBD header":    make([]byte, 9*sector),
@@ -183,7 +183,7 @@ func FuzzVariables(f *testing.F) {
 	f.Add("SBD_DEVICE=/a\nSBD_OPTS=-n a -d/b")
 	f.Fuzz(func(t *testing.T, text string) {
 		if s, err := ParseVariables(text).Settings("host"); err == nil && !s.OnTimeout.Pill() {
-			t.Errorf("%+v would not end its node", s)
+			t.Errorf("%+v would not fence its node", s)
 		}
 	})
 }

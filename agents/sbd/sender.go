@@ -10,15 +10,17 @@ import (
 	"time"
 )
 
-// ErrPill ends the test of a node that has been fenced. A test never replaces a pill.
-var ErrPill = errors.New("its mailbox holds a pill")
+// ErrPill is returned for a test message to a node that has been fenced. A test message
+// never overwrites a poison pill.
+var ErrPill = errors.New("the node's mailbox holds a poison pill")
 
 var (
-	errUnanswered = errors.New("the node does not answer: does it watch this disk?")
-	errUnkept     = errors.New("the message does not stay in the mailbox")
+	errUnanswered  = errors.New("the node does not answer: does it watch this disk?")
+	errOverwritten = errors.New("the message keeps being overwritten in the mailbox")
 )
 
-// maxWaits bounds a delivery, in times msgwait: a pill that is taken away is sent again.
+// maxWaits limits the duration of a delivery, in multiples of msgwait. A delivery can
+// take longer than msgwait because a pill that is removed is sent again.
 const maxWaits = 3
 
 // A Sender delivers one message to one node.
@@ -28,21 +30,21 @@ type Sender struct {
 	message  Message
 	stamp    uint64
 	began    time.Duration
-	timeouts Timeouts // the longest of any disk
+	timeouts Timeouts // the longest timeouts of any disk
 	disks    []delivery
 }
 
 type delivery struct {
-	fault   error         // nil once a test was answered or a mailbox cleared
+	fault   error         // nil once a test has been answered or the mailbox cleared
 	reached time.Duration // when the mailbox was last read
 	sent    bool
-	// pill is known to have lain in the slot at from since to until.
+	// The poison pill was seen in the slot with index at throughout [since, until].
 	pill         Slot
 	at           int
 	since, until time.Duration
 }
 
-// NewSender returns a sender. random must differ from that of any other.
+// NewSender returns a Sender. random must be different for every Sender.
 func NewSender(s Settings, to string, m Message, random uint64, now time.Duration) *Sender {
 	disks := make([]delivery, len(s.Devices))
 	for i := range disks {
@@ -51,12 +53,12 @@ func NewSender(s Settings, to string, m Message, random uint64, now time.Duratio
 	return &Sender{settings: s, to: to, message: m, stamp: random, began: now, disks: disks}
 }
 
-// Read takes in a reading and returns what to write to that disk, if anything.
+// Read processes a reading and returns the data to write to that disk, or nil.
 func (s *Sender) Read(r Reading) *Write {
 	d, at := &s.disks[r.Disk], r.Find(s.to)
 	err := cmp.Or(r.Err, r.Header.Check())
 	if err == nil && at < 0 {
-		err = fmt.Errorf("%s has no slot: start its stack, or run quorate sbd allocate", s.to)
+		err = fmt.Errorf("%s has no slot: start the cluster on that node, or run quorate sbd allocate", s.to)
 	}
 	if d.fault == nil {
 		return nil
@@ -68,20 +70,23 @@ func (s *Sender) Read(r Reading) *Write {
 	if r.Header.MsgWait > s.timeouts.MsgWait {
 		s.timeouts = r.Header.Timeouts
 	}
-	if d.reached = r.Ended; !d.lacks(s.message, r, at) {
+	d.reached = r.Ended
+	if !d.needsWrite(s.message, r, at) {
 		return nil
 	}
-	if d.sent = true; s.message == Clear {
+	d.sent = true
+	if s.message == Clear {
 		return r.post(at, Clear, "", 0)
 	}
 	s.stamp++
 	return r.post(at, s.message, s.settings.Node, s.stamp)
 }
 
-// lacks notes what the mailbox holds, and reports whether the message has to be written.
-func (d *delivery) lacks(m Message, r Reading, at int) bool {
+// needsWrite records the content of the mailbox and reports whether the message must be
+// written.
+func (d *delivery) needsWrite(m Message, r Reading, at int) bool {
 	slot := r.Slots[at]
-	d.fault = errUnkept
+	d.fault = errOverwritten
 	switch {
 	case slot.Message == Clear && (m == Clear || m == Test && d.sent):
 		d.fault = nil
@@ -94,14 +99,15 @@ func (d *delivery) lacks(m Message, r Reading, at int) bool {
 		return true
 	case slot == d.pill && at == d.at:
 		d.until = r.Began
-	default: // a rival's pill serves as well, and two senders must not undo each other's wait
+	default: // accept another sender's pill too, so that senders do not restart each other's wait
 		d.pill, d.at, d.since, d.until = slot, at, r.Ended, r.Began
 	}
 	return false
 }
 
-// Done reports whether the delivery is over, with an error if it has failed. A pill is
-// delivered when its node cannot be running any more, a test when it was answered.
+// Done reports whether the delivery has finished, and returns an error if it failed. A
+// poison pill is delivered once its node can no longer be running. A test message is
+// delivered once the node has answered it.
 func (s *Sender) Done(now time.Duration) (bool, error) {
 	t, need := cmp.Or(s.timeouts, DefaultTimeouts()), Majority(len(s.disks))
 	limit := t.MsgWait
@@ -118,16 +124,18 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 			done++
 		case errors.Is(d.fault, ErrPill):
 		case now < d.reached+t.Watchdog:
-			if reached++; errors.Is(d.fault, errUnkept) && now < s.began+limit {
+			reached++
+			if errors.Is(d.fault, errOverwritten) && now < s.began+limit {
 				faults[i] = nil
 			}
-		case errors.Is(d.fault, errUnkept):
+		case errors.Is(d.fault, errOverwritten):
 			faults[i] = ErrSilent
 		}
 	}
 	switch {
 	case done >= need:
-		// A pill that is left on a minority would hold up a clean start.
+		// Clear all reachable disks, because a pill left on a minority would block a
+		// clean start.
 		return s.message != Clear || reached == 0 || now >= s.began+limit, nil
 	case done+reached >= need && now < s.began+limit:
 		return false, nil
@@ -135,7 +143,8 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	return true, fmt.Errorf("%s for %s: %w", s.message, s.to, Describe(s.settings.Devices, faults))
 }
 
-// heldFrom counts the disks that have held a pill from a time on for all of msgwait.
+// heldFrom returns the number of disks that held a pill for a full msgwait starting at
+// from.
 func (s *Sender) heldFrom(from time.Duration) (n int) {
 	for _, d := range s.disks {
 		if d.pill.Used && d.since <= from && d.until >= from+s.timeouts.MsgWait {

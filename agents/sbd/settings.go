@@ -15,20 +15,20 @@ import (
 
 const maxDevices = 3
 
-// Settings are what a node's SBD_ variables say.
+// Settings holds the parsed values of a node's SBD_* variables.
 type Settings struct {
 	Devices    []string      // SBD_DEVICE
-	Node       string        // the name of its slot: -n of SBD_OPTS, else the host's
+	Node       string        // slot name: -n in SBD_OPTS, or else the host name
 	CleanStart bool          // SBD_STARTMODE=clean
-	Delay      time.Duration // SBD_DELAY_START; negative for msgwait
+	Delay      time.Duration // SBD_DELAY_START; negative means msgwait
 	DisksOnly  bool          // SBD_PACEMAKER=no
 	OnTimeout  Message       // SBD_TIMEOUT_ACTION
 }
 
-// Variables are the assignments of a file such as /etc/default/sbd.
+// Variables holds the variables that are set in a file such as /etc/default/sbd.
 type Variables map[string]string
 
-// ParseVariables reads lines of the form NAME=VALUE, where the value may be in quotes.
+// ParseVariables parses lines of the form NAME=VALUE. Values may be quoted.
 func ParseVariables(text string) Variables {
 	v := Variables{}
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
@@ -39,7 +39,7 @@ func ParseVariables(text string) Variables {
 	return v
 }
 
-// options returns the values of one option of SBD_OPTS.
+// options returns all values of one option in SBD_OPTS.
 func (v Variables) options(flag string) (values []string) {
 	words := strings.Fields(v["SBD_OPTS"])
 	for i, word := range words {
@@ -52,7 +52,7 @@ func (v Variables) options(flag string) (values []string) {
 	return values
 }
 
-// Devices returns the disks that the variables name.
+// Devices returns the configured disks.
 func (v Variables) Devices() []string {
 	if list := v.options("-d"); len(list) > 0 {
 		return list
@@ -60,7 +60,7 @@ func (v Variables) Devices() []string {
 	return SplitDevices(v["SBD_DEVICE"])
 }
 
-// SplitDevices returns the paths of a list with semicolons.
+// SplitDevices splits a semicolon-separated list of paths.
 func SplitDevices(text string) (list []string) {
 	for path := range strings.SplitSeq(text, ";") {
 		if path = strings.TrimSpace(path); path != "" {
@@ -70,21 +70,22 @@ func SplitDevices(text string) (list []string) {
 	return list
 }
 
-// CheckDevices returns an error unless there are one to three different absolute paths.
+// CheckDevices returns an error unless list contains one to three distinct absolute
+// paths.
 func CheckDevices(list []string) error {
 	if len(list) == 0 || len(list) > maxDevices {
-		return fmt.Errorf("SBD takes 1 to %d disks, not %d: name them by SBD_DEVICE in /etc/default/quorate", maxDevices, len(list))
+		return fmt.Errorf("SBD needs 1 to %d disks, not %d: list them in SBD_DEVICE in /etc/default/quorate", maxDevices, len(list))
 	}
 	for i, path := range list {
 		if !strings.HasPrefix(path, "/") || slices.Contains(list[:i], path) {
-			return fmt.Errorf("SBD_DEVICE: %s must be an absolute path, and be named once", path)
+			return fmt.Errorf("SBD_DEVICE: %s must be an absolute path and may be listed only once", path)
 		}
 	}
 	return nil
 }
 
-// Settings returns what the variables say on a host of that name, and all that is wrong
-// with them. Devices and Node are set in any case.
+// Settings parses the variables, using host as the default slot name. The error lists all
+// invalid values. Devices and Node are set even if there is an error.
 func (v Variables) Settings(host string) (Settings, error) {
 	s := Settings{Devices: v.Devices(), Node: host, CleanStart: v["SBD_STARTMODE"] == "clean", OnTimeout: Reset}
 	if names := v.options("-n"); len(names) > 0 {
@@ -119,11 +120,12 @@ func (v Variables) Settings(host string) (Settings, error) {
 	return s, errors.Join(errs...)
 }
 
-// Idle returns a line for each of the variables that has no effect on our own watcher.
+// Idle returns a warning for each variable that is set but that Quorate's watcher
+// ignores.
 func (v Variables) Idle() (lines []string) {
 	for _, row := range [][2]string{
 		{"SBD_WATCHDOG_DEV", "use WATCHDOG_DEVICE"},
-		{"SBD_WATCHDOG_TIMEOUT", "the timeout is on the disks"},
+		{"SBD_WATCHDOG_TIMEOUT", "the timeout is stored on the disks"},
 		{"SBD_SYNC_RESOURCE_STARTUP", "resources always wait until the disks are watched"},
 		{"SBD_MOVE_TO_ROOT_CGROUP", "the watcher is a part of lrmd"},
 	} {
@@ -132,13 +134,14 @@ func (v Variables) Idle() (lines []string) {
 		}
 	}
 	if slices.Contains(strings.Split(v["SBD_TIMEOUT_ACTION"], ","), "flush") {
-		lines = append(lines, "flush in SBD_TIMEOUT_ACTION has no effect: a node that ends writes nothing more")
+		lines = append(lines, "flush in SBD_TIMEOUT_ACTION has no effect: a node that fences itself never syncs its disks")
 	}
 	return lines
 }
 
-// Beside reports whether the daemon sbd is to run with its variables beside a stack with
-// ours, and what its administrator has to know. It cannot reach our daemons.
+// Beside reports whether the sbd daemon should run alongside Quorate, given the variables
+// of sbd (its) and of Quorate (ours). It also returns warnings for the administrator,
+// most of which arise because sbd cannot communicate with Quorate's daemons.
 func Beside(its, ours Variables) (runs bool, remarks []string) {
 	say := func(when bool, text string) {
 		if when {
@@ -151,15 +154,15 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 	case len(ours.Devices()) > 0:
 		say(true, "sbd is not started: lrmd watches the SBD_DEVICE of /etc/default/quorate")
 	case len(its.Devices()) == 0:
-		say(true, "sbd is not started: without SBD_DEVICE (diskless mode) it would have to watch the cluster, which it cannot; "+
-			"the cluster option stonith-watchdog-timeout does the same without it")
+		say(true, "sbd is not started: without SBD_DEVICE (diskless mode) it needs to monitor the cluster, which it cannot do with Quorate; "+
+			"set the cluster option stonith-watchdog-timeout instead")
 		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: the watchdog gets half of stonith-watchdog-timeout, and 5s if that is negative")
 	default:
 		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
-			"with SBD_DEVICE in /etc/default/quorate lrmd watches them instead, and spares such a node")
-		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"), "SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd holds resources back until sbd runs; "+
+			"to avoid that, set SBD_DEVICE in /etc/default/quorate so that lrmd watches the disks instead")
+		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"), "SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd delays resources until sbd is running; "+
 			"set it to no together with SBD_PACEMAKER")
-		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a node that hangs counts as fenced and may run on")
+		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a hung node counts as fenced although it may keep running")
 		return true, remarks
 	}
 	say(dog != "" && dog != "/dev/watchdog" && ours["WATCHDOG_DEVICE"] == "", "SBD_WATCHDOG_DEV has no effect: set WATCHDOG_DEVICE in /etc/default/quorate")

@@ -13,19 +13,19 @@ import (
 	"github.com/quorate/quorate/internal/sim"
 )
 
-var seeds = flag.Int("sbd.seeds", 900, "how many random runs")
+var seeds = flag.Int("sbd.seeds", 900, "number of random runs")
 
 const (
 	second = time.Second
 	sector = 512
 )
 
-// A world is three nodes with watchdogs, on virtual disks.
+// A world simulates three nodes with watchdogs that share virtual disks.
 type world struct {
 	*sim.World
 	disks [][]byte
 	nodes []*node
-	// tamper plants a fault in what a core is told.
+	// tamper injects a bug by altering a reading before a Watcher or Sender sees it.
 	tamper     func(r *Reading, sender bool)
 	fenced     int
 	violations []string
@@ -37,16 +37,16 @@ type node struct {
 	settings Settings
 	paths    []path
 	watcher  *Watcher
-	vouched  bool
-	runs     bool // resources
+	healthy  bool
+	runs     bool // the node may be running resources
 	ends     []string
 	feeds    int
 }
 
-// A path is a node's way to a disk.
+// A path is a node's connection to a disk.
 type path struct {
 	lost  bool
-	delay time.Duration // of each half of an operation, at most
+	delay time.Duration // maximum delay in each direction
 }
 
 func image(t Timeouts) []byte { return Header{Timeouts: t, Slots: 4, SectorSize: sector}.Image() }
@@ -76,7 +76,7 @@ func (n *node) boot() {
 	}
 }
 
-// restart replaces the daemon on a machine that goes on.
+// restart simulates a restart of the daemon without a reboot.
 func (n *node) restart() {
 	next := NewWatcher(n.settings, n.Now())
 	if n.runs {
@@ -97,7 +97,7 @@ func (n *node) watch(watcher *Watcher) {
 		if n.watcher != watcher {
 			return false
 		}
-		if o := watcher.Order(n.Now(), n.vouched); o.End.Pill() {
+		if o := watcher.Order(n.Now(), n.healthy); o.End.Pill() {
 			n.end(o.End.String())
 		} else if o.Feed > 0 {
 			n.feed(o.Feed)
@@ -117,8 +117,8 @@ func (n *node) feed(timeout time.Duration) {
 	})
 }
 
-// drive is the shell of a core, until step returns false. What was handed to a disk
-// takes effect even if the node is gone by then.
+// drive performs the disk I/O for a Watcher or Sender until step returns false. A write
+// that has been issued takes effect even if the node crashes before it completes.
 func (n *node) drive(sender bool, read func(Reading) *Write, pause func() time.Duration, step func() bool) {
 	goes := true
 	var tick func()
@@ -151,25 +151,26 @@ func (n *node) drive(sender bool, read func(Reading) *Write, pause func() time.D
 func (n *node) io(disk int, effect, then func()) {
 	p := n.paths[disk]
 	there, back := n.w.Between(0, p.delay+time.Millisecond), n.w.Between(0, p.delay+time.Millisecond)
-	life := len(n.ends)
+	incarnation := len(n.ends)
 	n.w.After(there, func() {
 		if !p.lost {
 			effect()
 		}
-		if len(n.ends) == life {
+		if len(n.ends) == incarnation {
 			n.After(back, then)
 		}
 	})
 }
 
-// send is also the checker: what ran on a node when its fencing began has ended by its success.
+// send sends a message and checks the safety invariant: a node that was running when
+// fencing began must have been reset by the time fencing succeeds.
 func (n *node) send(to *node, m Message, then func(error)) {
 	s := NewSender(n.settings, to.settings.Node, m, n.w.Rand().Uint64(), n.Now())
-	ran, life := to.runs, len(to.ends)
+	ran, incarnation := to.runs, len(to.ends)
 	n.drive(true, s.Read, func() time.Duration { return Tick }, func() bool {
 		done, err := s.Done(n.Now())
 		if done && err == nil && m.Pill() && ran {
-			if n.w.fenced++; len(to.ends) == life {
+			if n.w.fenced++; len(to.ends) == incarnation {
 				n.w.violations = append(n.w.violations, fmt.Sprintf("%v: %s counts as fenced, and runs", n.w.Now(), to.settings.Node))
 			}
 		}
@@ -203,19 +204,19 @@ func (w *world) fault() {
 	}
 }
 
-func (w *world) shake() {
+func (w *world) injectFaults() {
 	for range 60 {
 		w.fault()
 		w.pass(w.Between(0, 3*second))
 	}
 }
 
-func TestNobodyCountsAsFencedWhileItRuns(t *testing.T) {
+func TestRunningNodeIsNeverConsideredFenced(t *testing.T) {
 	fenced := 0
 	for seed := range *seeds {
 		w := newWorld(uint64(seed), 1+seed%3)
-		w.shake()
-		for range 3 { // deliveries end, and then the pills that they left
+		w.injectFaults()
+		for range 3 { // let deliveries finish, and then let nodes clear the remaining pills
 			w.pass(30 * second)
 			for _, n := range w.nodes {
 				n.boot()
@@ -232,11 +233,11 @@ func TestNobodyCountsAsFencedWhileItRuns(t *testing.T) {
 		}
 	}
 	if t.Logf("%d running nodes were fenced", fenced); fenced < *seeds/4 {
-		t.Error("too few to show anything")
+		t.Error("too few nodes were fenced for the test to be meaningful")
 	}
 }
 
-func TestTheCheckerFindsPlantedFaults(t *testing.T) {
+func TestCheckerDetectsInjectedBugs(t *testing.T) {
 	for name, tamper := range map[string]func(r *Reading, sender bool){
 		"a slow reading counts from its end": func(r *Reading, _ bool) { r.Began = r.Ended },
 		"the sender waits only for the watchdog": func(r *Reading, sender bool) {
@@ -254,7 +255,7 @@ func TestTheCheckerFindsPlantedFaults(t *testing.T) {
 		for seed := 0; !found && seed < 20000; seed++ {
 			w := newWorld(uint64(seed), 1+seed%3)
 			w.tamper = tamper
-			if w.shake(); len(w.violations) > 0 {
+			if w.injectFaults(); len(w.violations) > 0 {
 				found = true
 				t.Logf("%s: seed %d", name, seed)
 			}

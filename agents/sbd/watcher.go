@@ -11,59 +11,64 @@ import (
 )
 
 const (
-	// Tick is how often a watcher or a sender is asked what to do.
+	// Tick is the interval at which the caller polls a Watcher or Sender for its next
+	// action.
 	Tick = 250 * time.Millisecond
-	// lastLook is the time that a sender is left to find its pill in place after msgwait.
-	lastLook = 2 * time.Second
+	// senderGrace is the extra time after msgwait for which a stale pill is kept, so that
+	// its sender can still read it back.
+	senderGrace = 2 * time.Second
 )
 
 var (
-	// ErrSilent is the fault of a disk that hangs or is too slow.
-	ErrSilent   = errors.New("it does not answer in time")
+	// ErrSilent is the error for a disk that hangs or is too slow.
+	ErrSilent   = errors.New("the disk does not answer in time")
 	errClaiming = errors.New("a slot is being claimed")
-	errStale    = errors.New("it holds a pill from before this start, which is cleared after msgwait")
-	// ErrUnclean says that a node that was fenced waits for its administrator.
-	ErrUnclean = errors.New("this node was fenced, and SBD_STARTMODE is clean: let it in with quorate sbd message LOCAL clear")
+	errStale    = errors.New("the disk holds a poison pill from before this start; it will be cleared after msgwait")
+	// ErrUnclean means that the node was fenced and may not start until an administrator
+	// clears its mailbox.
+	ErrUnclean = errors.New("this node was fenced, and SBD_STARTMODE is clean: to let it rejoin, run quorate sbd message LOCAL clear")
 )
 
-// A Watcher decides whether its node may go on.
+// A Watcher decides from disk readings whether its node may keep running.
 type Watcher struct {
 	settings Settings
-	timeouts Timeouts // of the first disk that was usable
+	timeouts Timeouts // taken from the first usable disk
 	disks    []watched
 	began    time.Duration
 	started  bool
 	fed      time.Duration
-	end      Order // once the node has to end
+	end      Order // set once the node must fence itself
 }
 
 type watched struct {
-	fault   error         // of the last reading
-	until   time.Duration // to when it justifies feeding
-	settled time.Duration // when a rival for the slot would have shown
-	// live says that the mailbox was free after the start, so that a pill in it is new.
+	fault   error         // error from the last reading
+	until   time.Duration // the last reading justifies feeding the watchdog until this time
+	settled time.Duration // when a competing claim to the slot would have become visible
+	// live is set once the mailbox has been seen empty since startup, so any pill in it
+	// is new.
 	live       bool
 	stale      Slot
 	staleSince time.Duration
 }
 
-// An Order is what a node has to do.
+// An Order is the action that a node must take.
 type Order struct {
-	// Feed is the timeout to feed the watchdog with, 0 for not. Nothing may run on the
-	// node before the first feeding.
+	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
+	// resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// End is a pill if the machine has to end at once, for the reason Why.
+	// End is a poison pill if the machine must fence itself immediately. Why gives the
+	// reason.
 	End Message
 	Why string
 }
 
-// NewWatcher returns the watcher of a node on which the cluster runs nothing yet.
+// NewWatcher returns a Watcher for a node that is not running any resources yet.
 func NewWatcher(s Settings, now time.Duration) *Watcher {
 	return &Watcher{settings: s, disks: make([]watched, len(s.Devices)), began: now}
 }
 
-// Resume has a new watcher go on from one that ended while its node was in use. It takes
-// no pill for stale.
+// Resume makes a new Watcher take over from one that stopped while the node may have been
+// running resources. From then on, every pill is obeyed and none is treated as stale.
 func (w *Watcher) Resume(t Timeouts) {
 	w.timeouts, w.started, w.fed = t, true, w.began
 	for i := range w.disks {
@@ -71,13 +76,14 @@ func (w *Watcher) Resume(t Timeouts) {
 	}
 }
 
-// Timeouts returns those of the disks; they are zero until one was read.
+// Timeouts returns the timeouts stored on the disks. They are zero until a disk has been
+// read.
 func (w *Watcher) Timeouts() Timeouts { return w.timeouts }
 
 // Pause returns the time between two readings of a disk.
 func (w *Watcher) Pause() time.Duration { return max(Tick, min(w.timeouts.Loop, w.timeouts.fresh()/3)) }
 
-// Delay returns how long SBD_DELAY_START puts the start off.
+// Delay returns the startup delay that SBD_DELAY_START requests.
 func (w *Watcher) Delay() time.Duration {
 	if w.settings.Delay < 0 {
 		return w.timeouts.MsgWait
@@ -85,10 +91,11 @@ func (w *Watcher) Delay() time.Duration {
 	return w.settings.Delay
 }
 
-// Read takes in a reading and returns what to write to that disk, if anything.
+// Read processes a reading and returns the data to write to that disk, or nil.
 func (w *Watcher) Read(r Reading) (write *Write) {
 	d := &w.disks[r.Disk]
-	if write, d.fault = w.read(d, r); d.fault == nil {
+	write, d.fault = w.read(d, r)
+	if d.fault == nil {
 		d.until = r.Began + w.timeouts.fresh()
 	}
 	return write
@@ -104,7 +111,7 @@ func (w *Watcher) read(d *watched, r Reading) (*Write, error) {
 	case at >= 0 && r.Slots[at].Message.Pill():
 		return w.pill(d, r, at)
 	case r.Header.Timeouts != w.timeouts:
-		return nil, fmt.Errorf("its timeouts are %+v, not %+v: format all disks alike, and restart the node's stack", r.Header.Timeouts, w.timeouts)
+		return nil, fmt.Errorf("the disk's timeouts are %+v, not %+v: format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
 	case at < 0:
 		d.settled = r.Ended + w.timeouts.Allocate
 		claim, err := r.Claim(w.settings.Node)
@@ -116,12 +123,14 @@ func (w *Watcher) read(d *watched, r Reading) (*Write, error) {
 	if r.Slots[at].Message == Clear {
 		return nil, nil
 	}
-	// This answers a test. An exit is dropped too: it would leave a running node unwatched.
+	// Clearing the mailbox answers a test message. An exit message is cleared too,
+	// because obeying it would leave a running node unmonitored.
 	return r.post(at, Clear, "", 0), nil
 }
 
-// pill obeys a new pill. An old one stays until its sender is done, so that the node does
-// not join the cluster only to be declared fenced.
+// pill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
+// startup is left in place until its sender has finished, so that the node is not
+// declared fenced right after it has rejoined the cluster.
 func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.until = 0
@@ -133,21 +142,22 @@ func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 		return nil, ErrUnclean
 	case slot != d.stale:
 		d.stale, d.staleSince = slot, r.Ended
-	case r.Began >= d.staleSince+w.timeouts.MsgWait+lastLook:
+	case r.Began >= d.staleSince+w.timeouts.MsgWait+senderGrace:
 		return r.post(at, Clear, "", 0), errStale
 	}
 	return nil, errStale
 }
 
-// Order returns what to do now. vouched is the cluster's word, given just now, that nobody
-// is fencing this node: on that word it outlives the loss of its disks.
-func (w *Watcher) Order(now time.Duration, vouched bool) Order {
+// Order returns the action to take now. healthy means that the cluster has just confirmed
+// that the node is not being fenced, in which case the node survives the loss of its
+// disks.
+func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	free := 0
 	for _, d := range w.disks {
 		if now < d.until {
 			free++
 		}
-		vouched = vouched && !errors.Is(d.fault, errStale)
+		healthy = healthy && !errors.Is(d.fault, errStale)
 	}
 	enough := free+Majority(len(w.disks)) > len(w.disks)
 	if !w.started && enough && now >= w.began+w.Delay() {
@@ -158,16 +168,16 @@ func (w *Watcher) Order(now time.Duration, vouched bool) Order {
 	}
 	switch {
 	case !w.started || w.end.End.Pill():
-	case enough || vouched && !w.settings.DisksOnly:
+	case enough || healthy && !w.settings.DisksOnly:
 		w.fed = now
 		return Order{Feed: w.timeouts.Watchdog}
-	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // ahead of the watchdog, which can only reset
+	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act before the watchdog fires, since it can only reset
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many disks are lost: %v", w.Faults(now))}
 	}
 	return w.end
 }
 
-// Faults returns what is wrong with the disks, or nil.
+// Faults returns an error that describes the problems with the disks, or nil.
 func (w *Watcher) Faults(now time.Duration) error {
 	faults := make([]error, len(w.disks))
 	for i, d := range w.disks {
@@ -178,7 +188,8 @@ func (w *Watcher) Faults(now time.Duration) error {
 	return Describe(w.settings.Devices, faults)
 }
 
-// Describe returns one line with the fault of each device that has one, or nil.
+// Describe combines the errors of the devices into a single-line error. It returns nil if
+// there are none.
 func Describe(devices []string, faults []error) (all error) {
 	for i, err := range faults {
 		switch {

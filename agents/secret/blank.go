@@ -13,20 +13,21 @@ import (
 )
 
 const (
-	// blank stands for a secret in what an agent printed.
+	// blank replaces a secret in an agent's output.
 	blank = "***"
-	// minBlank is the shortest value that is blanked, in bytes: a shorter one hides
-	// nothing, and blanking it would spoil the text.
+	// minBlank is the minimum length in bytes of a value that is redacted. A shorter
+	// value is no real secret, and redacting it would garble the text.
 	minBlank = 3
-	// minAnywhere is the shortest value that is blanked within words too.
+	// minAnywhere is the minimum length of a value that is redacted even inside a longer
+	// word.
 	minAnywhere = 8
 )
 
-// words are parts of the names of parameters whose values are secrets.
-var words = []string{"passw", "passphrase", "secret", "token", "community", "credential"}
+// secretWords are the substrings that mark a parameter name as that of a secret.
+var secretWords = []string{"passw", "passphrase", "secret", "token", "community", "credential"}
 
-// Named reports whether a parameter's value is a secret by the parameter's name. One
-// that says where a secret lies holds none.
+// Named reports whether a parameter's name suggests that its value is a secret. Names
+// that refer to the location of a secret, such as password_file, do not match.
 func Named(name string) bool {
 	name = strings.ToLower(name)
 	for _, end := range []string{"file", "path", "script", "dir"} {
@@ -35,15 +36,15 @@ func Named(name string) bool {
 		}
 	}
 	return name == "key" || strings.HasSuffix(name, "_key") || strings.HasSuffix(name, "-key") ||
-		slices.ContainsFunc(words, func(w string) bool { return strings.Contains(name, w) })
+		slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(name, w) })
 }
 
-// A Blanker takes secrets out of texts.
+// A Blanker redacts secrets from text.
 type Blanker struct{ values [][]byte }
 
-// Among returns what blanks the secrets among an agent's parameters: those that are
-// so by name, and those that have taken the places of placeholders. given are the
-// parameters as they are configured.
+// Among returns a Blanker for the secrets among an agent's parameters. given holds the
+// parameters as configured, and whole holds them with the secrets substituted. A
+// parameter is secret if its name suggests so or if it is configured as the placeholder.
 func Among(given, whole map[string]string) Blanker {
 	var values []string
 	for name, value := range whole {
@@ -54,7 +55,8 @@ func Among(given, whole map[string]string) Blanker {
 	return Of(values)
 }
 
-// Of returns what blanks these values, but for those that are too short to be secrets.
+// Of returns a Blanker for the given values. Values that are too short to be secrets are
+// ignored.
 func Of(values []string) Blanker {
 	var b Blanker
 	for _, v := range values {
@@ -62,13 +64,13 @@ func Of(values []string) Blanker {
 			b.values = append(b.values, []byte(v))
 		}
 	}
-	// One secret may be a part of another.
+	// Sort the longest values first, because one secret may contain another.
 	slices.SortFunc(b.values, func(x, y []byte) int { return cmp.Or(len(y)-len(x), bytes.Compare(x, y)) })
 	b.values = slices.CompactFunc(b.values, bytes.Equal)
 	return b
 }
 
-// Blank returns the text with three stars in the place of each secret.
+// Blank returns text with each secret replaced by "***".
 func (b Blanker) Blank(text []byte) []byte {
 	for _, v := range b.values {
 		text = replace(text, v)
@@ -85,7 +87,7 @@ func replace(text, value []byte) []byte {
 			break
 		}
 		begin, end := at+i, at+i+len(value)
-		if len(value) < minAnywhere && !apart(text, begin, end) {
+		if len(value) < minAnywhere && !isWholeWord(text, begin, end) {
 			at = begin + 1
 			continue
 		}
@@ -98,8 +100,8 @@ func replace(text, value []byte) []byte {
 	return append(out, text[from:]...)
 }
 
-// apart reports whether a part of a text is no part of a longer word.
-func apart(text []byte, begin, end int) bool {
+// isWholeWord reports whether text[begin:end] is not part of a longer word.
+func isWholeWord(text []byte, begin, end int) bool {
 	before, _ := utf8.DecodeLastRune(text[:begin])
 	after, _ := utf8.DecodeRune(text[end:])
 	inWord := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestSecretsAreBlanked(t *testing.T) {
+func TestSecretsAreRedacted(t *testing.T) {
 	given := map[string]string{
 		"passwd": "hunter2", "API_Token": "hunter2hunter2", "login": "admin", "ssh_key": "s3cret-key", "password_script": "/bin/ask",
 		"keyfile": "/etc/key", "pin": "lrm://", "passwd2": "on", "other_password": "",

@@ -18,20 +18,21 @@ import (
 )
 
 const (
-	// machineDir is where the secrets of the machine's own node lie.
+	// machineDir is the default directory for secrets.
 	machineDir = "/var/lib/pacemaker/lrm/secrets"
-	// placeholder stands for a secret in the configuration.
+	// placeholder is the value that replaces a secret in the CIB.
 	placeholder = "lrm://"
-	// maxSecret bounds a secret in bytes.
+	// maxSecret is the maximum size of a secret in bytes.
 	maxSecret = 64 << 10
 )
 
-// ErrMissing says that a secret is not on this node, or not whole.
+// ErrMissing means that a secret is missing or corrupt on this node.
 var ErrMissing = errors.New("secret: not available on this node")
 
-// ForAction returns the parameters with which an action of a resource runs. What
-// is wrong with its secrets is a result instead of the action's: only stop goes on
-// without, since a resource whose secrets are gone must still be stopped.
+// ForAction returns the parameters for running an action, with secrets substituted. If a
+// secret is unavailable, it returns a failure result to use instead of running the
+// action. The exception is stop, because a resource must be stopped even if its secrets
+// are gone.
 func ForAction(dir, resource, action string, params map[string]string) (map[string]string, *agents.Result) {
 	whole, err := Resolve(dir, resource, params)
 	switch {
@@ -44,9 +45,9 @@ func ForAction(dir, resource, action string, params map[string]string) (map[stri
 	return nil, &r
 }
 
-// Resolve returns the parameters of a resource with its secrets in place; they
-// are params itself where none is secret. Dir is the folder of the secrets; "" is
-// that of the machine.
+// Resolve returns a resource's parameters with secrets substituted. If there are no
+// secrets, it returns params itself. dir is the directory of the secrets, or "" for the
+// default.
 func Resolve(dir, resource string, params map[string]string) (map[string]string, error) {
 	var out map[string]string
 	for name, value := range params {
@@ -69,10 +70,10 @@ func Resolve(dir, resource string, params map[string]string) (map[string]string,
 }
 
 func read(dir, resource, name string) (string, error) {
-	// Instances of a clone share the secrets of what is cloned.
+	// All instances of a clone share the same secrets.
 	resource, _, _ = strings.Cut(resource, ":")
 	if resource == "" {
-		return "", fmt.Errorf("%w: parameter %s is a secret, and the caller does not say of which resource", ErrMissing, name)
+		return "", fmt.Errorf("%w: parameter %s is a secret, but no resource name was given", ErrMissing, name)
 	}
 	if !agents.ValidName(resource) || !agents.ValidName(name) {
 		return "", fmt.Errorf("%w: parameter %q of %q", ErrMissing, name, resource)
@@ -89,14 +90,14 @@ func read(dir, resource, name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: parameter %s of %s: %w", ErrMissing, name, resource, err)
 	}
-	want := md5.Sum([]byte(text)) //nolint:gosec // see the import
+	want := md5.Sum([]byte(text)) //nolint:gosec // cibsecret's file format uses MD5
 	if !strings.EqualFold(sum, hex.EncodeToString(want[:])) {
-		return "", fmt.Errorf("%w: parameter %s of %s does not have the sum in %s.sign", ErrMissing, name, resource, path)
+		return "", fmt.Errorf("%w: parameter %s of %s does not match the checksum in %s.sign", ErrMissing, name, resource, path)
 	}
 	return text, nil
 }
 
-// readFile reads a file without the white space at its end.
+// readFile reads a file and trims trailing white space.
 func readFile(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

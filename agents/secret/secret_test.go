@@ -27,11 +27,11 @@ func put(t *testing.T, dir, resource, name, text, sum string) {
 }
 
 func md5sum(s string) string {
-	b := md5.Sum([]byte(s)) //nolint:gosec // the format
+	b := md5.Sum([]byte(s)) //nolint:gosec // cibsecret's file format uses MD5
 	return hex.EncodeToString(b[:])
 }
 
-func TestSecretsTakeTheirPlaces(t *testing.T) {
+func TestSecretsReplacePlaceholders(t *testing.T) {
 	dir := t.TempDir()
 	put(t, dir, "db", "passwd", "geheim", md5sum("geheim"))
 	params := map[string]string{"passwd": "lrm://", "user": "root"}
@@ -50,7 +50,7 @@ func TestSecretsTakeTheirPlaces(t *testing.T) {
 	}
 }
 
-func TestMissingAndSpoiledSecretsAreErrors(t *testing.T) {
+func TestMissingAndCorruptSecretsAreErrors(t *testing.T) {
 	dir := t.TempDir()
 	put(t, dir, "db", "bad", "geheim", md5sum("other"))
 	put(t, dir, "db", "huge", strings.Repeat("x", maxSecret+1), "")

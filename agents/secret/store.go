@@ -17,47 +17,48 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// Placeholder is what the configuration has in the place of a secret.
+// Placeholder is the value that replaces a secret in the CIB.
 const Placeholder = placeholder
 
-// ErrDigest says that a secret is not what was stored.
+// ErrDigest means that a secret does not match its stored checksum.
 var ErrDigest = errors.New("secret: the checksum does not match")
 
-// A Folder is where the secrets of a node lie.
+// A Folder is the directory that holds a node's secrets.
 type Folder string
 
-// A Key names a secret.
+// A Key identifies a secret parameter.
 type Key struct{ Resource, Param string }
 
 func (d Folder) file(k Key) (string, error) {
 	if !agents.ValidName(k.Resource) || !agents.ValidName(k.Param) || strings.HasSuffix(k.Param, ".sign") {
-		return "", fmt.Errorf("secret: %q of %q can name no file", k.Param, k.Resource)
+		return "", fmt.Errorf("secret: parameter %q of resource %q is not a valid file name", k.Param, k.Resource)
 	}
 	return filepath.Join(string(d), k.Resource, k.Param), nil
 }
 
 func sumOf(value string) string {
-	sum := md5.Sum([]byte(value)) //nolint:gosec // see the import
+	sum := md5.Sum([]byte(value)) //nolint:gosec // cibsecret's file format uses MD5
 	return hex.EncodeToString(sum[:])
 }
 
-// Set stores a secret. One that was there is replaced as a whole or not at all.
+// Set stores a secret, atomically replacing any previous value.
 func (d Folder) Set(k Key, value string) error {
 	file, err := d.file(k)
 	if err != nil {
 		return err
 	}
 	if len(value) > maxSecret || strings.ContainsAny(value, "\n\x00") || strings.TrimRight(value, " \t\r") != value {
-		return fmt.Errorf("secret: the value is no line of at most %d bytes that ends without a blank", maxSecret)
+		return fmt.Errorf("secret: the value must be a single line of at most %d bytes without trailing white space", maxSecret)
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("secret: %w", err)
 	}
-	// Between the two writes the sum does not match: an agent that reads then is told so.
+	// An agent that runs between the two writes fails with a checksum error.
 	return errors.Join(atomicfile.WriteFile(file, []byte(value+"\n"), 0o600), atomicfile.WriteFile(file+".sign", []byte(sumOf(value)+"\n"), 0o600))
 }
 
-// Get returns a secret, also one whose checksum is missing or wrong; the error says so.
+// Get returns a secret. If the checksum is missing or wrong, it returns both the value
+// and an error.
 func (d Folder) Get(k Key) (string, error) {
 	file, err := d.file(k)
 	if err != nil {
@@ -77,7 +78,7 @@ func (d Folder) Get(k Key) (string, error) {
 	return value, nil
 }
 
-// Remove forgets a secret.
+// Remove deletes a secret.
 func (d Folder) Remove(k Key) error {
 	file, err := d.file(k)
 	if err != nil {
@@ -88,11 +89,11 @@ func (d Folder) Remove(k Key) error {
 			return fmt.Errorf("secret: %w", err)
 		}
 	}
-	_ = os.Remove(filepath.Dir(file)) // if it was the last one of the resource
+	_ = os.Remove(filepath.Dir(file)) // succeeds only if this was the resource's last secret
 	return nil
 }
 
-// Keys lists the secrets of a folder.
+// Keys returns the keys of all secrets in the directory.
 func (d Folder) Keys() ([]Key, error) {
 	found, err := filepath.Glob(filepath.Join(string(d), "*", "*"))
 	if err != nil {

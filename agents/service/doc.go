@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package service runs what the machine calls a service, whatever keeps it: an
-// init script of that name where there is one, else a systemd unit.
+// Package service implements the "service" agent class. It uses the init script with the
+// given name if there is one, and a systemd unit otherwise.
 package service

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A Manager is a class that the service class stands for.
+// A Manager is an agent class to which the service class delegates.
 type Manager interface {
 	Run(ctx context.Context, req agents.Request) agents.Result
 	Metadata(ctx context.Context, provider, name string) (string, error)
@@ -20,7 +20,7 @@ type Manager interface {
 // Scripts is the class of init scripts.
 type Scripts interface {
 	Manager
-	// Has reports whether there is a script of that name.
+	// Has reports whether the named script exists.
 	Has(name string) bool
 }
 
@@ -30,7 +30,7 @@ type Class struct {
 	systemd Manager
 }
 
-// New returns the class over the two that it stands for.
+// New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
 
 func (c *Class) pick(name string) Manager {
@@ -50,7 +50,7 @@ func (c *Class) Metadata(ctx context.Context, provider, name string) (string, er
 	return c.pick(name).Metadata(ctx, provider, name)
 }
 
-// List returns the init scripts, then the units.
+// List returns the names of the init scripts, followed by those of the systemd units.
 func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	names, err := c.lsb.List(ctx, "")
 	if err != nil {
@@ -58,7 +58,7 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	}
 	units, err := c.systemd.List(ctx, "")
 	if err != nil {
-		return names, nil //nolint:nilerr // without systemd there are the scripts
+		return names, nil //nolint:nilerr // without systemd, list only the scripts
 	}
 	for _, u := range units {
 		if !slices.Contains(names, u) {

@@ -15,30 +15,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An address is what the parameters ask for.
+// An address holds the parsed parameters of the IPaddr2 agent.
 type address struct {
-	ip        netip.Addr
-	nic       string // "" is the one with a route to ip
-	bits      int    // -1 is as the route has it
-	broadcast string // an address, + or - for host bits set or not, "" is +
-	label     string
-	noDAD     bool
-	noRoute   bool // noprefixroute
-	preferred int  // lifetime in seconds; forever
-	arpCount  int
-	refresh   int // announcements with each monitor
-	arpEvery  time.Duration
-	arpInBack bool
-	detect    bool // ask for another machine with the IPv4 address first
-	lvs       bool // the address is on lo while it is not here
-	addrLabel int  // of IPv6 addresses that are no sources; -1 is none
+	ip              netip.Addr
+	nic             string // if empty, the interface that has a route to ip
+	bits            int    // prefix length; -1 takes it from the route
+	broadcast       string // an address, "+" (host bits set; the default) or "-" (host bits clear)
+	label           string
+	noDAD           bool
+	noRoute         bool // noprefixroute
+	preferred       int  // preferred lifetime in seconds, or forever
+	arpCount        int
+	refresh         int // number of announcements to send with each monitor
+	arpInterval     time.Duration
+	arpInBackground bool
+	detect          bool // first check whether another machine has the IPv4 address
+	lvs             bool // keep the address on lo while the resource is stopped
+	addrLabel       int  // label that keeps an IPv6 address from being used as a source; -1 for none
 }
 
-// forever is a lifetime that never ends, as Linux writes it.
+// forever is Linux's value for an infinite address lifetime.
 const forever = int(^uint32(0))
 
-// address reads the parameters. Which address and interface are meant comes out
-// also where others are wrong.
+// address parses the parameters. It returns the IP address and the interface even if
+// other parameters are invalid.
 func (c *Call) address() (address, error) {
 	a := address{bits: -1, preferred: forever, addrLabel: -1}
 	text := c.param("ip", "")
@@ -73,10 +73,10 @@ func (c *Call) address() (address, error) {
 	return a, a.flags(c)
 }
 
-// flags reads what says how the address is put in place and announced.
+// flags parses the parameters that control how the address is added and announced.
 func (a *address) flags(c *Call) error {
 	a.noDAD, a.noRoute = c.flag("nodad", false), c.flag("noprefixroute", false)
-	a.arpInBack, a.detect, a.lvs = c.flag("arp_bg", true), c.flag("run_arping", false), c.flag("lvs_support", false)
+	a.arpInBackground, a.detect, a.lvs = c.flag("arp_bg", true), c.flag("run_arping", false), c.flag("lvs_support", false)
 	type number struct {
 		name string
 		to   *int
@@ -96,7 +96,7 @@ func (a *address) flags(c *Call) error {
 			return fmt.Errorf("parameter %s: %q is not a number", n.name, c.param(n.name, ""))
 		}
 	}
-	a.arpEvery = time.Duration(min(every, 60_000)) * time.Millisecond
+	a.arpInterval = time.Duration(min(every, 60_000)) * time.Millisecond
 	a.arpCount, a.refresh, a.preferred = min(a.arpCount, maxAnnounce), min(a.refresh, maxAnnounce), min(a.preferred, forever)
 	switch {
 	case a.lvs && a.ip.Is6():
@@ -107,8 +107,8 @@ func (a *address) flags(c *Call) error {
 	return nil
 }
 
-// ofInstance is the address of this instance of a clone, each of which has one of
-// its own if the administrator wants that.
+// ofInstance returns the address of this clone instance. With unique_clone_address, the
+// instance number is added to the last byte of ip.
 func (c *Call) ofInstance(ip netip.Addr) (netip.Addr, error) {
 	if !c.flag("unique_clone_address", false) {
 		return ip, nil
@@ -118,19 +118,20 @@ func (c *Call) ofInstance(ip netip.Addr) (netip.Addr, error) {
 	}
 	n, _ := c.number("CRM_meta_clone", 0)
 	b := ip.AsSlice()
-	if n += int(b[len(b)-1]); n > 255 {
-		return ip, fmt.Errorf("parameter ip: %s is too high for an address of its own for each clone instance", ip)
+	n += int(b[len(b)-1])
+	if n > 255 {
+		return ip, fmt.Errorf("parameter ip: %s is too high to give each clone instance its own address", ip)
 	}
 	b[len(b)-1] = byte(n)
 	own, _ := netip.AddrFromSlice(b)
 	return own, nil
 }
 
-// parseMask reads a prefix length, or for IPv4 a dotted mask.
+// parseMask parses a prefix length or, for IPv4, a dotted netmask.
 func parseMask(s string, most int) (int, error) {
 	if n, err := strconv.Atoi(s); err == nil {
 		if n < 0 || n > most {
-			return 0, fmt.Errorf("%d is not from 0 to %d", n, most)
+			return 0, fmt.Errorf("%d is not between 0 and %d", n, most)
 		}
 		return n, nil
 	}
@@ -141,12 +142,12 @@ func parseMask(s string, most int) (int, error) {
 	b := ip.As4()
 	ones, size := net.IPMask(b[:]).Size()
 	if size == 0 {
-		return 0, fmt.Errorf("%q is not a mask of leading ones", s)
+		return 0, fmt.Errorf("%q is not a contiguous netmask", s)
 	}
 	return ones, nil
 }
 
-// labelOn is the address's label on an interface, "" without one.
+// labelOn returns the address's label on an interface, or "" if it has none.
 func (a address) labelOn(nic string) (string, error) {
 	if a.label == "" || !a.ip.Is4() {
 		return "", nil
@@ -158,8 +159,7 @@ func (a address) labelOn(nic string) (string, error) {
 	return l, nil
 }
 
-// broadcastOf is the broadcast address that goes with the address in its network,
-// nil for none.
+// broadcastOf returns the broadcast address to use in network n, or nil if there is none.
 func (a address) broadcastOf(n *net.IPNet) net.IP {
 	switch a.broadcast {
 	case "", "+":
@@ -170,7 +170,8 @@ func (a address) broadcastOf(n *net.IPNet) net.IP {
 	return netip.MustParseAddr(a.broadcast).AsSlice()
 }
 
-// lastOf is the last address of a network, nil where it is too small for one.
+// lastOf returns the last address of a network, or nil if the network is too small to
+// have a broadcast address.
 func lastOf(n *net.IPNet) net.IP {
 	ones, size := n.Mask.Size()
 	if size-ones < 2 {

@@ -23,12 +23,13 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// maxAnnounce bounds how often an address is announced.
+// maxAnnounce limits how many times an address is announced.
 const maxAnnounce = 100
 
-// announce tells the network where the address is now: once before the start is
-// done, so that traffic moves at once, then some more times, since announcements
-// get lost, by a process of its own if the parameters allow.
+// announce tells the network that the address has moved to this node. It sends one
+// announcement before the start finishes, so that traffic moves immediately. Because
+// announcements can be lost, it then repeats them, in a background process if arp_bg
+// allows that.
 func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 	attrs := link.Attrs()
 	if a.arpCount == 0 || attrs.Flags&net.FlagLoopback != 0 || len(attrs.HardwareAddr) != macLen {
@@ -41,27 +42,27 @@ func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 	if a.arpCount == 1 {
 		return
 	}
-	if !a.arpInBack {
+	if !a.arpInBackground {
 		c.repeat(ctx, a, attrs.Index, attrs.HardwareAddr)
 		return
 	}
 	self, err := os.Executable()
 	if err != nil {
-		c.log("no announcements in the background: %v", err)
+		c.log("cannot announce the address in the background: %v", err)
 		return
 	}
-	// Not of ctx: it goes on after this process has ended.
+	// Do not use ctx, because the command must outlive this process.
 	cmd := osexec.Command(self, "ocf", "IPaddr2", "announce") //nolint:noctx // see above
 	cmd.Env = append(os.Environ(), "OCF_RESKEY_nic="+attrs.Name, "OCF_RESKEY_arp_count="+strconv.Itoa(a.arpCount), "QUORATE_EXECUTOR=")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		c.log("no announcements in the background: %v", err)
+		c.log("cannot announce the address in the background: %v", err)
 		return
 	}
 	_ = cmd.Process.Release()
 }
 
-// addressAnnounce is the background process.
+// addressAnnounce is the action that the background process runs.
 func addressAnnounce(ctx context.Context, c *Call) agents.ExitCode {
 	a, err := c.address()
 	if err != nil {
@@ -75,10 +76,10 @@ func addressAnnounce(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// repeat announces the address again, as long as it is here: after it has moved
-// on, an announcement would take it from its new place.
+// repeat repeats the announcement as long as this node has the address. Announcing it
+// after it has moved would draw traffic away from its new node.
 func (c *Call) repeat(ctx context.Context, a address, index int, mac net.HardwareAddr) {
-	t := time.NewTicker(max(a.arpEvery, time.Millisecond))
+	t := time.NewTicker(max(a.arpInterval, time.Millisecond))
 	defer t.Stop()
 	for range a.arpCount - 1 {
 		select {
@@ -105,7 +106,8 @@ func sendAnnouncement(index int, mac net.HardwareAddr, ip netip.Addr) error {
 	return sendNeighbourAdvertisement(index, mac, ip)
 }
 
-// The two operations of ARP; some hosts take note of the one, some of the other.
+// The two ARP operations. Both are sent, because some hosts update their cache only for
+// requests and others only for replies.
 const (
 	arpRequest = 1
 	arpReply   = 2
@@ -113,8 +115,8 @@ const (
 
 var etherBroadcast = [8]byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 
-// arpPacket is a gratuitous ARP packet: the sender asks for, or answers with,
-// its own address.
+// arpPacket returns a gratuitous ARP packet, which is a request or reply for the sender's
+// own address.
 func arpPacket(op uint16, mac net.HardwareAddr, ip netip.Addr) []byte {
 	p := make([]byte, 28)
 	binary.BigEndian.PutUint16(p[0:], 1) // Ethernet
@@ -132,15 +134,15 @@ func arpPacket(op uint16, mac net.HardwareAddr, ip netip.Addr) []byte {
 }
 
 const (
-	// ownerQuestions is how often the network is asked who has an address, each time
-	// with ownerPatience for an answer.
-	ownerQuestions = 2
-	ownerPatience  = time.Second
+	// arpProbes is the number of ARP probes sent to detect a duplicate address, and
+	// arpProbeTimeout is how long each waits for a reply.
+	arpProbes       = 2
+	arpProbeTimeout = time.Second
 )
 
-// askForOwner returns the hardware address of another machine that has an IPv4
-// address, "" where none answers.
-func askForOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Addr) (string, error) {
+// probeOwner returns the hardware address of another machine that has the IPv4 address,
+// or "" if no machine replies.
+func probeOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Addr) (string, error) {
 	proto := binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, unix.ETH_P_ARP))
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, int(proto))
 	if err != nil {
@@ -150,15 +152,15 @@ func askForOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Addr) (s
 	if err := unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: proto, Ifindex: link.Index}); err != nil {
 		return "", err
 	}
-	question := arpPacket(arpRequest, link.HardwareAddr, ip)
-	clear(question[14:18]) // who asks has no address yet
+	probePacket := arpPacket(arpRequest, link.HardwareAddr, ip)
+	clear(probePacket[14:18]) // an ARP probe has the sender address 0.0.0.0
 	to := &unix.SockaddrLinklayer{Protocol: proto, Ifindex: link.Index, Halen: macLen, Addr: etherBroadcast}
 	buf, want := make([]byte, 128), ip.As4()
-	for range ownerQuestions {
-		if err := unix.Sendto(fd, question, 0, to); err != nil {
+	for range arpProbes {
+		if err := unix.Sendto(fd, probePacket, 0, to); err != nil {
 			return "", err
 		}
-		for until := time.Now().Add(ownerPatience); ctx.Err() == nil; {
+		for until := time.Now().Add(arpProbeTimeout); ctx.Err() == nil; {
 			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(time.Until(until).Milliseconds()))
 			if errors.Is(err, unix.EINTR) {
 				continue
@@ -167,7 +169,7 @@ func askForOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Addr) (s
 				break
 			}
 			n, _, err = unix.Recvfrom(fd, buf, unix.MSG_DONTWAIT)
-			if err == nil && n >= len(question) && bytes.Equal(buf[14:18], want[:]) && !bytes.Equal(buf[8:14], link.HardwareAddr) {
+			if err == nil && n >= len(probePacket) && bytes.Equal(buf[14:18], want[:]) && !bytes.Equal(buf[8:14], link.HardwareAddr) {
 				return net.HardwareAddr(buf[8:14]).String(), nil
 			}
 		}
@@ -191,11 +193,11 @@ func sendARP(index int, mac net.HardwareAddr, ip netip.Addr) error {
 	return nil
 }
 
-// advertisement is an unsolicited neighbour advertisement that overrides what
-// neighbours remember; the kernel fills in the checksum.
+// advertisement returns an unsolicited neighbor advertisement that overrides cached
+// entries. The kernel fills in the checksum.
 func advertisement(mac net.HardwareAddr, ip netip.Addr) []byte {
 	p := make([]byte, 24, 32)
-	p[0] = 136  // neighbour advertisement
+	p[0] = 136  // neighbor advertisement
 	p[4] = 0x20 // override
 	addr := ip.As16()
 	copy(p[8:], addr[:])
@@ -209,7 +211,7 @@ func sendNeighbourAdvertisement(index int, mac net.HardwareAddr, ip netip.Addr) 
 		return fmt.Errorf("announce %s: %w", ip, err)
 	}
 	defer func() { _ = unix.Close(fd) }()
-	const hops = 255 // receivers drop any other
+	const hops = 255 // receivers drop packets with any other hop limit
 	for _, set := range []func() error{
 		func() error { return unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, hops) },
 		func() error { return unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_IF, index) },

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// attribute shows in a node attribute whether it runs, so that rules can depend on that.
+// attributeActions returns the actions of the attribute agent. It sets a node attribute
+// that shows whether the resource is running, so that rules can depend on it.
 func attributeActions() map[string]action {
 	return map[string]action{
 		"start": attributeStart, "stop": attributeStop, "monitor": attributeMonitor, "validate-all": attributeValidate,
@@ -49,7 +50,7 @@ func attributeStart(ctx context.Context, c *Call) agents.ExitCode {
 
 func attributeStop(ctx context.Context, c *Call) agents.ExitCode {
 	m := c.marker()
-	return cmp.Or(c.forget(m.state), c.mark(ctx, m.inactive))
+	return cmp.Or(c.removeStateFile(m.state), c.mark(ctx, m.inactive))
 }
 
 func (c *Call) mark(ctx context.Context, value string) agents.ExitCode {
@@ -61,16 +62,16 @@ func (c *Call) mark(ctx context.Context, value string) agents.ExitCode {
 
 func attributeMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	m := c.marker()
-	started, rc := c.noted(m.state)
-	out, _ := osexec.CommandContext(ctx, "attrd_updater", "-n", m.name, "-Q").Output() // it fails where there is none
+	started, rc := c.stateFileExists(m.state)
+	out, _ := osexec.CommandContext(ctx, "attrd_updater", "-n", m.name, "-Q").Output() // fails if the attribute is not set
 	_, value, _ := strings.Cut(strings.TrimSuffix(string(out), "\"\n"), ` value="`)
 	switch {
 	case rc != agents.OK, started && value == m.active:
 		return rc
 	case started && value == "" && c.probe():
-		return c.mark(ctx, m.active) // the stack restarted under the resource, and forgot its attributes
+		return c.mark(ctx, m.active) // the cluster restarted and lost the attribute while the resource stayed active
 	case !started && (value == "" || value == m.inactive):
 		return agents.NotRunning
 	}
-	return c.fail(agents.GenericError, "something else has set the node attribute %s to %q", m.name, value)
+	return c.fail(agents.GenericError, "node attribute %s was unexpectedly set to %q", m.name, value)
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// ClusterMon keeps a crm_mon running, which writes a page and may call an external agent.
+// clusterMonActions returns the actions of the ClusterMon agent. It keeps crm_mon
+// running, which writes a status page and can call an external agent.
 func clusterMonActions() map[string]action {
 	return map[string]action{"start": clusterMonStart, "stop": clusterMonStop, "monitor": clusterMonMonitor, "validate-all": clusterMonValidate}
 }
@@ -24,12 +25,12 @@ func (c *Call) clusterMonFile(kind string) string {
 	return c.param(kind+"file", "/tmp/ClusterMon_"+c.instance()+"."+kind)
 }
 
-// clusterMonPID returns the process, or 0. Anybody may have written the file, so the
-// process must name it too.
+// clusterMonPID returns the PID of the running crm_mon, or 0. Any user could have written
+// the PID file, so the process must also name that file in its arguments.
 func (c *Call) clusterMonPID() int {
 	file := c.clusterMonFile("pid")
-	pid, _ := strconv.Atoi(textOf(file))
-	args := strings.Split(textOf(fmt.Sprintf("/proc/%d/cmdline", pid)), "\x00")
+	pid, _ := strconv.Atoi(readText(file))
+	args := strings.Split(readText(fmt.Sprintf("/proc/%d/cmdline", pid)), "\x00")
 	if !strings.HasSuffix(args[0], "crm_mon") || !slices.Contains(args, file) {
 		return 0
 	}
@@ -42,7 +43,7 @@ func clusterMonValidate(_ context.Context, c *Call) agents.ExitCode {
 	}
 	for _, kind := range []string{"pid", "html"} {
 		if file := c.clusterMonFile(kind); !strings.HasPrefix(file, "/") {
-			return c.fail(agents.NotConfigured, "parameter %sfile: %q is no absolute path", kind, file)
+			return c.fail(agents.NotConfigured, "parameter %sfile: %q is not an absolute path", kind, file)
 		}
 	}
 	return agents.OK
@@ -54,9 +55,9 @@ func clusterMonStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	ms, _ := c.number("update", 15000)
 	if ms < 1000 {
-		ms *= 1000 // configurations from before the unit changed
+		ms *= 1000 // older configurations specify seconds
 	}
-	// extra_options are words of a shell in existing configurations.
+	// Existing configurations expect a shell to split extra_options.
 	argv := []string{"sh", "-c", fmt.Sprintf("crm_mon --daemonize -p %s --interval=%dms %s --output-as=html --output-to=%s",
 		quote.Shell(c.clusterMonFile("pid")), ms, c.param("extra_options", ""), quote.Shell(c.clusterMonFile("html")))}
 	if user := c.param("user", "root"); user != "root" {
@@ -72,7 +73,7 @@ func clusterMonStop(_ context.Context, c *Call) agents.ExitCode {
 	if pid := c.clusterMonPID(); pid != 0 && !terminate(pid) {
 		return c.fail(agents.GenericError, "process %d cannot be killed", pid)
 	}
-	return c.forget(c.clusterMonFile("pid"))
+	return c.removeStateFile(c.clusterMonFile("pid"))
 }
 
 func clusterMonMonitor(_ context.Context, c *Call) agents.ExitCode {

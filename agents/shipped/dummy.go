@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// A Dummy does nothing but remember in a file that it was started.
+// dummyActions returns the actions of the Dummy agent, which only records in a file that
+// it was started.
 func dummyActions() map[string]action {
 	return map[string]action{
 		"start": dummyStart, "stop": dummyStop, "monitor": dummyMonitor, "status": dummyMonitor,
@@ -23,8 +24,9 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState is the state file. Under Pacemaker's name the agent keeps it where Pacemaker's
-// does, since people remove it to try a failure, unless an earlier release started the resource.
+// dummyState returns the path of the state file. As ocf:pacemaker:Dummy, the agent uses
+// the same path as Pacemaker's agent, because users delete that file to simulate a
+// failure. A file at the path that earlier releases used takes precedence.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {
@@ -35,9 +37,9 @@ func (c *Call) dummyState() string {
 	return c.param("state", file)
 }
 
-// noted reports whether a file that notes the start of a resource is there. Where
-// that cannot be found out it returns the exit code to answer with.
-func (c *Call) noted(file string) (bool, agents.ExitCode) {
+// stateFileExists reports whether a resource's state file exists. If that cannot be
+// determined, it returns the exit code for the failure.
+func (c *Call) stateFileExists(file string) (bool, agents.ExitCode) {
 	_, err := os.Stat(file)
 	if err != nil && !exec.Absent(err) {
 		return false, c.fail(agents.GenericError, "state file: %v", err)
@@ -45,15 +47,15 @@ func (c *Call) noted(file string) (bool, agents.ExitCode) {
 	return err == nil, agents.OK
 }
 
-// forget removes such a file.
-func (c *Call) forget(file string) agents.ExitCode {
+// removeStateFile removes a resource's state file.
+func (c *Call) removeStateFile(file string) agents.ExitCode {
 	if err := os.Remove(file); err != nil && !exec.Absent(err) {
 		return c.fail(agents.GenericError, "state file: %v", err)
 	}
 	return agents.OK
 }
 
-// dummySleep waits as long as the parameter op_sleep says.
+// dummySleep sleeps for the time given by the op_sleep parameter.
 func (c *Call) dummySleep(ctx context.Context) {
 	d, ok := c.seconds("op_sleep", 0)
 	if !ok || d == 0 {
@@ -70,7 +72,7 @@ func (c *Call) dummySleep(ctx context.Context) {
 func dummyStart(ctx context.Context, c *Call) agents.ExitCode {
 	host, _ := os.Hostname()
 	if c.action == "start" && c.param("fail_start_on", "") == host && host != "" {
-		return c.fail(agents.GenericError, "start fails on %s as it was told to", host)
+		return c.fail(agents.GenericError, "start fails on %s because of fail_start_on", host)
 	}
 	c.dummySleep(ctx)
 	if err := writeFile(c.dummyState(), nil); err != nil {
@@ -81,12 +83,12 @@ func dummyStart(ctx context.Context, c *Call) agents.ExitCode {
 
 func dummyStop(ctx context.Context, c *Call) agents.ExitCode {
 	c.dummySleep(ctx)
-	return c.forget(c.dummyState())
+	return c.removeStateFile(c.dummyState())
 }
 
 func dummyMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	c.dummySleep(ctx)
-	if there, rc := c.noted(c.dummyState()); there || rc != agents.OK {
+	if there, rc := c.stateFileExists(c.dummyState()); there || rc != agents.OK {
 		return rc
 	}
 	if !c.probe() && c.action == "monitor" {
@@ -99,7 +101,7 @@ func dummyReload(context.Context, *Call) agents.ExitCode { return agents.OK }
 
 func dummyValidate(_ context.Context, c *Call) agents.ExitCode {
 	if _, ok := c.seconds("op_sleep", 0); !ok {
-		return c.fail(agents.InvalidParam, "op_sleep: %q is not a time", c.param("op_sleep", ""))
+		return c.fail(agents.InvalidParam, "op_sleep: %q is not a duration", c.param("op_sleep", ""))
 	}
 	return agents.OK
 }

@@ -15,11 +15,10 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// maxFenceInput bounds the parameters read, in bytes.
+// maxFenceInput is the maximum size of a fence agent's input in bytes.
 const maxFenceInput = 64 << 10
 
-// runFence reads key=value lines as fence agents do, and runs the action that
-// they name.
+// runFence reads a fence agent's key=value parameters and runs the requested action.
 func (c *Call) runFence(ctx context.Context, a agent) agents.ExitCode {
 	params, err := c.fenceParams()
 	if err != nil {
@@ -43,19 +42,20 @@ func (c *Call) runFence(ctx context.Context, a agent) agents.ExitCode {
 	}
 	f := a.actions[c.action]
 	if f == nil {
-		fmt.Fprintf(c.Stderr, "%s: no action %q\n", a.name, c.action)
+		fmt.Fprintf(c.Stderr, "%s: unknown action %q\n", a.name, c.action)
 		return agents.GenericError
 	}
 	return f(ctx, c)
 }
 
-// fenceParams takes the options of the command line, or else the lines of standard input.
+// fenceParams parses the command-line options or, if there are none, the lines on
+// standard input.
 func (c *Call) fenceParams() (map[string]string, error) {
 	if strings.HasPrefix(c.action, "-") {
 		fs := pflag.NewFlagSet(c.name, pflag.ContinueOnError)
 		fs.SetOutput(c.Stderr)
-		action, plug := fs.StringP("action", "o", "reboot", "what to do"), fs.StringP("plug", "n", "", "the node")
-		node := fs.StringP("nodename", "N", "", "the node, without --plug")
+		action, plug := fs.StringP("action", "o", "reboot", "fencing action to run"), fs.StringP("plug", "n", "", "node to fence")
+		node := fs.StringP("nodename", "N", "", "node to fence if --plug is not given")
 		err := fs.Parse(c.Args)
 		return map[string]string{"action": *action, "plug": *plug, "nodename": *node}, err
 	}
@@ -69,7 +69,7 @@ func (c *Call) fenceParams() (map[string]string, error) {
 	return params, nil
 }
 
-// plug is the node that a fence agent is to act on.
+// plug returns the name of the node to fence.
 func (c *Call) plug() string { return c.param("plug", c.param("port", c.param("nodename", ""))) }
 
 func (c *Call) fenceFail(err error) agents.ExitCode {

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Filesystem mounts a file system.
+// filesystemActions returns the actions of the Filesystem agent, which mounts a file
+// system.
 func filesystemActions() map[string]action {
 	return map[string]action{
 		"start": filesystemStart, "stop": filesystemStop, "monitor": filesystemMonitor, "status": filesystemMonitor,
@@ -24,35 +25,35 @@ func filesystemActions() map[string]action {
 	}
 }
 
-// A filesystem is what the parameters ask for.
+// A filesystem holds the parsed parameters of the Filesystem agent.
 type filesystem struct {
 	device, dir, fstype, options string
 }
 
-// filesystem reads the parameters. Where it returns a reason, nothing can have been
-// mounted with them; the mount point is right if it is set at all.
+// filesystem parses the parameters. An error means that nothing can have been mounted
+// with them. Even then, dir is valid if it is not empty.
 func (c *Call) filesystem() (filesystem, error) {
 	f := filesystem{device: source(c.param("device", "")), fstype: c.param("fstype", ""), options: c.param("options", "")}
 	dir := strings.TrimRight(c.param("directory", ""), "/")
 	if !filepath.IsAbs(dir) {
-		return f, fmt.Errorf("parameter directory: %q is not an absolute path of a mount point", c.param("directory", ""))
+		return f, fmt.Errorf("parameter directory: %q is not an absolute path", c.param("directory", ""))
 	}
-	// The kernel knows mount points by their real names.
+	// The mount table lists mount points with symbolic links resolved.
 	if real, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = real
 	}
 	if dir == "/" {
-		return f, errors.New("parameter directory: / cannot be a resource")
+		return f, errors.New("parameter directory: cannot manage the root file system")
 	}
 	f.dir = dir
 	if f.device == "" {
-		return f, errors.New("parameter device is not set: give the block device, share or folder to mount")
+		return f, errors.New("parameter device is not set: give the block device, share or directory to mount")
 	}
 	return f, nil
 }
 
-// source is the device as mount and fsck take it: the options -U and -L of mount,
-// which may stand there instead, as a tag.
+// source returns the device in the form that mount and fsck accept. It converts mount's
+// -U and -L options, which the device parameter may contain, to UUID= and LABEL= tags.
 func source(device string) string {
 	for _, o := range []struct{ option, tag string }{{"--uuid", "UUID="}, {"--label", "LABEL="}, {"-U", "UUID="}, {"-L", "LABEL="}} {
 		if v, ok := strings.CutPrefix(strings.TrimSpace(device), o.option); ok {
@@ -62,14 +63,15 @@ func source(device string) string {
 	return device
 }
 
-// link is the file in /dev that stands for a tag, "" where the device is no tag.
+// link returns the path under /dev/disk for a tag such as UUID=, or "" if the device is
+// not a tag.
 func (f filesystem) link() string {
 	tag, value, ok := strings.Cut(f.device, "=")
-	folder := map[string]string{"UUID": "by-uuid", "LABEL": "by-label", "PARTUUID": "by-partuuid", "PARTLABEL": "by-partlabel"}[tag]
-	if !ok || folder == "" {
+	subdir := map[string]string{"UUID": "by-uuid", "LABEL": "by-label", "PARTUUID": "by-partuuid", "PARTLABEL": "by-partlabel"}[tag]
+	if !ok || subdir == "" {
 		return ""
 	}
-	return filepath.Join("/dev/disk", folder, value)
+	return filepath.Join("/dev/disk", subdir, value)
 }
 
 func (f filesystem) bind() bool {
@@ -81,7 +83,7 @@ func (f filesystem) bind() bool {
 	return f.fstype == "bind"
 }
 
-// network reports whether the file system is another machine's.
+// network reports whether this is a network file system.
 func (f filesystem) network() bool {
 	switch strings.TrimPrefix(f.fstype, "fuse.") {
 	case "nfs", "nfs4", "cifs", "smbfs", "smb3", "glusterfs", "ceph", "aznfs", "efs":
@@ -90,7 +92,7 @@ func (f filesystem) network() bool {
 	return false
 }
 
-// virtual reports whether the device is a name and no file.
+// virtual reports whether the device is just a name rather than a path.
 func (f filesystem) virtual() bool {
 	switch f.fstype {
 	case "tmpfs", "overlay", "overlayfs", "none", "proc", "sysfs", "zfs", "lustre":
@@ -99,12 +101,12 @@ func (f filesystem) virtual() bool {
 	return f.network()
 }
 
-// shared reports whether several nodes may have the file system mounted at a time.
+// shared reports whether several nodes may mount the file system at the same time.
 func (f filesystem) shared() bool {
 	return f.fstype == "gfs2" || f.fstype == "ocfs2" || f.virtual() && f.fstype != "zfs" || f.bind()
 }
 
-// readOnly reports whether the options say so.
+// readOnly reports whether the mount options include ro.
 func (f filesystem) readOnly() bool {
 	return slices.Contains(strings.Split(f.options, ","), "ro")
 }
@@ -115,10 +117,10 @@ func filesystemValidate(_ context.Context, c *Call) agents.ExitCode {
 		return c.misconfigured("%v", err)
 	}
 	if n, _ := c.number("CRM_meta_clone_max", 1); n > 1 && !f.shared() && !f.readOnly() && !c.flag("force_clones", false) {
-		return c.misconfigured("a clone would mount %s on several nodes at once, which destroys a file system of type %s", f.device, f.fstype)
+		return c.misconfigured("a clone would mount %s on several nodes at once, which corrupts a file system of type %s", f.device, f.fstype)
 	}
 	if f.virtual() && !f.bind() || f.link() != "" {
-		return agents.OK // mount finds out
+		return agents.OK // mount will report any problem
 	}
 	if _, err := os.Stat(f.device); err != nil {
 		return c.absent("parameter device: %v", err)
@@ -139,7 +141,7 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 		return agents.OK
 	}
 	if hidden := below(list, f.dir); len(hidden) > 0 {
-		return c.fail(agents.GenericError, "%s is mounted already, and %s would hide it: start this one first", hidden[0].dir, f.dir)
+		return c.fail(agents.GenericError, "%s is already mounted, and mounting %s would hide it: order this resource to start first", hidden[0].dir, f.dir)
 	}
 	f.await(ctx)
 	if rc := filesystemValidate(ctx, c); rc != agents.OK {
@@ -152,16 +154,15 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 		return rc
 	}
 	if out, err := command(ctx, "mount", f.mountArgs()...); err != nil {
-		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, words(out, err))
+		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, errorText(out, err))
 	}
 	return agents.OK
 }
 
-// deviceWait is how long a device may take to appear that the machine has just
-// been given, in seconds.
+// deviceWait is how many seconds to wait for a newly attached device to appear.
 const deviceWait = "10"
 
-// await lets the machine finish with new devices where the one to mount is missing.
+// await waits for udev to process new devices if the device to mount does not exist yet.
 func (f filesystem) await(ctx context.Context) {
 	file := f.link()
 	if file == "" {
@@ -170,7 +171,7 @@ func (f filesystem) await(ctx context.Context) {
 	if _, err := os.Stat(file); err == nil || !strings.HasPrefix(file, "/dev/") {
 		return
 	}
-	// Without udev there is nothing to wait for.
+	// Ignore errors: without udev, there is nothing to wait for.
 	_, _ = command(ctx, "udevadm", "settle", "--timeout="+deviceWait, "--exit-if-exists="+file)
 }
 
@@ -195,8 +196,8 @@ func (f filesystem) mountArgs() []string {
 	return append(args, "--", f.device, f.dir)
 }
 
-// check runs fsck where the administrator wants it, or by default where the file
-// system has no journal.
+// check runs fsck if run_fsck requests it. By default, it checks only file systems that
+// have no journal.
 func (c *Call) check(ctx context.Context, f filesystem) agents.ExitCode {
 	switch c.param("run_fsck", "auto") {
 	case "no", "false", "0":
@@ -215,12 +216,12 @@ func (c *Call) check(ctx context.Context, f filesystem) agents.ExitCode {
 	}
 	out, err := command(ctx, "fsck", args...)
 	var exit *osexec.ExitError
-	const uncorrected = 4 // and above; 1 and 2 say that errors were corrected
+	const uncorrected = 4 // lowest failure code; 1 and 2 mean that errors were corrected
 	if errors.As(err, &exit) && exit.ExitCode() < uncorrected {
 		err = nil
 	}
 	if err != nil {
-		return c.fail(agents.GenericError, "fsck of %s: %s", f.device, words(out, err))
+		return c.fail(agents.GenericError, "fsck of %s: %s", f.device, errorText(out, err))
 	}
 	return agents.OK
 }
@@ -230,8 +231,8 @@ func command(ctx context.Context, name string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// words is what a program said, in one line, or else how it ended.
-func words(out string, err error) string {
+// errorText returns a command's output on one line, or its error if it printed nothing.
+func errorText(out string, err error) string {
 	if out == "" {
 		return err.Error()
 	}

@@ -55,7 +55,7 @@ func provideModprobe(t *testing.T) {
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
 
-// disk makes a block device with a file system, whose content is a file in dir.
+// disk creates a loop device with a file system, backed by a file in dir.
 func disk(t *testing.T, dir string) string {
 	t.Helper()
 	image := filepath.Join(dir, "image")
@@ -77,7 +77,8 @@ func disk(t *testing.T, dir string) string {
 	return loop
 }
 
-// A disk that takes nothing more is found, though the kernel's memory would take it.
+// The write test must detect a disk that rejects writes, even though the page cache would
+// accept them.
 func TestFilesystemWriteTestReachesTheDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -104,7 +105,7 @@ func TestFilesystemOnABlockDevice(t *testing.T) {
 	for _, level := range []string{"10", "20"} {
 		r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": loop, "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": level})
 		r.lifecycle()
-		// What else shows the files keeps the disk in use.
+		// A bind mount elsewhere keeps the disk busy, so stop must unmount it too.
 		r.want("start", agents.OK)
 		view := t.TempDir()
 		if err := unix.Mount(r.params["directory"], view, "", unix.MS_BIND, ""); err != nil {
@@ -131,7 +132,7 @@ func TestFilesystemParameters(t *testing.T) {
 	}
 }
 
-func TestFilesystemRefusalsLeaveAProbeAndAStopWithTheTruth(t *testing.T) {
+func TestFilesystemProbeAndStopWorkWithInvalidParameters(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -155,7 +156,7 @@ func TestFilesystemRefusalsLeaveAProbeAndAStopWithTheTruth(t *testing.T) {
 	}
 }
 
-func TestFilesystemDoesNotHideWhatIsMountedBelow(t *testing.T) {
+func TestFilesystemRefusesToHideExistingSubmount(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -172,7 +173,7 @@ func TestFilesystemDoesNotHideWhatIsMountedBelow(t *testing.T) {
 	r.want("start", agents.GenericError)
 }
 
-func TestViewsOfAMount(t *testing.T) {
+func TestViewsFindsBindMounts(t *testing.T) {
 	infos, err := mountinfo.GetMountsFromReader(strings.NewReader(`21 1 8:1 / / rw - ext4 /dev/sda1 rw
 30 21 8:1 / /early rw - ext4 /dev/sda1 rw
 31 21 8:2 / /data rw - ext4 /dev/sdb1 rw
@@ -199,7 +200,7 @@ func TestViewsOfAMount(t *testing.T) {
 	}
 }
 
-func TestFilesystemStopEndsItsUsersAndUnmountsWhatIsInside(t *testing.T) {
+func TestFilesystemStopKillsUsersAndUnmountsSubmounts(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -232,10 +233,10 @@ func TestFilesystemStopEndsItsUsersAndUnmountsWhatIsInside(t *testing.T) {
 	select {
 	case err := <-ended:
 		if err == nil {
-			t.Error("the user of the mount ended by itself")
+			t.Error("the process using the mount exited instead of being killed")
 		}
 	case <-time.After(10 * time.Second):
-		t.Error("the user of the mount lives")
+		t.Error("the process using the mount is still running")
 	}
 }
 
@@ -244,7 +245,7 @@ func TestFilesystemStopSparesOtherNamespaces(t *testing.T) {
 		return
 	}
 	dir := t.TempDir()
-	// A container with another folder of the same name.
+	// Simulate a container that has a different directory at the same path.
 	other := osexec.CommandContext(t.Context(), "unshare", "-m", "sh", "-c", "mount -t tmpfs other "+dir+" && cd "+dir+" && echo ready && exec sleep 1000")
 	out, err := other.StdoutPipe()
 	if err != nil {

@@ -46,26 +46,26 @@ func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// block is how much the tests read and write: what any disk takes as one piece,
-// at an address that suits it.
+// block is the size and alignment of the monitor's reads and writes. It is valid for
+// direct I/O on any disk.
 const block = 4096
 
 func alignedBlock() ([]byte, error) {
 	b, err := unix.Mmap(-1, 0, block, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
-		return nil, fmt.Errorf("get memory: %w", err)
+		return nil, fmt.Errorf("allocate a buffer: %w", err)
 	}
 	return b, nil
 }
 
-// onBlockDevice reports whether a file system is on a disk of this machine.
+// onBlockDevice reports whether the file system is on a block device.
 func (m mount) onBlockDevice() bool {
 	st, err := os.Stat(m.source)
 	return err == nil && st.Mode()&os.ModeDevice != 0 && st.Mode()&os.ModeCharDevice == 0
 }
 
-// readTest reads the beginning of the device past the kernel's memory of it, which
-// would answer for a disk that is gone. Other file systems have no device to read.
+// readTest reads the first block of the device. It bypasses the page cache, which would
+// hide a failed disk. It does nothing if the file system has no block device.
 func readTest(m mount) error {
 	if !m.onBlockDevice() {
 		return nil
@@ -86,7 +86,8 @@ func readTest(m mount) error {
 	return nil
 }
 
-// statusFile is the file of this node and instance that the write test uses.
+// statusFile returns the path of the file that the write test uses for this node and
+// instance.
 func (c *Call) statusFile(f filesystem) string {
 	name := strings.ReplaceAll(c.instance(), "/", "_")
 	if n := c.param("CRM_meta_clone", ""); n != "" {
@@ -96,7 +97,8 @@ func (c *Call) statusFile(f filesystem) string {
 	return filepath.Join(f.dir, c.param("statusfile_prefix", ".Filesystem_status/")+name+"_"+host)
 }
 
-// writeTest writes a file and reads it back, on a disk past the kernel's memory.
+// writeTest writes a file and reads it back. On a block device, it bypasses the page
+// cache.
 func (c *Call) writeTest(f filesystem, m mount) error {
 	b, err := alignedBlock()
 	if err != nil {
@@ -125,7 +127,7 @@ func (c *Call) writeTest(f filesystem, m mount) error {
 		return fmt.Errorf("read back: %w", err)
 	}
 	if !bytes.HasPrefix(b, []byte(text)) {
-		return fmt.Errorf("%s does not hold what was written", path)
+		return fmt.Errorf("%s does not contain the data that was written", path)
 	}
 	return nil
 }

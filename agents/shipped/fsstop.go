@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// Users of a mount are asked again to leave after each round.
-	roundLength = time.Second
-	retryEvery  = 50 * time.Millisecond
-	// fastStop is the time for users to leave where the administrator wants that to
-	// be short; half of it they are asked, then they are killed.
+	// evictRound is the interval at which processes that use a mount are signaled again.
+	evictRound = time.Second
+	retryEvery = 50 * time.Millisecond
+	// fastStop is the time that processes get to release the mount if fast_stop is set.
+	// They get SIGTERM in the first half and SIGKILL in the second.
 	fastStop = 6 * time.Second
-	// defaultStop is the time of a stop without a timeout, stopMargin what is kept of
-	// one to say what went wrong.
+	// defaultStop is the time allowed for a stop that has no timeout. stopMargin is the
+	// part of the timeout that is reserved for reporting a failure.
 	defaultStop, stopMargin = 20 * time.Second, 2 * time.Second
 )
 
-// patience is how long users of the mount may take to leave in all.
-func (c *Call) patience() time.Duration {
+// stopTimeout returns the total time that processes get to release the mount.
+func (c *Call) stopTimeout() time.Duration {
 	if c.flag("fast_stop", false) {
 		return fastStop
 	}
@@ -41,7 +41,7 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	if f.dir == "" {
 		return c.misconfigured("%v", err)
 	}
-	began, patience := time.Now(), c.patience()
+	began, stopTimeout := time.Now(), c.stopTimeout()
 	for {
 		out, left, err := c.unmountAll(ctx, f)
 		if err != nil {
@@ -52,18 +52,18 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 		}
 		c.reason("unmount of %s: %s", left, out)
 		sig, taken := syscall.SIGTERM, time.Since(began)
-		if taken >= patience/2 {
+		if taken >= stopTimeout/2 {
 			sig = syscall.SIGKILL
 		}
-		if taken >= patience || !c.evict(ctx, left, sig) {
+		if taken >= stopTimeout || !c.evict(ctx, left, sig) {
 			return agents.GenericError
 		}
 	}
 }
 
-// unmountAll unmounts everything at and under the mount point, and what else shows
-// the same files: while that is there the disk is in use. left is the first that
-// could not be, out what umount said of it.
+// unmountAll unmounts everything at and below the mount point, as well as any bind mounts
+// of the same files, which would keep the disk busy. left is the first mount point that
+// could not be unmounted, and out is the error from umount.
 func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, err error) {
 	list, err := mounts()
 	if err != nil {
@@ -84,14 +84,14 @@ func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, 
 			args = append([]string{"-f"}, args...)
 		}
 		if out, err := command(ctx, "umount", args...); err != nil {
-			return words(out, err), m.dir, nil
+			return errorText(out, err), m.dir, nil
 		}
 	}
 	return "", "", nil
 }
 
-// evict makes users of a mount leave, and returns when there are none or the round
-// is over. It reports whether another attempt makes sense.
+// evict signals the processes that use a mount, and waits until they are gone or the
+// round is over. It returns false if ctx is done.
 func (c *Call) evict(ctx context.Context, dir string, sig syscall.Signal) bool {
 	users := usersOf(dir, os.Getpid())
 	if strings.EqualFold(c.param("force_unmount", ""), "safe") || c.flag("force_unmount", true) {
@@ -100,7 +100,7 @@ func (c *Call) evict(ctx context.Context, dir string, sig syscall.Signal) bool {
 			_ = syscall.Kill(pid, sig)
 		}
 	}
-	over := time.NewTimer(roundLength)
+	over := time.NewTimer(evictRound)
 	defer over.Stop()
 	tick := time.NewTicker(retryEvery)
 	defer tick.Stop()

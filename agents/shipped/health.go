@@ -15,18 +15,19 @@ import (
 	"time"
 )
 
-// A colour is a node's health as node-health-strategy reads it. Larger ones are worse.
-type colour int
+// A color is a node's health as node-health-strategy interprets it. Larger values are
+// worse.
+type color int
 
 const (
-	green colour = iota
+	green color = iota
 	yellow
 	red
 )
 
-func (c colour) String() string { return [...]string{"green", "yellow", "red"}[c] }
+func (c color) String() string { return [...]string{"green", "yellow", "red"}[c] }
 
-func colourOf(isYellow, isRed bool) colour {
+func colorOf(isYellow, isRed bool) color {
 	switch {
 	case isRed:
 		return red
@@ -36,7 +37,8 @@ func colourOf(isYellow, isRed bool) colour {
 	return green
 }
 
-// limits reads parameters that are whole numbers over their defaults.
+// limits parses integer parameters into the given variables, whose current values are the
+// defaults.
 func (c *Call) limits(into map[string]*int) (err error) {
 	for name, n := range into {
 		if *n, err = strconv.Atoi(c.param(name, strconv.Itoa(*n))); err != nil {
@@ -46,7 +48,8 @@ func (c *Call) limits(into map[string]*int) (err error) {
 	return nil
 }
 
-// Columns of the first line of /proc/stat. Those after the eighth repeat others.
+// Columns of the first line of /proc/stat. The columns after the eighth are already
+// included in the others.
 const (
 	idleColumn   = 3
 	ioWaitColumn = 4
@@ -60,7 +63,7 @@ func cpuHealth() sensor {
 		warn, fail := 50, 10
 		return func(ctx context.Context) (map[string]string, error) {
 			idle, err := cpuPercent(ctx, idleColumn)
-			return map[string]string{"#health-cpu": colourOf(idle < warn, idle < fail).String()}, err
+			return map[string]string{"#health-cpu": colorOf(idle < warn, idle < fail).String()}, err
 		}, c.limits(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
 	}}
 }
@@ -70,7 +73,7 @@ func ioWaitHealth() sensor {
 		warn, fail := 10, 15
 		return func(ctx context.Context) (map[string]string, error) {
 			wait, err := cpuPercent(ctx, ioWaitColumn)
-			return map[string]string{"#health-iowait": colourOf(wait > warn, wait > fail).String()}, err
+			return map[string]string{"#health-iowait": colorOf(wait > warn, wait > fail).String()}, err
 		}, c.limits(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
 	}}
 }
@@ -99,11 +102,11 @@ func percentBetween(before, after string, column int) (int, error) {
 	for i := range min(cpuColumns, len(a)-1, len(b)-1) {
 		from, _ := strconv.ParseInt(a[i+1], 10, 64)
 		to, _ := strconv.ParseInt(b[i+1], 10, 64)
-		spent[i] = max(0, to-from) // the kernel's count of iowait can go back
+		spent[i] = max(0, to-from) // the kernel's iowait counter can decrease
 		total += spent[i]
 	}
 	if total == 0 {
-		return 0, errors.New("/proc/stat counts no processor time")
+		return 0, errors.New("/proc/stat shows no elapsed CPU time")
 	}
 	return int(100 * spent[column] / total), nil
 }
@@ -139,7 +142,8 @@ func (s *smartCheck) measure(ctx context.Context) (map[string]string, error) {
 		if len(s.types) > 0 {
 			args = append(args, "--device="+s.types[i])
 		}
-		// The exit code is a mask that a healthy drive's old errors set too.
+		// Ignore the exit code: it is a bit mask that also reports past errors of a
+		// healthy drive.
 		out, err := osexec.CommandContext(ctx, s.program, append(args, "--", drive)...).Output()
 		if _, ran := errors.AsType[*osexec.ExitError](err); err != nil && !ran {
 			return nil, fmt.Errorf("%w: install smartmontools", err)
@@ -149,11 +153,11 @@ func (s *smartCheck) measure(ctx context.Context) (map[string]string, error) {
 			Temperature struct{ Current *int }
 		}
 		if json.Unmarshal(out, &report) != nil || report.Status == nil {
-			return nil, fmt.Errorf("%s tells no health: try smartctl --json --health %[1]s", drive)
+			return nil, fmt.Errorf("%s reports no health status: try smartctl --json --health %[1]s", drive)
 		}
-		worst = max(worst, colourOf(false, !report.Status.Passed))
+		worst = max(worst, colorOf(false, !report.Status.Passed))
 		if t := report.Temperature.Current; t != nil {
-			worst = max(worst, colourOf(*t < s.low+s.margin || *t > s.high-s.margin, *t < s.low || *t > s.high))
+			worst = max(worst, colorOf(*t < s.low+s.margin || *t > s.high-s.margin, *t < s.low || *t > s.high))
 		}
 	}
 	return map[string]string{smartAttribute: worst.String()}, nil

@@ -19,12 +19,12 @@ func interfaceSpeed() sensor {
 		iface, weight := c.param("iface", ""), 1000
 		a, err := c.address()
 		if iface == "" && err != nil {
-			return nil, errors.Join(errors.New("parameter iface is not set, and ip cannot stand for it"), err)
+			return nil, errors.Join(errors.New("parameter iface is not set, and the interface cannot be derived from ip"), err)
 		}
 		return func(context.Context) (map[string]string, error) {
 			if iface == "" {
 				link, _, err := a.place()
-				if err != nil { // its routes go with an interface that is down
+				if err != nil { // an interface that is down has no routes
 					c.log("%v", err)
 					return map[string]string{name(c): "0"}, nil
 				}
@@ -39,18 +39,20 @@ func interfaceSpeed() sensor {
 	}}
 }
 
-// interfaces is the kernel's tree of network interfaces, which has no cycles.
+// interfaces reads the kernel's hierarchy of network interfaces, which has no cycles.
 type interfaces struct {
 	dir     string
-	uplinks []string // of a bridge; "detect" stands for the ports towards the root bridge
+	uplinks []string // uplink ports of a bridge; "detect" selects the ports that lead to the root bridge
 }
 
-// bondEfficiency is the share of its ports' speeds, in percent, that a balancing bond counts for.
+// bondEfficiency is the percentage of its ports' combined speed that a load-balancing
+// bond is assumed to reach.
 const bondEfficiency = 80
 
-// speed returns what an interface can carry in Mbit/s: that of the working ones below it.
+// speed returns the speed of an interface in Mbit/s. For a bond, bridge or VLAN, it is
+// derived from the underlying interfaces that are up.
 func (t interfaces) speed(name string) int {
-	read := func(file string) string { return textOf(filepath.Join(t.dir, name, file)) }
+	read := func(file string) string { return readText(filepath.Join(t.dir, name, file)) }
 	if read("carrier") != "1" {
 		return 0
 	}
@@ -81,13 +83,13 @@ func (t interfaces) speed(name string) int {
 }
 
 func (t interfaces) ownSpeed(name string) int {
-	if n, err := strconv.Atoi(textOf(filepath.Join(t.dir, name, "speed"))); err == nil && n > 0 {
+	if n, err := strconv.Atoi(readText(filepath.Join(t.dir, name, "speed"))); err == nil && n > 0 {
 		return n
 	}
 	rates, _ := filepath.Glob(filepath.Join(t.dir, name, "device/infiniband/*/ports/*/rate"))
 	for _, file := range rates {
 		var gigabits float64
-		if _, err := fmt.Sscan(textOf(file), &gigabits); err == nil {
+		if _, err := fmt.Sscan(readText(file), &gigabits); err == nil {
 			return int(gigabits * 1000)
 		}
 	}

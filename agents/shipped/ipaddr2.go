@@ -23,7 +23,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// IPaddr2 puts an address on an interface.
+// addressActions returns the actions of the IPaddr2 agent, which adds an IP address to an
+// interface.
 func addressActions() map[string]action {
 	actions := map[string]action{
 		"start": addressStart, "stop": addressStop, "monitor": addressMonitor, "status": addressMonitor,
@@ -35,7 +36,8 @@ func addressActions() map[string]action {
 	return actions
 }
 
-// inNetwork has an action done in the network namespace that the parameters name.
+// inNetwork wraps an action so that it runs in the namespace given by the
+// network_namespace parameter.
 func inNetwork(f action) action {
 	return func(ctx context.Context, c *Call) agents.ExitCode {
 		name := c.param("network_namespace", "")
@@ -53,7 +55,7 @@ func inNetwork(f action) action {
 			return c.fail(agents.GenericError, "network namespace: %v", err)
 		}
 		defer func() { _ = ns.Close() }()
-		// The thread is in the other namespace from now on, and ends with the process.
+		// The thread stays in the other namespace until the process exits.
 		runtime.LockOSThread()
 		if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err != nil {
 			return c.system(err, "enter network namespace "+name)
@@ -70,7 +72,7 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	if a.nic == "" && a.ip.IsLinkLocalUnicast() && a.ip.Is6() {
 		return c.misconfigured("parameter nic must be set for the link-local address %s", a.ip)
 	}
-	const instead = "Linux has no CLUSTERIP any more; use a load balancer such as LVS"
+	const instead = "Linux no longer supports CLUSTERIP; use a load balancer such as LVS"
 	if c.param("clusterip_hash", "") != "" {
 		return c.misconfigured("parameter clusterip_hash: nodes cannot share one address: " + instead)
 	}
@@ -80,9 +82,9 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// holders lists where the address is: on the interface asked for, or on any that
-// is on a network. An address on lo only is there for load balancing or routing
-// and no resource.
+// holders returns the instances of the address on the configured interface or, if none is
+// configured, on any interface except lo. An address on lo serves load balancing or
+// routing and does not belong to the resource.
 func (a address) holders() ([]netlink.Addr, error) {
 	list, err := netlink.AddrList(nil, a.family())
 	if err != nil {
@@ -94,7 +96,7 @@ func (a address) holders() ([]netlink.Addr, error) {
 	})
 	var found []netlink.Addr
 	for _, l := range list {
-		on, err := a.meant(l.LinkIndex)
+		on, err := a.matchesLink(l.LinkIndex)
 		if err != nil {
 			return nil, err
 		}
@@ -105,17 +107,18 @@ func (a address) holders() ([]netlink.Addr, error) {
 	return found, nil
 }
 
-// meant reports whether the address is the resource if it is on this interface.
-func (a address) meant(index int) (bool, error) {
+// matchesLink reports whether the address belongs to the resource if it is on the
+// interface with this index.
+func (a address) matchesLink(index int) (bool, error) {
 	var link netlink.Link
 	var err error
 	if a.nic != "" {
-		link, err = netlink.LinkByName(a.nic) // which may be another name of it
+		link, err = netlink.LinkByName(a.nic) // a.nic may be an alternative name
 	} else {
 		link, err = netlink.LinkByIndex(index)
 	}
-	if notThere(err) {
-		return false, nil // with the interface went the address
+	if isNoSuchLink(err) {
+		return false, nil // the address disappeared with the interface
 	}
 	if err != nil {
 		return false, fmt.Errorf("interface of %s: %w", a.ip, err)
@@ -124,8 +127,8 @@ func (a address) meant(index int) (bool, error) {
 	return at.Index == index && (a.nic != "" || at.Flags&net.FlagLoopback == 0 || a.ip.IsLoopback()), nil
 }
 
-// notThere reports whether the kernel says that there is no such interface.
-func notThere(err error) bool {
+// isNoSuchLink reports whether err means that the interface does not exist.
+func isNoSuchLink(err error) bool {
 	var none netlink.LinkNotFoundError
 	return errors.As(err, &none) || errors.Is(err, syscall.ENODEV)
 }
@@ -173,7 +176,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 		return agents.OK
 	}
 	link, bits, err := a.place()
-	if notThere(err) {
+	if isNoSuchLink(err) {
 		return c.absent("%v", err)
 	}
 	if err != nil {
@@ -184,14 +187,14 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 		return c.misconfigured("%v", err)
 	}
 	if a.detect && a.ip.Is4() && len(link.Attrs().HardwareAddr) == macLen {
-		if other, err := askForOwner(ctx, link.Attrs(), a.ip); err != nil {
+		if other, err := probeOwner(ctx, link.Attrs(), a.ip); err != nil {
 			return c.system(err, "look for another machine with "+a.ip.String())
 		} else if other != "" {
 			return c.fail(agents.GenericError, "another machine has %s: %s", a.ip, other)
 		}
 	}
 	if err := c.prepare(ctx, a); err != nil {
-		return c.system(err, "take "+a.ip.String()+" off lo")
+		return c.system(err, "remove "+a.ip.String()+" from lo")
 	}
 	if err := a.add(link, bits); err != nil {
 		return c.system(err, "add "+a.ip.String()+" to "+nic)
@@ -206,7 +209,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// system answers for an error of the kernel.
+// system reports a failed system call and returns the matching exit code.
 func (c *Call) system(err error, what string) agents.ExitCode {
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EACCES) {
 		return c.fail(agents.InsufficientPriv, "%s: %v", what, err)
@@ -214,8 +217,9 @@ func (c *Call) system(err error, what string) agents.ExitCode {
 	return c.fail(agents.GenericError, "%s: %v", what, err)
 }
 
-// place finds the interface and the prefix length: as told, else of the most
-// specific directly connected network that the address is in.
+// place returns the interface and the prefix length for the address. Values that are not
+// configured come from the most specific directly connected network that contains the
+// address.
 func (a address) place() (netlink.Link, int, error) {
 	var link netlink.Link
 	var err error
@@ -285,12 +289,13 @@ func (a address) add(link netlink.Link, bits int) error {
 	return nil
 }
 
-// dadLook is how often a tentative address is looked at.
-const dadLook = 20 * time.Millisecond
+// dadPollInterval is how often a tentative address is checked during duplicate address
+// detection.
+const dadPollInterval = 20 * time.Millisecond
 
-// awaitUnique waits until the kernel has found no other machine with the address.
+// awaitUnique waits until the kernel has completed duplicate address detection.
 func (a address) awaitUnique(ctx context.Context, link netlink.Link) error {
-	t := time.NewTicker(dadLook)
+	t := time.NewTicker(dadPollInterval)
 	defer t.Stop()
 	for {
 		found, err := address{ip: a.ip, nic: link.Attrs().Name}.holders()
@@ -330,11 +335,11 @@ func addressStop(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// remove takes the address off an interface.
+// remove removes the address from an interface.
 func (a address) remove(index int) error {
 	link, err := netlink.LinkByIndex(index)
-	if notThere(err) {
-		return nil // with the interface went the address
+	if isNoSuchLink(err) {
+		return nil // the address disappeared with the interface
 	}
 	if err != nil {
 		return fmt.Errorf("interface %d: %w", index, err)
@@ -355,9 +360,9 @@ func (a address) remove(index int) error {
 	return nil
 }
 
-// prepare does what load balancing by LVS needs before the address is here: a node
-// that serves behind the balancer has the address on lo, and takes it off while it
-// is the balancer.
+// prepare makes the changes that LVS load balancing needs before the address is added. A
+// real server has the address on lo, and must remove it from there while it acts as the
+// load balancer.
 func (c *Call) prepare(ctx context.Context, a address) error {
 	if a.addrLabel >= 0 {
 		c.addrLabel(ctx, "add", a)
@@ -380,8 +385,8 @@ func (c *Call) prepare(ctx context.Context, a address) error {
 	return nil
 }
 
-// restore takes back what prepare did. The resource is stopped without, so that a
-// failure is only told.
+// restore undoes prepare. Errors are only logged, because the resource is stopped either
+// way.
 func (c *Call) restore(ctx context.Context, a address) {
 	if a.addrLabel >= 0 {
 		c.addrLabel(ctx, "del", a)
@@ -401,10 +406,10 @@ func (c *Call) restore(ctx context.Context, a address) {
 	_ = os.Remove(note)
 }
 
-// addrLabel keeps connections of this machine from using an IPv6 address as their
-// source.
+// addrLabel adds or deletes the label that keeps this machine from using the IPv6 address
+// as a source address.
 func (c *Call) addrLabel(ctx context.Context, verb string, a address) {
 	if out, err := command(ctx, "ip", "addrlabel", verb, "prefix", a.ip.String(), "label", strconv.Itoa(a.addrLabel)); err != nil {
-		c.log("ip addrlabel %s: %s", verb, words(out, err))
+		c.log("ip addrlabel %s: %s", verb, errorText(out, err))
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// fence_quorate_lab asks a fencing service of a test lab to cut a node's power.
-// The protocol is in its metadata.
+// labActions returns the actions of fence_quorate_lab, which asks a test lab's fencing
+// service to power a node off or on. The agent's metadata describes the protocol.
 func labActions() map[string]action {
 	return map[string]action{
 		"on": labPower, "off": labPower, "reboot": labPower, "status": labStatus,
@@ -27,13 +27,13 @@ func labActions() map[string]action {
 }
 
 const (
-	// labDefaultTimeout bounds one request unless the parameter timeout does.
+	// labDefaultTimeout is the timeout of a request if the timeout parameter is not set.
 	labDefaultTimeout = 30 * time.Second
-	// maxLabAnswer bounds an answer, in bytes.
+	// maxLabAnswer is the maximum size of a response in bytes.
 	maxLabAnswer = 1 << 20
 )
 
-// labBase is the address of the service.
+// labBase returns the base URL of the fencing service.
 func (c *Call) labBase() (string, error) {
 	ip := c.param("ip", c.param("ipaddr", ""))
 	if ip == "" {
@@ -42,8 +42,8 @@ func (c *Call) labBase() (string, error) {
 	return "http://" + net.JoinHostPort(ip, c.param("ipport", "8888")), nil
 }
 
-// labAsk makes one request; it returns the body of a good answer.
-func (c *Call) labAsk(ctx context.Context, method, verb string, withNode bool) (string, error) {
+// labRequest sends one request and returns the body of a successful response.
+func (c *Call) labRequest(ctx context.Context, method, verb string, withNode bool) (string, error) {
 	base, err := c.labBase()
 	if err != nil {
 		return "", err
@@ -66,7 +66,8 @@ func (c *Call) labAsk(ctx context.Context, method, verb string, withNode bool) (
 	if err != nil {
 		return "", err
 	}
-	// No proxy from the environment: the service is next door.
+	// Ignore proxy settings in the environment, because the service is on the local
+	// network.
 	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
 	if err != nil {
 		return "", err
@@ -78,21 +79,21 @@ func (c *Call) labAsk(ctx context.Context, method, verb string, withNode bool) (
 	}
 	text := strings.TrimSpace(string(body))
 	if resp.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("fencing service answers %s: %s", resp.Status, text)
+		return "", fmt.Errorf("the fencing service returned %s: %s", resp.Status, text)
 	}
 	return text, nil
 }
 
 func labPower(ctx context.Context, c *Call) agents.ExitCode {
-	if _, err := c.labAsk(ctx, http.MethodPost, c.action, true); err != nil {
+	if _, err := c.labRequest(ctx, http.MethodPost, c.action, true); err != nil {
 		return c.fenceFail(err)
 	}
 	return agents.OK
 }
 
-// labStatus answers 2 for a node that is off.
+// labStatus returns exit code 2 if the node is off.
 func labStatus(ctx context.Context, c *Call) agents.ExitCode {
-	text, err := c.labAsk(ctx, http.MethodGet, "status", true)
+	text, err := c.labRequest(ctx, http.MethodGet, "status", true)
 	switch {
 	case err != nil:
 		return c.fenceFail(err)
@@ -101,11 +102,11 @@ func labStatus(ctx context.Context, c *Call) agents.ExitCode {
 	case text == "on":
 		return agents.OK
 	}
-	return c.fenceFail(fmt.Errorf("fencing service answers %q, which is neither on nor off", text))
+	return c.fenceFail(fmt.Errorf("the fencing service returned %q instead of on or off", text))
 }
 
 func labList(ctx context.Context, c *Call) agents.ExitCode {
-	text, err := c.labAsk(ctx, http.MethodGet, "list", false)
+	text, err := c.labRequest(ctx, http.MethodGet, "list", false)
 	if err != nil {
 		return c.fenceFail(err)
 	}
@@ -116,7 +117,7 @@ func labList(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func labMonitor(ctx context.Context, c *Call) agents.ExitCode {
-	if _, err := c.labAsk(ctx, http.MethodGet, "list", false); err != nil {
+	if _, err := c.labRequest(ctx, http.MethodGet, "list", false); err != nil {
 		return c.fenceFail(err)
 	}
 	return agents.OK

@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-// The test program stands for the operator program: called with ocf first, it
-// is an agent.
+// TestMain lets the test binary stand in for the quorate program. If its first argument
+// is "ocf", it runs an agent.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == "ocf" {
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
@@ -46,8 +46,8 @@ func TestMain(m *testing.M) {
 
 const inside = "QUORATE_TEST_NAMESPACE"
 
-// inNamespace runs the test again in network and mount namespaces of its own, in
-// which it is alone; it tells the caller, inside, to go on.
+// inNamespace reruns the test in new network and mount namespaces. It returns true in the
+// rerun, where the test should continue, and false in the original process.
 func inNamespace(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(inside) != "" {
@@ -68,8 +68,7 @@ func inNamespace(t *testing.T) bool {
 	return false
 }
 
-// prepareNamespace makes two ends of a cable, one with an address of a network
-// for IPv4 and IPv6 each.
+// prepareNamespace creates a veth pair and gives one end an IPv4 and an IPv6 address.
 func prepareNamespace() error {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("make mounts private: %w", err)
@@ -116,14 +115,14 @@ func prepareNamespace() error {
 	return nil
 }
 
-// A resource is an instance of an agent that a test drives.
+// A resource is an agent instance under test.
 type resource struct {
 	t              *testing.T
 	class          *ocf.Class
 	provider, name string
 	id             string
 	params         map[string]string
-	tmp            string // where its state is
+	tmp            string // state directory
 	took           time.Duration
 	reason         string
 }
@@ -133,7 +132,8 @@ const (
 	shippedScript = "../scripts/ocf"
 )
 
-// newResource finds the agent in dir.
+// newResource returns a resource for an agent in dir. It skips the test if the agent is
+// not installed.
 func newResource(t *testing.T, dir, provider, name string, params map[string]string) *resource {
 	t.Helper()
 	abs, err := filepath.Abs(dir)
@@ -169,12 +169,12 @@ func (r *resource) run(action string, interval time.Duration) agents.ExitCode {
 func (r *resource) want(action string, code agents.ExitCode) {
 	r.t.Helper()
 	if got := r.run(action, 0); got != code {
-		r.t.Fatalf("%s answers %v, not %v: %s", action, got, code, r.reason)
+		r.t.Fatalf("%s returned %v, want %v: %s", action, got, code, r.reason)
 	}
 }
 
-// lifecycle is what holds of every agent: probe, start twice, monitor, stop
-// twice, probe.
+// lifecycle checks the sequence that every agent must support: probe, start twice,
+// monitor, stop twice and probe again.
 func (r *resource) lifecycle() {
 	r.t.Helper()
 	r.want("validate-all", agents.OK)
@@ -183,7 +183,7 @@ func (r *resource) lifecycle() {
 	r.want("monitor", agents.OK)
 	r.want("start", agents.OK)
 	if got := r.run("monitor", 10*time.Second); got != agents.OK {
-		r.t.Fatalf("recurring monitor answers %v: %s", got, r.reason)
+		r.t.Fatalf("recurring monitor returned %v: %s", got, r.reason)
 	}
 	r.want("stop", agents.OK)
 	r.want("stop", agents.OK)

@@ -15,11 +15,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A mount is a line of /proc/self/mountinfo.
+// A mount is an entry in the mount table.
 type mount struct {
 	id                  int
 	device              string // major:minor of the file system
-	root                string // the folder of the file system that is mounted
+	root                string // directory within the file system that is the root of the mount
 	dir, fstype, source string
 	options             string
 }
@@ -56,14 +56,14 @@ func at(list []mount, dir string) (mount, bool) {
 	return mount{}, false
 }
 
-// under reports whether path is dir or lies in it.
+// under reports whether path is dir or is inside dir.
 func under(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// views lists the mounts elsewhere that show files of what is mounted as m, with
-// what is mounted inside them, the one to unmount first first. Those made before m
-// do not come from it.
+// views returns the bind mounts that expose m's files elsewhere, including their
+// submounts, in the order in which to unmount them. Mounts that are older than m cannot
+// derive from it and are ignored.
 func views(list []mount, m mount) []mount {
 	var found []mount
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]
@@ -75,7 +75,7 @@ func views(list []mount, m mount) []mount {
 	return found
 }
 
-// below lists the mounts on dir and under it, the one to unmount first first.
+// below returns the mounts at and below dir, in the order in which to unmount them.
 func below(list []mount, dir string) []mount {
 	var found []mount
 	for _, m := range slices.Backward(list) {
@@ -86,11 +86,11 @@ func below(list []mount, dir string) []mount {
 	return found
 }
 
-// usersOf lists the processes that have a file or folder at or under dir open,
-// mapped, or as their place. It goes by paths: by devices, a bind mount's users
-// would be those of the whole file system. In another mount namespace (a
-// container) the same path may be another folder, so that there the device must
-// be the same as well.
+// usersOf returns the processes that have a path at or below dir open, mapped, or as
+// their working or root directory. It compares paths, because comparing devices would
+// match all users of the file system behind a bind mount. In another mount namespace,
+// such as a container, the same path may be a different directory, so there the device
+// must match too.
 func usersOf(dir string, self int) []int {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -100,7 +100,7 @@ func usersOf(dir string, self int) []int {
 	if err != nil {
 		return nil
 	}
-	u := user{dir: dir, devices: devicesOf(dir)}
+	u := usageCheck{dir: dir, devices: devicesOf(dir)}
 	spared := ancestors(self)
 	var pids []int
 	for _, e := range entries {
@@ -110,14 +110,14 @@ func usersOf(dir string, self int) []int {
 		}
 		proc := filepath.Join("/proc", e.Name())
 		ns, err := os.Readlink(filepath.Join(proc, "ns/mnt"))
-		if err == nil && u.is(proc, ns == own) {
+		if err == nil && u.usedBy(proc, ns == own) {
 			pids = append(pids, pid)
 		}
 	}
 	return pids
 }
 
-// devicesOf are the numbers of the file systems mounted at and under dir.
+// devicesOf returns the device numbers of the file systems mounted at and below dir.
 func devicesOf(dir string) map[uint64]bool {
 	devices := map[uint64]bool{}
 	list, err := mounts()
@@ -132,8 +132,8 @@ func devicesOf(dir string) map[uint64]bool {
 	return devices
 }
 
-// device is the number of the file system that path is on. It does not ask
-// another machine that may be gone.
+// device returns the device number of the file system that contains path. It does not
+// contact the server of a network file system, which may be down.
 func device(path string) (uint64, bool) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
@@ -142,7 +142,7 @@ func device(path string) (uint64, bool) {
 	return unix.Mkdev(st.Dev_major, st.Dev_minor), true
 }
 
-// ancestors are this process and those that wait for it.
+// ancestors returns the set containing pid and its ancestors.
 func ancestors(pid int) map[int]bool {
 	m := map[int]bool{}
 	for range 64 {
@@ -164,18 +164,18 @@ func ancestors(pid int) map[int]bool {
 	return m
 }
 
-// A user is what makes a process one.
-type user struct {
+// A usageCheck holds the criteria for deciding whether a process uses a mount.
+type usageCheck struct {
 	dir     string
 	devices map[uint64]bool
 }
 
-func (u user) under(path string) bool {
+func (u usageCheck) under(path string) bool {
 	return path == u.dir || strings.HasPrefix(path, u.dir+"/")
 }
 
-// is reports whether the process uses the mount.
-func (u user) is(proc string, sameNamespace bool) bool {
+// usedBy reports whether the process with the given /proc directory uses the mount.
+func (u usageCheck) usedBy(proc string, sameNamespace bool) bool {
 	at := func(link string) bool {
 		p, err := os.Readlink(link)
 		if err != nil || !u.under(p) {
@@ -202,8 +202,8 @@ func (u user) is(proc string, sameNamespace bool) bool {
 	return sameNamespace && u.maps(proc)
 }
 
-// maps reports whether the process has a file of the mount mapped.
-func (u user) maps(proc string) bool {
+// maps reports whether the process has mapped a file on the mount.
+func (u usageCheck) maps(proc string) bool {
 	b, err := os.ReadFile(filepath.Join(proc, "maps"))
 	if err != nil {
 		return false

@@ -52,7 +52,7 @@ func TestDebianIPaddr2Lifecycle(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-func TestIPaddr2TakesThePrefixAndBroadcastOfTheNetwork(t *testing.T) {
+func TestIPaddr2DerivesPrefixAndBroadcastFromNetwork(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -73,7 +73,7 @@ func TestIPaddr2TakesThePrefixAndBroadcastOfTheNetwork(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-func TestIPaddr2RefusesWithReasons(t *testing.T) {
+func TestIPaddr2ReportsInvalidParameters(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -81,16 +81,16 @@ func TestIPaddr2RefusesWithReasons(t *testing.T) {
 		code   agents.ExitCode
 		params map[string]string
 	}{
-		// Wrong on every node.
-		"parameter ip is not set: give the address, such as 192.0.2.10":                                                              {agents.NotConfigured, nil},
-		`parameter ip: "300.1.1.1" is not an address`:                                                                                {agents.NotConfigured, map[string]string{"ip": "300.1.1.1"}},
-		"parameter cidr_netmask: 33 is not from 0 to 32":                                                                             {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "cidr_netmask": "33"}},
-		"parameter nic must be set for the link-local address fe80::7":                                                               {agents.NotConfigured, map[string]string{"ip": "fe80::7"}},
-		"parameter lvs_support is for IPv4: use lvs_ipv6_addrlabel":                                                                  {agents.NotConfigured, map[string]string{"ip": "2001:db8::7", "lvs_support": "1"}},
-		"parameter unique_clone_address needs a clone with globally-unique=true":                                                     {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "unique_clone_address": "1"}},
-		"label eth0:averylonglabel is longer than 15 characters":                                                                     {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "iflabel": "averylonglabel"}},
-		"parameter clusterip_hash: nodes cannot share one address: Linux has no CLUSTERIP any more; use a load balancer such as LVS": {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "clusterip_hash": "sourceip"}},
-		// Wrong here only: other nodes may have the address.
+		// These parameters are invalid on every node.
+		"parameter ip is not set: give the address, such as 192.0.2.10":                                                                 {agents.NotConfigured, nil},
+		`parameter ip: "300.1.1.1" is not an address`:                                                                                   {agents.NotConfigured, map[string]string{"ip": "300.1.1.1"}},
+		"parameter cidr_netmask: 33 is not between 0 and 32":                                                                            {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "cidr_netmask": "33"}},
+		"parameter nic must be set for the link-local address fe80::7":                                                                  {agents.NotConfigured, map[string]string{"ip": "fe80::7"}},
+		"parameter lvs_support is for IPv4: use lvs_ipv6_addrlabel":                                                                     {agents.NotConfigured, map[string]string{"ip": "2001:db8::7", "lvs_support": "1"}},
+		"parameter unique_clone_address needs a clone with globally-unique=true":                                                        {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "unique_clone_address": "1"}},
+		"label eth0:averylonglabel is longer than 15 characters":                                                                        {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "iflabel": "averylonglabel"}},
+		"parameter clusterip_hash: nodes cannot share one address: Linux no longer supports CLUSTERIP; use a load balancer such as LVS": {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "clusterip_hash": "sourceip"}},
+		// These fail only on this node, so another node may still run the address.
 		"no interface has a network with 203.0.113.77: set parameter nic": {agents.GenericError, map[string]string{"ip": "203.0.113.77"}},
 		"interface nope: Link not found":                                  {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "nic": "nope"}},
 		"network namespace nope is not on this node":                      {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "network_namespace": "nope"}},
@@ -99,7 +99,7 @@ func TestIPaddr2RefusesWithReasons(t *testing.T) {
 		if rc := r.run("start", 0); rc != c.code || r.reason != text {
 			t.Errorf("%v: %v, reason %q", c.params, rc, r.reason)
 		}
-		// Nothing of it runs, so that nobody is fenced for a typing error.
+		// Probe and stop must still work, so that a typo does not get a node fenced.
 		r.want("monitor", agents.NotRunning)
 		r.want("stop", agents.OK)
 	}
@@ -134,7 +134,7 @@ func addressesOf(t *testing.T, nic string, family int) []netlink.Addr {
 	return list
 }
 
-func TestIPaddr2AddressThatIsNoSource(t *testing.T) {
+func TestIPaddr2SetsPreferredLifetime(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -157,8 +157,8 @@ func TestIPaddr2AddressThatIsNoSource(t *testing.T) {
 	}
 }
 
-// Servers behind a load balancer have its address on lo.
-func TestIPaddr2AddressOnLoIsNoResource(t *testing.T) {
+// Real servers behind a load balancer have the balancer's address on lo.
+func TestIPaddr2IgnoresAddressOnLoopback(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -167,7 +167,7 @@ func TestIPaddr2AddressOnLoIsNoResource(t *testing.T) {
 	if err := netlink.AddrAdd(lo, a); err != nil {
 		t.Fatal(err)
 	}
-	onLo := func() int { return len(addressesOf(t, "lo", netlink.FAMILY_V4)) - 1 } // without 127.0.0.1
+	onLo := func() int { return len(addressesOf(t, "lo", netlink.FAMILY_V4)) - 1 } // not counting 127.0.0.1
 	for _, c := range []struct {
 		lvs    string
 		during int
@@ -188,7 +188,7 @@ func TestIPaddr2AddressOnLoIsNoResource(t *testing.T) {
 	r.want("monitor", agents.OK)
 }
 
-func TestIPaddr2KnowsAnInterfaceByItsOtherName(t *testing.T) {
+func TestIPaddr2AcceptsAlternativeInterfaceName(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -198,7 +198,7 @@ func TestIPaddr2KnowsAnInterfaceByItsOtherName(t *testing.T) {
 	newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "nic": "uplink"}).lifecycle()
 }
 
-func TestIPaddr2AsksForAnotherOwner(t *testing.T) {
+func TestIPaddr2DetectsDuplicateIPv4Address(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -210,7 +210,7 @@ func TestIPaddr2AsksForAnotherOwner(t *testing.T) {
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "run_arping": "true", "arp_count": "1"})
 	r.want("start", agents.OK)
 	r.want("stop", agents.OK)
-	// The other end of the cable answers from now on.
+	// From now on, the other end of the veth pair replies to ARP probes.
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 7}
 	go func() {
 		buf := make([]byte, 100)
@@ -250,7 +250,7 @@ func TestIPaddr2InAnotherNetworkNamespace(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-func TestIPaddr2FindsADuplicateAddress(t *testing.T) {
+func TestIPaddr2DetectsDuplicateIPv6Address(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -270,7 +270,7 @@ func TestIPaddr2FindsADuplicateAddress(t *testing.T) {
 	}
 }
 
-// listen opens a packet socket on the far end of the cable.
+// listen opens a packet socket on the other end of the veth pair.
 func listen(t *testing.T, proto uint16) int {
 	t.Helper()
 	peer, err := netlink.LinkByName("peer0")
@@ -292,7 +292,7 @@ func listen(t *testing.T, proto uint16) int {
 	return fd
 }
 
-func TestIPaddr2AnnouncesByARPUntilItIsGone(t *testing.T) {
+func TestIPaddr2RepeatsGratuitousARP(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -302,7 +302,7 @@ func TestIPaddr2AnnouncesByARPUntilItIsGone(t *testing.T) {
 	eth0, _ := netlink.LinkByName("eth0")
 	ip := netip.MustParseAddr("192.0.2.10")
 	buf := make([]byte, 100)
-	for i := range 6 { // three times, as request and as reply
+	for i := range 6 { // three announcements, each as a request and a reply
 		n, _, err := unix.Recvfrom(fd, buf, 0)
 		if err != nil {
 			t.Fatalf("packet %d: %v", i, err)
@@ -340,8 +340,6 @@ func TestIPaddr2AnnouncesByNeighbourAdvertisement(t *testing.T) {
 	}
 }
 
-// provideModprobe stands in for a program that Debian's agent wants to find,
-// where the machine has none.
 func TestDebianNginxLifecycle(t *testing.T) {
 	if _, err := osexec.LookPath("nginx"); err != nil {
 		t.Skip("needs nginx")

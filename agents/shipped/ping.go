@@ -20,7 +20,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// ping tells the cluster how many of some hosts this node reaches.
+// pingActions returns the actions of the ping agent, which reports how many of the
+// configured hosts this node can reach.
 func pingActions() map[string]action {
 	return map[string]action{
 		"start": pingStart, "stop": pingStop, "monitor": pingMonitor, "status": pingMonitor,
@@ -44,7 +45,7 @@ func (c *Call) pinger() (pinger, error) {
 		name:  c.param("name", "pingd"), dampen: c.param("dampen", "5s"),
 	}
 	if len(p.hosts) == 0 {
-		return p, fmt.Errorf("parameter host_list is not set: give the addresses to ping, separated by blanks")
+		return p, fmt.Errorf("parameter host_list is not set: give the addresses to ping, separated by spaces")
 	}
 	var ok [4]bool
 	p.multiplier, ok[0] = c.number("multiplier", 1)
@@ -79,7 +80,7 @@ func pingStart(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func pingStop(ctx context.Context, c *Call) agents.ExitCode {
-	if rc := c.forget(c.pingState()); rc != agents.OK {
+	if rc := c.removeStateFile(c.pingState()); rc != agents.OK {
 		return rc
 	}
 	c.attrd(ctx, "-D", "-n", c.param("name", "pingd"), "-d", c.param("dampen", "5s"))
@@ -87,7 +88,7 @@ func pingStop(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func pingMonitor(ctx context.Context, c *Call) agents.ExitCode {
-	if there, rc := c.noted(c.pingState()); rc != agents.OK {
+	if there, rc := c.stateFileExists(c.pingState()); rc != agents.OK {
 		return rc
 	} else if !there {
 		return agents.NotRunning
@@ -99,14 +100,15 @@ func pingMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	return c.pingUpdate(ctx, p)
 }
 
-// pingUpdate pings all hosts at once and sets the attribute.
+// pingUpdate pings all hosts concurrently and sets the node attribute.
 func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	alive := make([]bool, len(p.hosts))
 	var all sync.WaitGroup
 	for i, h := range p.hosts {
 		all.Go(func() {
 			err := p.reach(ctx, h)
-			if alive[i] = err == nil; err != nil {
+			alive[i] = err == nil
+			if err != nil {
 				c.log("%s: %v", h, err)
 			}
 		})
@@ -121,7 +123,7 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	score := n * p.multiplier
 	set := "-v"
 	if c.action != "monitor" {
-		set = "-B" // with the value the dampening, which is new or may be
+		set = "-B" // also set the dampening, which may have changed
 	}
 	c.attrd(ctx, "-n", p.name, set, strconv.Itoa(score), "-d", p.dampen)
 	if score < p.minimum {
@@ -130,15 +132,15 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	return agents.OK
 }
 
-// attrd sets a transient attribute. The node is as well without, so that a
-// failure is only told.
+// attrd updates a transient attribute. A failure is only logged, because it does not mean
+// that the resource has failed.
 func (c *Call) attrd(ctx context.Context, args ...string) {
 	if err := updateAttribute(ctx, args...); err != nil {
 		c.log("%v", err)
 	}
 }
 
-// reach sends echo requests until one is answered.
+// reach sends echo requests to a host until it replies or the attempts are used up.
 func (p pinger) reach(ctx context.Context, host string) error {
 	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
@@ -153,7 +155,7 @@ func (p pinger) reach(ctx context.Context, host string) error {
 	}
 	conn, err := icmp.ListenPacket(network, any)
 	var to net.Addr = &net.IPAddr{IP: ip.AsSlice(), Zone: ip.Zone()}
-	if err != nil { // without the right to raw sockets
+	if err != nil { // not permitted to use raw sockets
 		network = map[int]string{1: "udp4", 58: "udp6"}[proto]
 		if conn, err = icmp.ListenPacket(network, any); err != nil {
 			return err
@@ -170,7 +172,7 @@ func (p pinger) reach(ctx context.Context, host string) error {
 			return err
 		}
 		if _, err := conn.WriteTo(b, to); err != nil {
-			continue // unreachable now, perhaps not at the next attempt
+			continue // the host may be reachable on the next attempt
 		}
 		if err := conn.SetReadDeadline(time.Now().Add(p.timeout)); err != nil {
 			return err
@@ -182,8 +184,8 @@ func (p pinger) reach(ctx context.Context, host string) error {
 	return fmt.Errorf("no answer to %d requests", p.attempts)
 }
 
-// awaitReply reads until the answer is there or the deadline has passed. An echo
-// is known by its payload: the kernel may change the id.
+// awaitReply reads until the echo reply arrives or the deadline passes. The reply is
+// recognized by its payload, because the kernel may change the ID.
 func awaitReply(conn *icmp.PacketConn, buf []byte, proto int, want icmp.Type, payload string) bool {
 	for {
 		n, _, err := conn.ReadFrom(buf)

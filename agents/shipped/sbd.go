@@ -21,9 +21,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// fence_quorate_sbd does its work in a child that it does not wait for. A process cannot
-// end while a disk holds one of its threads, and one disk of three that hangs must not
-// hold up fencing.
+// sbdActions returns the actions of fence_quorate_sbd. The disk I/O runs in a child
+// process that is never waited for. A process cannot exit while one of its threads is
+// blocked on a disk, and one hung disk out of three must not delay fencing.
 func sbdActions() map[string]action {
 	actions := map[string]action{"child": sbdChild}
 	for _, name := range []string{"on", "off", "reboot", "status", "list", "monitor", "validate-all"} {
@@ -32,7 +32,7 @@ func sbdActions() map[string]action {
 	return actions
 }
 
-// An sbdVerdict is what the child tells its parent.
+// An sbdVerdict is the result that the child process sends to its parent.
 type sbdVerdict struct {
 	Nodes []string
 	Off   bool
@@ -43,9 +43,9 @@ func sbdParent(ctx context.Context, c *Call) agents.ExitCode {
 	v, err := c.askChild(ctx)
 	switch {
 	case err != nil:
-		return c.fenceFail(fmt.Errorf("the process for the disks: %w", err))
+		return c.fenceFail(fmt.Errorf("disk I/O process: %w", err))
 	case v.Off:
-		return agents.InvalidParam // what status answers for a node that is off
+		return agents.InvalidParam // the exit code of status for a node that is off
 	case v.Fault != "":
 		return c.fenceFail(errors.New(v.Fault))
 	case c.action == "list":

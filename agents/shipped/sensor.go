@@ -18,16 +18,18 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A sensor is an agent that runs nothing. While it is started, each monitor measures
-// something and writes it into node attributes.
+// A sensor is an agent that manages no service. While it is started, each monitor takes a
+// measurement and stores it in node attributes.
 type sensor struct {
-	// state returns the file that notes the start.
+	// state returns the path of the file that records that the resource is started.
 	state func(*Call) string
-	// dampen is the default of the parameter dampen.
+	// dampen is the default value of the dampen parameter.
 	dampen string
-	// prepare checks the parameters and returns the measurement.
+	// prepare validates the parameters and returns the function that takes the
+	// measurement.
 	prepare func(*Call) (measurement, error)
-	// cleared returns the attribute that a stop deletes. Without it the last values stay.
+	// cleared returns the attribute to delete on stop. If it is nil, the last values are
+	// kept.
 	cleared func(*Call) string
 }
 
@@ -58,11 +60,11 @@ func (s sensor) stop(ctx context.Context, c *Call) agents.ExitCode {
 	if s.cleared != nil {
 		c.attrd(ctx, "-D", "-n", s.cleared(c))
 	}
-	return c.forget(s.state(c))
+	return c.removeStateFile(s.state(c))
 }
 
 func (s sensor) monitor(ctx context.Context, c *Call) agents.ExitCode {
-	if there, rc := c.noted(s.state(c)); !there {
+	if there, rc := c.stateFileExists(s.state(c)); !there {
 		return cmp.Or(rc, agents.NotRunning)
 	}
 	return s.update(ctx, c)
@@ -79,7 +81,7 @@ func (s sensor) update(ctx context.Context, c *Call) agents.ExitCode {
 	} else if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	set := "-B" // the dampening too, which may be new
+	set := "-B" // also set the dampening, which may have changed
 	if c.action == "monitor" {
 		set = "-U"
 	}
@@ -98,8 +100,9 @@ func updateAttribute(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// stateIn returns where a state is kept: in the file that a parameter names, else in the
-// one that Pacemaker's agent uses, so that what it started is found running.
+// stateIn returns a function that computes the path of a state file. The path comes from
+// the given parameter and defaults to the one that Pacemaker's agent uses, so that a
+// resource started by that agent is found running.
 func stateIn(param, format string) func(*Call) string {
 	return func(c *Call) string {
 		name := fmt.Sprintf(format, c.instance())

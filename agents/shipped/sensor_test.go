@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// doubles puts an attrd_updater that keeps each attribute as a file on the path, and a
-// smartctl whose drives are called PASSED,TEMPERATURE. It returns their folder.
-func doubles(t *testing.T) string {
+// fakeTools adds fake versions of two tools to PATH and returns their directory. The fake
+// attrd_updater stores each attribute as a file. The fake smartctl takes its result from
+// drive names of the form PASSED,TEMPERATURE.
+func fakeTools(t *testing.T) string {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"attrd_updater": `cd "${0%/*}"; case $1$3 in -D*) rm -f "$3" ;; -n-Q) echo "name=\"$2\" value=\"$(cat "$2")\"" ;; *) echo "$4" >"$2" ;; esac`,
@@ -51,14 +52,14 @@ func TestSensorsSetTheirAttributes(t *testing.T) {
 		{"attribute", "active_value=0", "opa-r1", "", agents.NotConfigured},
 	} {
 		t.Run(row.agent, func(t *testing.T) {
-			dir, params := doubles(t), map[string]string{"smartctl": "smartctl"}
+			dir, params := fakeTools(t), map[string]string{"smartctl": "smartctl"}
 			for pair := range strings.SplitSeq(row.params, ";") {
 				name, value, _ := strings.Cut(pair, "=")
 				params[name] = value
 			}
 			r := newResource(t, shippedScript, "pacemaker", row.agent, params)
 			r.want("start", row.code)
-			if got := textOf(filepath.Join(dir, row.attribute)); got != row.want {
+			if got := readText(filepath.Join(dir, row.attribute)); got != row.want {
 				t.Errorf("%s: %s is %q, want %q", row.params, row.attribute, got, row.want)
 			}
 			r.want("stop", agents.OK)
@@ -68,21 +69,21 @@ func TestSensorsSetTheirAttributes(t *testing.T) {
 }
 
 func TestAttributeFollowsItsResource(t *testing.T) {
-	file := filepath.Join(doubles(t), "opa-r1")
+	file := filepath.Join(fakeTools(t), "opa-r1")
 	r := newResource(t, shippedScript, "pacemaker", "attribute", nil)
 	r.lifecycle()
-	stopped := textOf(file)
+	stopped := readText(file)
 	r.want("start", agents.OK)
 	os.Remove(file)
 	r.want("monitor", agents.OK)
-	if probed := textOf(file); stopped != "0" || probed != "1" {
+	if probed := readText(file); stopped != "0" || probed != "1" {
 		t.Errorf("stopped %q, probed %q", stopped, probed)
 	}
 	os.WriteFile(file, []byte("2"), 0o600)
 	r.want("monitor", agents.GenericError)
 }
 
-func TestProcessorTimeIsThatBetweenTwoReadings(t *testing.T) {
+func TestCPUPercentageIsComputedBetweenTwoReadings(t *testing.T) {
 	for column, want := range map[int]int{idleColumn: 30, ioWaitColumn: 20} {
 		if got, err := percentBetween("cpu 10 0 0 900 0 0 0 0 0 0", "cpu 110 0 0 960 40 0 0 0 100 0", column); got != want {
 			t.Errorf("column %d: %d, want %d; %v", column, got, want, err)

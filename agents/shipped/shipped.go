@@ -23,29 +23,29 @@ var meta embed.FS
 
 // A Call is one run of an agent.
 type Call struct {
-	// Getenv looks up the environment.
+	// Getenv looks up an environment variable.
 	Getenv         func(string) string
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 
-	// Args are all words after the name of a fence agent, which takes options too.
+	// Args holds the command-line arguments of a fence agent, which also accepts options.
 	Args []string
 
 	name, action string
 }
 
-// An action does one thing and answers as an agent.
+// An action implements one agent action and returns its exit code.
 type action func(context.Context, *Call) agents.ExitCode
 
-// An agent is a row of the table.
+// An agent describes one shipped agent.
 type agent struct {
 	name    string
 	actions map[string]action
-	// fence says that the agent reads its action from standard input.
+	// fence is set for a fence agent, which reads its action from standard input.
 	fence bool
 }
 
-// table lists the agents; the file meta/NAME.xml describes each.
+// table returns all shipped agents. The metadata of each is in meta/NAME.xml.
 func table() []agent {
 	return []agent{
 		{name: "Dummy", actions: dummyActions()},
@@ -68,7 +68,7 @@ func table() []agent {
 	}
 }
 
-// Names lists the agents.
+// Names returns the names of the shipped agents.
 func Names() []string {
 	var names []string
 	for _, a := range table() {
@@ -77,8 +77,8 @@ func Names() []string {
 	return names
 }
 
-// Run runs an agent; what is the name of a file is cut to its last part. It
-// returns the exit code.
+// Run runs an action of the named agent and returns the exit code. If name is a path,
+// only its last element is used.
 func (c *Call) Run(ctx context.Context, name, act string) agents.ExitCode {
 	c.name, c.action = filepath.Base(name), act
 	for _, a := range table() {
@@ -129,14 +129,14 @@ func (c *Call) usage(w io.Writer, a agent) {
 	fmt.Fprintf(w, "usage: %s {%s|meta-data}\n", a.name, strings.Join(sorted(names), "|"))
 }
 
-// older are names that parameters had before.
-var older = map[string]string{
+// legacyNames maps parameter names to their older aliases.
+var legacyNames = map[string]string{
 	"cidr_netmask": "netmask", "arp_count": "ARP_REPEAT", "arp_interval": "ARP_INTERVAL_MS", "arp_bg": "ARP_BACKGROUND",
 }
 
-// param is an instance attribute, or def where it is not set.
+// param returns the value of a parameter, or def if it is not set.
 func (c *Call) param(name, def string) string {
-	for _, n := range []string{name, older[name]} {
+	for _, n := range []string{name, legacyNames[name]} {
 		if v := c.Getenv("OCF_RESKEY_" + n); v != "" && n != "" {
 			return v
 		}
@@ -144,7 +144,7 @@ func (c *Call) param(name, def string) string {
 	return def
 }
 
-// flag is an instance attribute that is true or false.
+// flag returns the value of a boolean parameter.
 func (c *Call) flag(name string, def bool) bool {
 	v := c.param(name, "")
 	if v == "" {
@@ -153,7 +153,8 @@ func (c *Call) flag(name string, def bool) bool {
 	return value.True(v) || strings.EqualFold(v, "ja")
 }
 
-// number is an instance attribute that is a number of at least 0.
+// number returns the value of a parameter and reports whether it is a non-negative
+// integer.
 func (c *Call) number(name string, def int) (int, bool) {
 	v := c.param(name, "")
 	if v == "" {
@@ -163,8 +164,8 @@ func (c *Call) number(name string, def int) (int, bool) {
 	return n, err == nil && n >= 0
 }
 
-// seconds is an instance attribute that is a time: a number of seconds, of which
-// fractions count, or one with a unit.
+// seconds returns the value of a duration parameter, which is either a possibly
+// fractional number of seconds or a number with a unit.
 func (c *Call) seconds(name string, def time.Duration) (time.Duration, bool) {
 	v := strings.TrimSpace(c.param(name, ""))
 	if v == "" {
@@ -183,30 +184,30 @@ func (c *Call) instance() string {
 	return "default"
 }
 
-// probe reports whether this is a one-shot monitor, which looks whether the resource is there.
+// probe reports whether this call is a probe, that is, a one-shot monitor.
 func (c *Call) probe() bool {
 	i := c.param("CRM_meta_interval", "0")
 	return c.action == "monitor" && (i == "0" || i == "")
 }
 
-// reason tells the cluster why something failed.
+// reason prints an OCF exit reason.
 func (c *Call) reason(format string, args ...any) {
 	fmt.Fprintf(c.Stderr, "ocf-exit-reason:"+format+"\n", args...)
 }
 
-// fail prints a reason and returns the code.
+// fail prints an exit reason and returns code.
 func (c *Call) fail(code agents.ExitCode, format string, args ...any) agents.ExitCode {
 	c.reason(format, args...)
 	return code
 }
 
-// misconfigured answers for parameters with which nothing can be started, on any
-// node: so nothing runs, and a stop has nothing to do.
+// misconfigured returns the exit code for parameters that are invalid on every node. The
+// resource cannot be running, so a stop succeeds and a probe reports "not running".
 func (c *Call) misconfigured(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotConfigured, format, args...)
 }
 
-// absent answers where this node lacks what the resource needs.
+// absent is like misconfigured, but for a requirement that is missing only on this node.
 func (c *Call) absent(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotInstalled, format, args...)
 }
@@ -223,10 +224,10 @@ func (c *Call) nothingRuns(code agents.ExitCode, format string, args ...any) age
 	return c.fail(code, format, args...)
 }
 
-// log says something for the log.
+// log writes a line to standard error.
 func (c *Call) log(format string, args ...any) { fmt.Fprintf(c.Stderr, format+"\n", args...) }
 
-// stateFile is where an agent keeps what must not outlive the machine's boot.
+// stateFile returns the path of a state file that does not survive a reboot.
 func (c *Call) stateFile(suffix string) string {
 	dir := c.Getenv("HA_RSCTMP")
 	if dir == "" {
@@ -235,13 +236,13 @@ func (c *Call) stateFile(suffix string) string {
 	return filepath.Join(dir, c.name+"-"+strings.ReplaceAll(c.instance(), "/", "_")+"."+suffix)
 }
 
-// writeState writes a state file; it returns its path.
+// writeState writes a state file and returns its path.
 func (c *Call) writeState(suffix string, text []byte) (string, error) {
 	path := c.stateFile(suffix)
 	return path, writeFile(path, text)
 }
 
-// writeFile writes a file and makes its folder if need be.
+// writeFile writes a file, creating its directory if necessary.
 func writeFile(path string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err

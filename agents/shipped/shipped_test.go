@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-func TestEachAgentDescribesItselfAndItsActions(t *testing.T) {
+func TestMetadataMatchesImplementedActions(t *testing.T) {
 	for _, a := range table() {
 		var out, errs bytes.Buffer
 		c := &Call{Getenv: func(string) string { return "" }, Stdin: strings.NewReader("action=metadata\n"), Stdout: &out, Stderr: &errs}
@@ -45,7 +45,7 @@ func TestEachAgentDescribesItselfAndItsActions(t *testing.T) {
 		}
 		for _, act := range m.Actions {
 			if act.Name != "meta-data" && act.Name != "metadata" && a.actions[act.Name] == nil {
-				t.Errorf("%s promises action %s", a.name, act.Name)
+				t.Errorf("the metadata of %s lists the unimplemented action %s", a.name, act.Name)
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func TestUnknownAgentsAndActions(t *testing.T) {
 	}
 }
 
-func TestEachScriptIsOfAnAgent(t *testing.T) {
+func TestEachScriptRunsItsAgent(t *testing.T) {
 	names := map[string]bool{}
 	for _, n := range Names() {
 		names[n] = true
@@ -76,15 +76,15 @@ func TestEachScriptIsOfAnAgent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if filepath.Base(s) == "remote" { // the executor is that agent
+		if filepath.Base(s) == "remote" { // the executor implements this agent itself
 			if !strings.Contains(string(b), "--show-metadata ocf:pacemaker:remote") {
 				t.Errorf("%s does not describe the executor's agent", s)
 			}
 		} else if !names[filepath.Base(s)] || !strings.Contains(string(b), " ocf "+filepath.Base(s)) {
-			t.Errorf("%s runs no agent of its name", s)
+			t.Errorf("%s does not run the agent of the same name", s)
 		}
 		if st, _ := os.Stat(s); st.Mode().Perm()&0o111 == 0 {
-			t.Errorf("%s cannot be run", s)
+			t.Errorf("%s is not executable", s)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func TestDebianDummyLifecycle(t *testing.T) {
 	newResource(t, debianAgents, "heartbeat", "Dummy", nil).lifecycle()
 }
 
-func TestDummyFailsWhereItIsTold(t *testing.T) {
+func TestDummyFailsOnConfiguredNode(t *testing.T) {
 	host, _ := os.Hostname()
 	r := newResource(t, shippedScript, "pacemaker", "Dummy", map[string]string{"fail_start_on": host})
 	r.want("start", agents.GenericError)
@@ -121,9 +121,9 @@ func TestStatefulRoles(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-// A node that joins again has lost its transient attributes: the probe that finds the
-// instance sets its promotion score again.
-func TestStatefulProbeMakesThePromotionScoreKnown(t *testing.T) {
+// A node loses its transient attributes when it rejoins, so the probe that finds a
+// running instance must set its promotion score again.
+func TestStatefulProbeRestoresPromotionScore(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	if err := os.WriteFile(filepath.Join(dir, "crm_attribute"), []byte("#!/bin/sh\necho $* >>"+log+"\n"), 0o755); err != nil {
@@ -184,7 +184,7 @@ func TestWebdemoLifecycle(t *testing.T) {
 			break
 		}
 	}
-	r.want("monitor", agents.NotRunning) // and it stays so
+	r.want("monitor", agents.NotRunning) // the result must be stable
 	l, err := net.Listen("tcp", "127.0.0.1:"+port)
 	if err != nil {
 		t.Fatal(err)
@@ -196,7 +196,7 @@ func TestWebdemoLifecycle(t *testing.T) {
 	}
 }
 
-func TestFenceAgentOfTheLab(t *testing.T) {
+func TestLabFenceAgent(t *testing.T) {
 	off := map[string]bool{}
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		node := req.URL.Query().Get("node")
@@ -266,7 +266,7 @@ func TestFenceAgentOfTheLab(t *testing.T) {
 	}
 }
 
-func TestDummyKeepsItsStateWhereItsProviderDoes(t *testing.T) {
+func TestDummyStateFileDependsOnProvider(t *testing.T) {
 	for provider, want := range map[string]string{"pacemaker": "/run/Dummy-unused.state", "quorate": "/run/resource-agents/Dummy-unused.state"} {
 		env := map[string]string{"OCF_RESOURCE_PROVIDER": provider, "OCF_RESOURCE_INSTANCE": "unused"}
 		if got := (&Call{name: "Dummy", Getenv: func(k string) string { return env[k] }}).dummyState(); got != want {

@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Promotion scores of an instance by its role.
+// The promotion scores of an instance in each role.
 const (
 	promotedScore   = "10"
 	unpromotedScore = "5"
 )
 
-// A Stateful is a Dummy with roles.
+// statefulActions returns the actions of the Stateful agent, which is a promotable Dummy.
 func statefulActions() map[string]action {
 	return map[string]action{
 		"start": statefulStart, "stop": statefulStop, "monitor": statefulMonitor, "status": statefulMonitor,
@@ -54,8 +54,8 @@ func (c *Call) setRole(ctx context.Context, state, role, score string) agents.Ex
 	return agents.OK
 }
 
-// promotionScore tells the cluster how much this instance wants to be promoted.
-// An instance works without, so that a failure is only told.
+// promotionScore sets this instance's promotion score, or deletes it if score is empty. A
+// failure is only logged, because the instance works without a score.
 func (c *Call) promotionScore(ctx context.Context, score string) {
 	args := []string{"--promotion", "-l", "reboot", "-v", score}
 	if score == "" {
@@ -86,8 +86,8 @@ func statefulStop(ctx context.Context, c *Call) agents.ExitCode {
 	return dummyStop(ctx, c)
 }
 
-// statefulMonitor sets the score again in a probe: the node may have joined again,
-// which drops its transient attributes.
+// statefulMonitor reports the instance's role. A probe also sets the promotion score
+// again, because a node loses its transient attributes when it rejoins.
 func statefulMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	_, _, rc := c.role()
 	if c.probe() {

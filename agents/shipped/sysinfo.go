@@ -23,7 +23,7 @@ func systemInfo() sensor {
 		name := c.param("disk_unit", "G")
 		unit, ok := bytesOf("1"+name, 0)
 		if !ok || unit == 0 {
-			return nil, fmt.Errorf("parameter disk_unit: %q is none of B, K, M, G, T and P", name)
+			return nil, fmt.Errorf("parameter disk_unit: %q is not one of B, K, M, G, T or P", name)
 		}
 		least, ok := bytesOf(c.param("min_disk_free", "0"), unit)
 		if !ok {
@@ -34,13 +34,13 @@ func systemInfo() sensor {
 			for dir := range strings.FieldsSeq("/ " + c.param("disks", "")) {
 				var fs unix.Statfs_t
 				if err := unix.Statfs(dir, &fs); err != nil {
-					c.log("%s: %v", dir, err) // it may be mounted on another node now
+					c.log("%s: %v", dir, err) // the file system may be mounted on another node
 					continue
 				}
 				free := float64(fs.Bavail) * float64(fs.Bsize)
 				label := cmp.Or(strings.ReplaceAll(strings.TrimLeft(dir, "/"), "/", "_"), "root")
 				values[label+"_free"] = fmt.Sprint(int64(free / unit))
-				health = max(health, colourOf(false, least > 0 && free <= least))
+				health = max(health, colorOf(false, least > 0 && free <= least))
 			}
 			values["#health_disk"] = health.String()
 			return values, nil
@@ -48,7 +48,8 @@ func systemInfo() sensor {
 	}}
 }
 
-// bytesOf reads a size. A bare number counts in units of so many bytes.
+// bytesOf parses a size and returns it in bytes. A number without a suffix is multiplied
+// by unit.
 func bytesOf(text string, unit float64) (float64, bool) {
 	m := regexp.MustCompile(`^([\d.]+) ?(?:([BKMGTP])I?B?)?$`).FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
@@ -61,24 +62,27 @@ func bytesOf(text string, unit float64) (float64, bool) {
 	return n * unit, err == nil
 }
 
-// memoryStep is what memory is rounded up to, in MiB, so that not every monitor is a change.
+// memoryStep is the granularity of memory attributes in MiB. Rounding up keeps them from
+// changing with every monitor.
 const memoryStep = 50
 
-// machineFacts leaves out what this machine does not tell.
+// machineFacts returns the system information attributes, omitting those that are
+// unavailable.
 func machineFacts() map[string]string {
 	values := map[string]string{}
 	var u unix.Utsname
 	if unix.Uname(&u) == nil {
 		values["arch"], values["os"] = unix.ByteSliceToString(u.Machine[:]), "Linux-"+unix.ByteSliceToString(u.Release[:])
 	}
-	if load := strings.Fields(textOf("/proc/loadavg")); len(load) > 2 {
+	if load := strings.Fields(readText("/proc/loadavg")); len(load) > 2 {
 		values["cpu_load"] = load[2]
 	}
 	facts, cores := map[string]string{}, 0
-	for line := range strings.Lines(textOf("/proc/cpuinfo") + "\n" + textOf("/proc/meminfo")) {
+	for line := range strings.Lines(readText("/proc/cpuinfo") + "\n" + readText("/proc/meminfo")) {
 		key, v, _ := strings.Cut(line, ":")
 		key = strings.ToLower(strings.TrimSpace(key))
-		if facts[key] = strings.TrimSpace(v); key == "processor" {
+		facts[key] = strings.TrimSpace(v)
+		if key == "processor" {
 			cores++
 		}
 	}
@@ -92,9 +96,9 @@ func machineFacts() map[string]string {
 	return values
 }
 
-// textOf returns the start of a file, or "" where it cannot be read. It does not wait at a
-// pipe that somebody has put in its place.
-func textOf(path string) string {
+// readText returns the beginning of a regular file, or "" if it cannot be read. It does
+// not block if the file has been replaced by a FIFO.
+func readText(path string) string {
 	const limit = 4 << 20
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {

@@ -12,18 +12,20 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// fence_watchdog only stands in the configuration: the controller waits for watchdogs itself.
+// watchdogActions returns the actions of fence_watchdog. The agent is only a placeholder
+// in the configuration, because the controller performs watchdog fencing itself.
 func watchdogActions() map[string]action {
 	refuse := func(_ context.Context, c *Call) agents.ExitCode {
-		return c.fenceFail(errors.New("only the cluster fences by watchdog: set stonith-watchdog-timeout and use stonith_admin"))
+		return c.fenceFail(errors.New("only the cluster itself can perform watchdog fencing: set stonith-watchdog-timeout and use stonith_admin"))
 	}
-	// The device may be started on a node that has no watchdog. Whether a node's own is
-	// armed is a matter of its readiness.
+	// The device resource may run on a node that has no watchdog, so monitor always
+	// succeeds. The controller checks separately that each node's watchdog is armed.
 	fine := func(context.Context, *Call) agents.ExitCode { return agents.OK }
 	return map[string]action{"off": refuse, "reboot": refuse, "list": watchdogList, "monitor": fine, "validate-all": fine}
 }
 
-// watchdogList names the one machine that this machine's watchdog can reset.
+// watchdogList prints the local host name, because a watchdog can reset only its own
+// machine.
 func watchdogList(_ context.Context, c *Call) agents.ExitCode {
 	host, err := os.Hostname()
 	if err != nil {

@@ -24,7 +24,8 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// webdemo is a small web server for demonstrations: it says which node answers.
+// webActions returns the actions of webdemo, a small demonstration web server that shows
+// which node it runs on.
 func webActions() map[string]action {
 	return map[string]action{
 		"start": webStart, "stop": webStop, "monitor": webMonitor, "status": webMonitor,
@@ -32,13 +33,13 @@ func webActions() map[string]action {
 	}
 }
 
-// webAnswer is how long the server may take to answer a monitor.
-const webAnswer = 5 * time.Second
+// webTimeout is how long the server may take to respond to a monitor.
+const webTimeout = 5 * time.Second
 
 func (c *Call) webAddress() (string, error) {
 	port := c.param("port", "8080")
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
-		return "", fmt.Errorf("parameter port: %q is not from 1 to 65535", port)
+		return "", fmt.Errorf("parameter port: %q is not between 1 and 65535", port)
 	}
 	host := c.param("address", "")
 	if host != "" && net.ParseIP(host) == nil {
@@ -53,13 +54,14 @@ func webValidate(_ context.Context, c *Call) agents.ExitCode {
 	}
 	if root := c.param("docroot", ""); root != "" && !c.probe() {
 		if st, err := os.Stat(root); err != nil || !st.IsDir() {
-			return c.fail(agents.NotInstalled, "parameter docroot: %s is not a folder", root)
+			return c.fail(agents.NotInstalled, "parameter docroot: %s is not a directory", root)
 		}
 	}
 	return agents.OK
 }
 
-// webProcess is the server that the state file names, if it still runs.
+// webProcess returns the server process recorded in the state file, or the zero Process
+// if it is not running.
 func (c *Call) webProcess() (p agents.Process, file string, err error) {
 	file = c.stateFile("pid")
 	b, err := os.ReadFile(file)
@@ -72,7 +74,7 @@ func (c *Call) webProcess() (p agents.Process, file string, err error) {
 	var pid int
 	var start uint64
 	if _, err := fmt.Sscan(string(b), &pid, &start); err != nil || pid <= 1 || start == 0 || exec.StartTime(pid) != start {
-		return p, file, nil //nolint:nilerr // a file that names no process is as good as none
+		return p, file, nil //nolint:nilerr // a stale file means that the server is not running
 	}
 	return agents.Process{PID: pid, Start: start}, file, nil
 }
@@ -89,8 +91,8 @@ func webStart(ctx context.Context, c *Call) agents.ExitCode {
 	if p.PID != 0 {
 		return agents.OK
 	}
-	// The port is opened here and handed on, so that one in use is a failed
-	// start and the server answers as soon as the start is done.
+	// Open the port here and pass it to the server. That way, a port that is in use fails
+	// the start, and the server accepts connections as soon as the start has finished.
 	lis, err := (&net.ListenConfig{}).Listen(ctx, "tcp", addr)
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
@@ -98,7 +100,7 @@ func webStart(ctx context.Context, c *Call) agents.ExitCode {
 	defer func() { _ = lis.Close() }()
 	tcp, ok := lis.(*net.TCPListener)
 	if !ok {
-		return c.fail(agents.GenericError, "listener is no TCP socket")
+		return c.fail(agents.GenericError, "the listener is not a TCP socket")
 	}
 	f, err := tcp.File()
 	if err != nil {
@@ -109,7 +111,7 @@ func webStart(ctx context.Context, c *Call) agents.ExitCode {
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	cmd := osexec.Command(self, "ocf", "webdemo", "serve") //nolint:noctx // it outlives this process
+	cmd := osexec.Command(self, "ocf", "webdemo", "serve") //nolint:noctx // the server outlives this process
 	cmd.ExtraFiles = []*os.File{f}
 	cmd.Env = append(os.Environ(), "QUORATE_EXECUTOR=")
 	cmd.Dir = "/"
@@ -127,7 +129,7 @@ func webStart(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// stopGrace is how long a process may take to end when it is asked to.
+// stopGrace is how long a process gets to exit after each signal.
 const stopGrace = 2 * time.Second
 
 func webStop(_ context.Context, c *Call) agents.ExitCode {
@@ -144,7 +146,8 @@ func webStop(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// terminate asks a process to end, then kills it, and reports whether it is gone.
+// terminate sends SIGTERM and then SIGKILL to a process, and reports whether it has
+// exited.
 func terminate(pid int) bool {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
@@ -160,7 +163,7 @@ func terminate(pid int) bool {
 	return false
 }
 
-// gone waits for the end of a process.
+// gone waits for a process to exit and reports whether it did so in time.
 func gone(fd int, within time.Duration) bool {
 	for {
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(within.Milliseconds()))
@@ -186,7 +189,7 @@ func webMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = "localhost"
 	}
-	ctx, cancel := context.WithTimeout(ctx, webAnswer)
+	ctx, cancel := context.WithTimeout(ctx, webTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodHead, "http://"+net.JoinHostPort(host, port)+"/", nil)
 	if err != nil {
@@ -198,18 +201,18 @@ func webMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	_ = resp.Body.Close()
 	if resp.StatusCode >= http.StatusInternalServerError {
-		return c.fail(agents.GenericError, "server answers %s", resp.Status)
+		return c.fail(agents.GenericError, "the server returned %s", resp.Status)
 	}
 	return agents.OK
 }
 
-// webServe is the server, in a process of its own, on the socket handed to it.
+// webServe runs the web server on the socket inherited from webStart.
 func webServe(ctx context.Context, c *Call) agents.ExitCode {
 	lis, err := net.FileListener(os.NewFile(3, "listener"))
 	if err != nil {
-		return c.fail(agents.GenericError, "serve is for start to call: %v", err)
+		return c.fail(agents.GenericError, "the serve action may only be run by start: %v", err)
 	}
-	srv := &http.Server{Handler: webHandler(c), ReadHeaderTimeout: webAnswer}
+	srv := &http.Server{Handler: webHandler(c), ReadHeaderTimeout: webTimeout}
 	go func() {
 		<-ctx.Done()
 		_ = srv.Close()

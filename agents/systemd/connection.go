@@ -19,21 +19,21 @@ import (
 )
 
 var (
-	// errLost is the error of a question whose answer got lost, as while systemd
-	// executes itself again. Asked once more it is answered.
+	// errLost means that the reply to a request was lost, as happens while systemd
+	// re-executes itself. The request can be retried.
 	errLost = errors.New("systemd does not answer")
-	// errNoSystemd is the error of any question where systemd does not run.
-	errNoSystemd = errors.New("systemd does not run on this machine")
+	// errNoSystemd is returned for every request if the machine does not run systemd.
+	errNoSystemd = errors.New("systemd is not running on this machine")
 )
 
-// connectTimeout bounds the making of a connection: while systemd executes itself
-// again, one may be taken that it never answers.
+// connectTimeout limits how long connecting may take. While systemd re-executes itself,
+// it may accept a connection and never reply.
 const connectTimeout = 5 * time.Second
 
-// A connection is one to systemd, with what tells that it has ended.
+// A connection is a D-Bus connection to systemd.
 type connection struct {
 	*sd.Conn
-	ended  []<-chan struct{} // of calls and of signals
+	ended  []<-chan struct{} // closed when the method-call or the signal connection ends
 	cancel context.CancelFunc
 }
 
@@ -43,27 +43,28 @@ func (c *connection) end() {
 	c.cancel()
 }
 
-// connect reaches systemd itself, or where that is refused through the bus.
+// connect connects to systemd's private socket, or to the system bus if that fails.
 func connect(ctx context.Context) (*connection, error) {
 	direct := func(opts ...dbus.ConnOption) (*dbus.Conn, error) {
 		return dbus.Dial("unix:path=/run/systemd/private", opts...)
 	}
-	c, err := reach(ctx, direct, false)
+	c, err := dialWith(ctx, direct, false)
 	if err != nil {
-		c, err = reach(ctx, dbus.SystemBusPrivate, true)
+		c, err = dialWith(ctx, dbus.SystemBusPrivate, true)
 	}
 	if err == nil {
 		return c, nil
 	}
 	if _, serr := os.Stat("/run/systemd/system"); errors.Is(serr, os.ErrNotExist) {
-		return nil, errNoSystemd // as sd_booted(3) finds out
+		return nil, errNoSystemd // the same check as in sd_booted(3)
 	}
 	return nil, fmt.Errorf("%w: %w", errLost, err)
 }
 
-// reach makes a connection in one way; hello says that it is to a bus.
-func reach(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, error), hello bool) (*connection, error) {
-	// The connection outlives the request that made it, unless it is not there in time.
+// dialWith connects using dial. hello must be set when connecting to a bus.
+func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, error), hello bool) (*connection, error) {
+	// The connection outlives the request that created it, but the attempt to connect is
+	// canceled by ctx or the timeout.
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	c := &connection{cancel: cancel}
 	late := time.AfterFunc(connectTimeout, cancel)
@@ -89,7 +90,7 @@ func reach(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, error
 		cancel()
 		return nil, err
 	}
-	// For the signals that tell of the ends of jobs.
+	// Subscribe to the signals that report finished jobs.
 	if err := c.Subscribe(); err != nil {
 		c.end()
 		return nil, fmt.Errorf("subscribe: %w", err)
@@ -97,14 +98,14 @@ func reach(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, error
 	return c, nil
 }
 
-// judge marks the error of a call whose answer got lost with [errLost].
-func (c *connection) judge(err error) error {
+// classify wraps err with [errLost] if it means that the reply to a call was lost.
+func (c *connection) classify(err error) error {
 	var answer dbus.Error
 	switch {
 	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case errors.As(err, &answer):
-		if !absent(answer.Name) {
+		if !isBusError(answer.Name) {
 			return err
 		}
 	case c.Connected() && !errors.Is(err, io.EOF) && !errors.Is(err, dbus.ErrClosed) &&
@@ -114,8 +115,8 @@ func (c *connection) judge(err error) error {
 	return fmt.Errorf("%w: %w", errLost, err)
 }
 
-// absent reports whether an error is the bus's own, which has lost systemd.
-func absent(name string) bool {
+// isBusError reports whether a D-Bus error name means that the bus cannot reach systemd.
+func isBusError(name string) bool {
 	name, ours := strings.CutPrefix(name, "org.freedesktop.DBus.Error.")
 	if !ours {
 		return false

@@ -9,45 +9,45 @@ import (
 	"time"
 )
 
-// A unit is what is asked of a unit's properties.
+// A unit holds the unit properties that this package uses.
 type unit struct {
 	load        string // loaded, not-found, masked, bad-setting, error
 	active      string // active, reloading, inactive, failed, activating, deactivating
 	sub         string
 	description string
 	dropIns     []string
-	stale       bool // files changed on disk since they were read
+	stale       bool // the unit's files have changed since systemd loaded them
 }
 
-// A manager is systemd as this package needs it. Any question may end with
+// A manager is the part of systemd's API that this package uses. Any method may return
 // [errLost].
 type manager interface {
 	unit(ctx context.Context, name string) (unit, error)
-	// job starts, stops or restarts a unit and returns the job's result when it
-	// has ended: done, failed, canceled, timeout, dependency, skipped.
+	// job starts, stops or restarts a unit, waits for the job and returns its result:
+	// done, failed, canceled, timeout, dependency or skipped.
 	job(ctx context.Context, verb, name string) (string, error)
-	// busy reports whether a unit has a job that has not ended.
+	// busy reports whether a unit has an unfinished job.
 	busy(ctx context.Context, name string) (bool, error)
 	reload(ctx context.Context) error
 	files(ctx context.Context) ([]string, error)
 }
 
-// bus is the manager behind systemd's D-Bus interface. The connection is made
-// when it is first needed and again when it broke.
+// bus implements manager over D-Bus. It connects on first use and reconnects after a
+// failure.
 type bus struct {
-	turn chan struct{} // holds one while somebody looks at conn
+	lock chan struct{} // guards conn; a channel, so that waiting can be canceled
 	conn *connection
 }
 
-func newBus() *bus { return &bus{turn: make(chan struct{}, 1)} }
+func newBus() *bus { return &bus{lock: make(chan struct{}, 1)} }
 
 func (b *bus) get(ctx context.Context) (*connection, error) {
 	select {
-	case b.turn <- struct{}{}:
+	case b.lock <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	defer func() { <-b.turn }()
+	defer func() { <-b.lock }()
 	if b.conn != nil && b.conn.Connected() {
 		return b.conn, nil
 	}
@@ -70,12 +70,12 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	}
 	p, err := conn.GetUnitPropertiesContext(ctx, name)
 	if err != nil {
-		return unit{}, fmt.Errorf("systemd: properties of %s: %w", name, conn.judge(err))
+		return unit{}, fmt.Errorf("systemd: properties of %s: %w", name, conn.classify(err))
 	}
 	var u unit
 	var ok bool
 	if u.load, ok = p["LoadState"].(string); !ok {
-		return unit{}, fmt.Errorf("systemd: properties of %s: none is LoadState", name)
+		return unit{}, fmt.Errorf("systemd: properties of %s: LoadState is missing", name)
 	}
 	u.active, _ = p["ActiveState"].(string)
 	u.sub, _ = p["SubState"].(string)
@@ -85,9 +85,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	return u, nil
 }
 
-// jobLook is how often a job is looked for whose end may have been told to a
-// connection that did not hear it.
-const jobLook = 5 * time.Second
+// jobPollInterval is how often a job is polled in case its completion signal was missed.
+const jobPollInterval = 5 * time.Second
 
 func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
 	conn, err := b.get(ctx)
@@ -105,13 +104,13 @@ func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
 	case "reload":
 		_, err = conn.ReloadUnitContext(ctx, name, "replace", done)
 	default:
-		return "", fmt.Errorf("systemd: no verb %q", verb)
+		return "", fmt.Errorf("systemd: unknown job type %q", verb)
 	}
 	if err != nil {
-		return "", fmt.Errorf("systemd: %s %s: %w", verb, name, conn.judge(err))
+		return "", fmt.Errorf("systemd: %s %s: %w", verb, name, conn.classify(err))
 	}
-	look := time.NewTicker(jobLook)
-	defer look.Stop()
+	unitState := time.NewTicker(jobPollInterval)
+	defer unitState.Stop()
 	for {
 		select {
 		case result := <-done:
@@ -120,12 +119,12 @@ func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
 			return "", ctx.Err()
 		case <-conn.ended[0]:
 		case <-conn.ended[1]:
-		case <-look.C:
+		case <-unitState.C:
 			if busy, err := b.busy(ctx, name); busy || err != nil {
 				continue
 			}
 		}
-		return "", fmt.Errorf("systemd: end of %s %s: %w", verb, name, errLost)
+		return "", fmt.Errorf("systemd: wait for %s of %s: %w", verb, name, errLost)
 	}
 }
 
@@ -136,9 +135,9 @@ func (b *bus) busy(ctx context.Context, name string) (bool, error) {
 	}
 	p, err := conn.GetUnitPropertyContext(ctx, name, "Job")
 	if err != nil {
-		return false, fmt.Errorf("systemd: job of %s: %w", name, conn.judge(err))
+		return false, fmt.Errorf("systemd: job of %s: %w", name, conn.classify(err))
 	}
-	// A pair of number and object path; 0 is no job.
+	// The property is a pair of job ID and object path. ID 0 means that there is no job.
 	if job, ok := p.Value.Value().([]any); ok && len(job) > 0 {
 		return job[0] != uint32(0), nil
 	}
@@ -151,7 +150,7 @@ func (b *bus) reload(ctx context.Context) error {
 		return err
 	}
 	if err := conn.ReloadContext(ctx); err != nil {
-		return fmt.Errorf("systemd: reload: %w", conn.judge(err))
+		return fmt.Errorf("systemd: reload: %w", conn.classify(err))
 	}
 	return nil
 }
@@ -163,7 +162,7 @@ func (b *bus) files(ctx context.Context) ([]string, error) {
 	}
 	list, err := conn.ListUnitFilesContext(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("systemd: list unit files: %w", conn.judge(err))
+		return nil, fmt.Errorf("systemd: list unit files: %w", conn.classify(err))
 	}
 	paths := make([]string, len(list))
 	for i, f := range list {

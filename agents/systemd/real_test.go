@@ -16,8 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// TestRealSystemd drives units of a running systemd; it needs root on such a
-// machine.
+// TestRealSystemd manages real units. It needs root and a running systemd.
 func TestRealSystemd(t *testing.T) {
 	if _, err := os.Stat("/run/systemd/private"); err != nil || os.Geteuid() != 0 {
 		t.Skip("needs root and a running systemd")

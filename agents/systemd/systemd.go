@@ -19,34 +19,34 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// ErrNotFound says that there is no such unit.
+// ErrNotFound means that the unit does not exist.
 var ErrNotFound = errors.New("systemd: no such unit")
 
 const (
-	// queryTimeout bounds a question that has no timeout of its own.
+	// queryTimeout limits a request that has no timeout of its own.
 	queryTimeout = 10 * time.Second
-	// availableTimeout bounds the question whether systemd is there at all.
+	// availableTimeout limits the check whether systemd is running.
 	availableTimeout = time.Second
-	// A unit whose job has ended and that is still on its way is looked at
-	// again, first soon, then less and less often.
-	firstLook, lastLook = 50 * time.Millisecond, time.Second
+	// minPoll and maxPoll are the limits of the exponential backoff for retrying a
+	// request and for polling a unit that is still changing state.
+	minPoll, maxPoll = 50 * time.Millisecond, time.Second
 )
 
-// Config says what the class works with.
+// Config configures a Class.
 type Config struct {
 	Clock clock.Clock
 	Log   *slog.Logger
-	// DropInDir is where drop-in files go; "" is /run/systemd/system.
+	// DropInDir is the directory for drop-in files. The default is /run/systemd/system.
 	DropInDir string
 }
 
-// A Class runs units. It is safe for concurrent use.
+// A Class manages systemd units. It is safe for concurrent use.
 type Class struct {
 	cfg Config
 	mgr manager
 }
 
-// New returns the class; it connects when it is first used.
+// New returns a Class, which connects to systemd on first use.
 func New(cfg Config) *Class {
 	if cfg.DropInDir == "" {
 		cfg.DropInDir = "/run/systemd/system"
@@ -54,17 +54,17 @@ func New(cfg Config) *Class {
 	return &Class{cfg: cfg, mgr: newBus()}
 }
 
-// suffixes are the kinds of units; those that can be resources are listed.
+// suffixes lists the unit types. The types that can be resources come first.
 var suffixes = []string{
 	".service", ".socket", ".mount", ".timer", ".path", ".device", ".automount", ".swap",
 	".target", ".snapshot", ".slice", ".scope",
 }
 
-// listed is how many of suffixes [Class.List] shows.
+// listed is the number of leading entries in suffixes that [Class.List] includes.
 const listed = 5
 
-// UnitName is the unit that a resource type means: a service, unless the type
-// names another kind.
+// UnitName returns the unit name for a resource type. It appends ".service" unless the
+// type already ends in a unit suffix.
 func UnitName(typ string) string {
 	if slices.Contains(suffixes, filepath.Ext(typ)) {
 		return typ
@@ -72,11 +72,11 @@ func UnitName(typ string) string {
 	return typ + ".service"
 }
 
-// maxUnitName is the longest name of a unit, in bytes.
+// maxUnitName is the maximum length of a unit name in bytes.
 const maxUnitName = 255
 
-// runnable reports whether systemd allows a unit of that name and can run it: a
-// template without an instance cannot run.
+// runnable reports whether name is a valid unit name and not a template without an
+// instance.
 func runnable(name string) bool {
 	prefix := strings.TrimSuffix(name, filepath.Ext(name))
 	for i := range len(prefix) {
@@ -91,11 +91,11 @@ func runnable(name string) bool {
 	return template != "" && (!isInstance || instance != "") && len(name) <= maxUnitName
 }
 
-// Available reports whether systemd answers.
+// Available reports whether systemd responds.
 func (c *Class) Available(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, availableTimeout)
 	defer cancel()
-	_, err := c.look(ctx, "-.slice")
+	_, err := c.unitState(ctx, "-.slice")
 	return err == nil
 }
 
@@ -103,7 +103,7 @@ func (c *Class) Available(ctx context.Context) bool {
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	name := UnitName(req.Type)
 	if !runnable(name) {
-		return agents.NoSuchName(req.Action, "%q is no name of a unit that can run", name)
+		return agents.NoSuchName(req.Action, "%q is not a valid name for a runnable unit", name)
 	}
 	began := c.cfg.Clock.Wall()
 	timeout := req.Timeout
@@ -121,7 +121,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	case "monitor", "status":
 		r = c.monitor(ctx, name)
 	default:
-		r = agents.Failed(agents.Unimplemented, agents.StatusDone, "units have no action %q", req.Action)
+		r = agents.Failed(agents.Unimplemented, agents.StatusDone, "systemd units do not support the action %q", req.Action)
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	switch {
@@ -141,19 +141,19 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 
 func failed(r agents.Result) bool { return r.Status == agents.StatusError }
 
-// broken is the result where systemd did not answer, or where there is none, which
-// runs no unit.
-func broken(action string, err error) agents.Result {
+// errorResult returns the result for a failed request to systemd. If the machine does not
+// run systemd, no unit can be running, so a stop succeeds.
+func errorResult(action string, err error) agents.Result {
 	if errors.Is(err, errNoSystemd) {
 		return agents.NoSuchName(action, "%v", err)
 	}
 	return agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 }
 
-// missing reports whether there is nothing to start.
+// missing reports whether the unit does not exist or could not be loaded.
 func missing(u unit) bool { return u.load != "loaded" && u.load != "masked" }
 
-// absentUnit is the result for a unit that cannot be started, and does not run.
+// absentUnit returns the result for a unit that is missing and not running.
 func absentUnit(name string, u unit) agents.Result {
 	why := "not found"
 	if u.load != "not-found" {
@@ -163,58 +163,60 @@ func absentUnit(name string, u unit) agents.Result {
 }
 
 func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
-	u, err := c.look(ctx, name)
+	u, err := c.unitState(ctx, name)
 	if err != nil {
-		return broken(verb, err)
+		return errorResult(verb, err)
 	}
 	if missing(u) {
 		return absentUnit(name, u)
 	}
-	if err := c.hold(ctx, name); err != nil {
-		c.cfg.Log.Warn("drop-in is not in force", "unit", name, "error", err)
+	if err := c.installDropIn(ctx, name); err != nil {
+		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
 	result, err := c.job(ctx, verb, name)
 	if err != nil {
-		return broken(verb, err)
+		return errorResult(verb, err)
 	}
 	if u, err = c.settled(ctx, name); err != nil {
-		return broken(verb, err)
+		return errorResult(verb, err)
 	}
 	if !up(u) {
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s is %s (%s) after its %s job: %s", name, u.active, u.sub, verb, result)
+		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
 	return agents.Result{}
 }
 
 func (c *Class) stop(ctx context.Context, name string) agents.Result {
-	u, err := c.look(ctx, name)
+	u, err := c.unitState(ctx, name)
 	if err != nil {
-		return broken("stop", err)
+		return errorResult("stop", err)
 	}
 	if missing(u) && !up(u) {
-		c.release(ctx, name)
+		c.removeDropIn(ctx, name)
 		return agents.Result{}
 	}
 	if slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
-		leaving, err := ask(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
+		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	}) {
-		// The manager is being stopped, and with the drop-in in force this would
-		// wait for it, while it waits for this.
-		c.release(ctx, name)()
+		// The cluster service is being stopped. With the drop-in active, the unit's stop
+		// job would wait for that service, which in turn is waiting for this stop. Remove
+		// the drop-in first to avoid the deadlock.
+		c.removeDropIn(ctx, name)()
 	} else {
-		// The reload may go on behind the answer: nothing waits for it.
-		defer func() { c.release(ctx, name) }()
+		// The reload may continue after the result is returned, because nothing depends
+		// on it.
+		defer func() { c.removeDropIn(ctx, name) }()
 	}
 	result, err := c.job(ctx, "stop", name)
 	if err != nil {
-		return broken("stop", err)
+		return errorResult("stop", err)
 	}
 	if u, err = c.settled(ctx, name); err != nil {
-		return broken("stop", err)
+		return errorResult("stop", err)
 	}
 	if up(u) {
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s is %s (%s) after its stop job: %s", name, u.active, u.sub, result)
+		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
 	}
 	return agents.Result{}
 }
@@ -223,7 +225,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	u, err := c.settled(ctx, name)
 	switch {
 	case err != nil:
-		return broken("monitor", err)
+		return errorResult("monitor", err)
 	case missing(u) && !up(u):
 		return absentUnit(name, u)
 	case !up(u):
@@ -236,10 +238,11 @@ func up(u unit) bool {
 	return u.active == "active" || u.active == "reloading" || u.active == "refreshing"
 }
 
-// settled returns a unit's state once it is not on its way to another.
+// settled waits until a unit is neither activating nor deactivating and returns its
+// state.
 func (c *Class) settled(ctx context.Context, name string) (unit, error) {
-	for wait := firstLook; ; wait = min(2*wait, lastLook) {
-		u, err := c.look(ctx, name)
+	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
+		u, err := c.unitState(ctx, name)
 		if err != nil || u.active != "activating" && u.active != "deactivating" {
 			return u, err
 		}
@@ -249,20 +252,20 @@ func (c *Class) settled(ctx context.Context, name string) (unit, error) {
 	}
 }
 
-// Metadata makes a unit's metadata from its description.
+// Metadata generates a unit's metadata from its description.
 func (c *Class) Metadata(ctx context.Context, _, typ string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	name := typ
 	if strings.HasSuffix(strings.TrimSuffix(name, ".service"), "@") {
-		// A template has no properties; any instance of it has.
+		// A template has no properties, so query an arbitrary instance of it.
 		name = strings.TrimSuffix(name, ".service") + "pacemaker"
 	}
 	name = UnitName(name)
 	if !runnable(name) {
 		return "", fmt.Errorf("%w: %q", ErrNotFound, typ)
 	}
-	u, err := c.look(ctx, name)
+	u, err := c.unitState(ctx, name)
 	if err != nil {
 		return "", err
 	}
@@ -272,11 +275,11 @@ func (c *Class) Metadata(ctx context.Context, _, typ string) (string, error) {
 	return metadata.Systemd(typ, u.description), nil
 }
 
-// List returns the units that can be resources; services without their suffix.
+// List returns the units that can be resources. Services are listed without their suffix.
 func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	paths, err := ask(ctx, c, c.mgr.files)
+	paths, err := retry(ctx, c, c.mgr.files)
 	if err != nil {
 		return nil, err
 	}
@@ -293,16 +296,16 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 
 const (
 	dropInName = "50-pacemaker.conf"
-	// managerUnits are the units that drop-ins put theirs before.
+	// managerUnits are the cluster's own units. A drop-in orders its unit before them.
 	managerUnits = "pacemaker.service pacemaker_remote.service"
 )
 
-// dropIn keeps systemd from stopping a unit at shutdown before the cluster does,
-// and from starting a service again on its own.
+// dropIn returns the text of the drop-in that prevents systemd from stopping a unit at
+// shutdown before the cluster does, and from restarting a service on its own.
 func dropIn(name string) string {
 	title, service := strings.CutSuffix(name, ".service")
 	if strings.HasSuffix(title, "\\") {
-		title = name // a backslash would join the line with the next
+		title = name // a trailing backslash would continue the line
 	}
 	text := "[Unit]\nDescription=Cluster Controlled " + title + "\nBefore=" + managerUnits + "\n"
 	if service {
@@ -311,40 +314,41 @@ func dropIn(name string) string {
 	return text
 }
 
-// hold puts the drop-in of a unit in force.
-func (c *Class) hold(ctx context.Context, name string) error {
+// installDropIn writes a unit's drop-in and makes systemd load it.
+func (c *Class) installDropIn(ctx context.Context, name string) error {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
 	path, text := filepath.Join(dir, dropInName), dropIn(name)
 	if old, err := os.ReadFile(path); err != nil || string(old) != text {
 		if err := errors.Join(
 			os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(text), 0o644),
-			os.Chmod(dir, 0o755), os.Chmod(path, 0o644), // whatever the umask is
+			os.Chmod(dir, 0o755), os.Chmod(path, 0o644), // regardless of the umask
 		); err != nil {
 			return fmt.Errorf("systemd: %w", err)
 		}
 	}
-	u, err := c.look(ctx, name)
+	u, err := c.unitState(ctx, name)
 	if err == nil && !u.stale && slices.Contains(u.dropIns, path) {
-		return nil // in force already: a reload costs more than the whole start
+		return nil // already loaded; a reload would cost more than the start itself
 	}
 	return c.reload(ctx)
 }
 
-// release takes the drop-in away; that it is in force until the next reload
-// mostly does no harm. The function that it returns waits for that reload.
-func (c *Class) release(ctx context.Context, name string) (wait func()) {
+// removeDropIn deletes a unit's drop-in and reloads systemd in the background. The
+// drop-in stays active until then, which is usually harmless. The returned function waits
+// for the reload.
+func (c *Class) removeDropIn(ctx context.Context, name string) (wait func()) {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
 	if err := os.Remove(filepath.Join(dir, dropInName)); err != nil {
 		return func() {}
 	}
-	_ = os.Remove(dir) // only where nothing else is in it
+	_ = os.Remove(dir) // succeeds only if the directory is empty
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer cancel()
 		if err := c.reload(ctx); err != nil {
-			c.cfg.Log.Warn("systemd did not reload", "error", err)
+			c.cfg.Log.Warn("cannot reload systemd", "error", err)
 		}
 	}()
 	return func() { <-done }

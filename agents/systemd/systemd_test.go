@@ -20,12 +20,12 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A fake is a manager with one unit.
+// A fake is a manager that has a single unit.
 type fake struct {
 	u       unit
 	job1    string        // result of a job
-	after   []string      // states that follow a job, one per look
-	takes   time.Duration // of a job
+	after   []string      // successive states that the unit reports, one per query
+	takes   time.Duration // duration of a job
 	err     error
 	leaving bool // pacemaker.service has a job
 	log     []string
@@ -76,7 +76,7 @@ func run(t *testing.T, c *Class, action string) agents.Result {
 	return c.Run(t.Context(), agents.Request{Type: "web", Action: action, Timeout: 20 * time.Second})
 }
 
-func TestActionsByTheUnitsState(t *testing.T) {
+func TestResultDependsOnUnitState(t *testing.T) {
 	loaded := func(active string) unit { return unit{load: "loaded", active: active} }
 	gone := unit{load: "not-found", active: "inactive"}
 	for _, c := range []struct {
@@ -119,12 +119,12 @@ func TestActionsByTheUnitsState(t *testing.T) {
 	}
 }
 
-// reexecuting is a manager that loses answers, as systemd does while it executes
-// itself again.
+// reexecuting is a manager that loses replies, as systemd does while it re-executes
+// itself.
 type reexecuting struct {
 	*fake
-	lost  int  // answers still to be lost
-	takes bool // whether a job is done though its end gets lost
+	lost  int  // number of replies still to lose
+	takes bool // whether a job takes effect although its result is lost
 	jobs  int
 }
 
@@ -166,9 +166,9 @@ func (m *reexecuting) job(_ context.Context, verb, _ string) (string, error) {
 	return "done", nil
 }
 
-// However many answers get lost, and at whichever point that begins, a healthy unit
-// is found as it is, started and stopped.
-func TestNothingHealthyFailsWhileSystemdExecutesItselfAgain(t *testing.T) {
+// Monitor, start and stop of a healthy unit must succeed no matter how many replies are
+// lost.
+func TestActionsSurviveSystemdReexec(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ action, before, after string }{
 		{"monitor", "active", "active"}, {"start", "inactive", "active"}, {"stop", "active", "inactive"},
@@ -189,7 +189,7 @@ func TestNothingHealthyFailsWhileSystemdExecutesItselfAgain(t *testing.T) {
 	}
 }
 
-func TestJobWhoseEndGotLostIsJudgedByTheUnit(t *testing.T) {
+func TestLostJobResultIsDerivedFromUnitState(t *testing.T) {
 	for takes, want := range map[bool]int{true: 1, false: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
@@ -201,7 +201,7 @@ func TestJobWhoseEndGotLostIsJudgedByTheUnit(t *testing.T) {
 	}
 }
 
-func TestSystemdThatDoesNotComeBackIsATimeoutThatSaysSo(t *testing.T) {
+func TestUnresponsiveSystemdIsNamedInTimeoutReason(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "active"}}, lost: 1 << 30}
@@ -214,7 +214,7 @@ func TestSystemdThatDoesNotComeBackIsATimeoutThatSaysSo(t *testing.T) {
 	})
 }
 
-func TestAnyUnitThatSystemdAllowsAndTheTruthAboutTheOthers(t *testing.T) {
+func TestValidAndInvalidUnitNames(t *testing.T) {
 	for typ, can := range map[string]bool{
 		`srv-my\x2ddata.mount`: true, "-.mount": true, "web": true, "getty@tty1": true, "a:b_c.d@e@f.socket": true, strings.Repeat("x", 247): true,
 		"getty@": false, "@x": false, "": false, "../web": false, "my web": false, "größe": false, strings.Repeat("x", 248): false,
@@ -237,7 +237,7 @@ func TestAnyUnitThatSystemdAllowsAndTheTruthAboutTheOthers(t *testing.T) {
 	}
 }
 
-func TestDropInsOfAllKindsOfUnits(t *testing.T) {
+func TestDropInForEachUnitType(t *testing.T) {
 	for name, want := range map[string]string{
 		"web.service":          "[Unit]\nDescription=Cluster Controlled web\nBefore=pacemaker.service pacemaker_remote.service\n\n[Service]\nRestart=no\n",
 		`srv-my\x2ddata.mount`: "[Unit]\nDescription=Cluster Controlled srv-my\\x2ddata.mount\nBefore=pacemaker.service pacemaker_remote.service\n",
@@ -256,10 +256,11 @@ func TestDropInsOfAllKindsOfUnits(t *testing.T) {
 	}
 }
 
-// 1. systemctl stop pacemaker: its stop job waits for the cluster to drain.
-// 2. The cluster stops a unit that the drop-in puts before pacemaker.service, so
-// systemd lets the unit's stop job wait for the job of step 1.
-func TestStopDoesNotWaitForTheManagerThatWaitsForIt(t *testing.T) {
+// "systemctl stop pacemaker" waits for the cluster to stop its resources. The drop-in
+// orders a resource's unit before pacemaker.service, so systemd would make the unit's
+// stop job wait for that of pacemaker.service. The drop-in must therefore be removed
+// first.
+func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done", leaving: true}
 	c := class(t, f)
 	if r := run(t, c, "start"); r.Exit != agents.OK {
@@ -277,7 +278,7 @@ func TestStopDoesNotWaitForTheManagerThatWaitsForIt(t *testing.T) {
 	}
 }
 
-// hooked is a fake that tells when a job begins.
+// hooked is a fake that calls a function when a job begins.
 type hooked struct {
 	*fake
 	begins func()
@@ -288,7 +289,7 @@ func (h *hooked) job(ctx context.Context, verb, name string) (string, error) {
 	return h.fake.job(ctx, verb, name)
 }
 
-func TestDropInIsThereWhileTheClusterHoldsTheUnit(t *testing.T) {
+func TestDropInExistsWhileUnitIsStarted(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done"}
 	c := class(t, f)
 	path := filepath.Join(c.cfg.DropInDir, "web.service.d", "50-pacemaker.conf")
@@ -334,6 +335,6 @@ func TestNamesListAndMetadata(t *testing.T) {
 		t.Error(text, err)
 	}
 	if _, err := class(t, &fake{u: unit{load: "not-found"}}).Metadata(t.Context(), "", "none"); !errors.Is(err, ErrNotFound) {
-		t.Errorf("metadata of nothing: %v", err)
+		t.Errorf("metadata of a missing unit: %v", err)
 	}
 }

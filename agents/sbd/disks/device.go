@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 )
 
-// How a quorum disk begins, and where it ends. This layer may not import its package.
+// The magic string and the size of a quorum disk. They are repeated here because this
+// layer may not import the quorum disk package.
 const (
 	quorumMagic = "QUORATE-QDISK\n"
 	quorumSize  = 386 * 4096
@@ -27,25 +28,26 @@ const (
 
 const fileSector = 512
 
-// A device is opened for each operation, so that a path may come back as another disk.
+// A device is an open SBD disk. It is reopened for each operation, because the path may
+// refer to a different disk after a failure.
 type device struct {
 	*os.File
 	sector int
-	base   int64 // of the header
+	base   int64 // byte offset of the SBD header
 }
 
 func open(path string, mode int) (*device, error) {
 	st, err := os.Stat(path)
 	if err != nil {
-		return nil, errors.Unwrap(err) // the caller names the path
+		return nil, errors.Unwrap(err) // the caller adds the path
 	}
 	block := st.Mode().Type() == fs.ModeDevice
-	if !block && !st.Mode().IsRegular() { // to open a watchdog by mistake would arm it
-		return nil, errors.New("it is neither a block device nor a file")
+	if !block && !st.Mode().IsRegular() { // opening a watchdog device by mistake would arm it
+		return nil, errors.New("not a block device or a regular file")
 	}
 	f, err := os.OpenFile(path, mode|unix.O_DIRECT|unix.O_DSYNC, 0)
 	if err != nil {
-		return nil, fmt.Errorf("open it for direct I/O: %w", errors.Unwrap(err))
+		return nil, fmt.Errorf("open for direct I/O: %w", errors.Unwrap(err))
 	}
 	d := &device{File: f, sector: fileSector}
 	if err := d.measure(block); err != nil {
@@ -58,7 +60,7 @@ func (d *device) measure(block bool) error {
 	if block {
 		size, err := unix.IoctlGetUint32(int(d.Fd()), unix.BLKSSZGET)
 		if err != nil {
-			return fmt.Errorf("ask for its sector size: %w", err)
+			return fmt.Errorf("get the sector size: %w", err)
 		}
 		d.sector = int(size)
 	}
@@ -69,12 +71,12 @@ func (d *device) measure(block bool) error {
 	return err
 }
 
-// read returns the header and so many slots.
+// read returns the header and the first slots of the disk.
 func (d *device) read(slots int) ([]byte, error) {
 	b := aligned(sbd.Size(slots, d.sector))
 	_, err := d.ReadAt(b, d.base)
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("it is too small: %d bytes are needed", d.base+int64(sbd.Size(sbd.MaxSlots, d.sector)))
+		err = fmt.Errorf("the disk is too small: %d bytes are needed", d.base+int64(sbd.Size(sbd.MaxSlots, d.sector)))
 	}
 	return b, err
 }
@@ -86,7 +88,8 @@ func (d *device) write(w sbd.Write) error {
 	return err
 }
 
-// read opens a disk for reading only: udev examines a device each time that a writer closes it.
+// read reads and parses a disk. It opens the disk read-only, because udev probes a device
+// whenever a writer closes it.
 func read(path string, slots int) (sbd.Table, error) {
 	d, err := open(path, os.O_RDONLY)
 	if err != nil {
@@ -108,12 +111,13 @@ func write(path string, w sbd.Write) error {
 	return errors.Join(d.write(w), d.Close())
 }
 
-// Create formats a disk. Unless forced it overwrites nothing but zeros.
+// Create formats a disk. Unless force is set, it refuses to overwrite anything other than
+// zeros.
 func Create(path string, t sbd.Timeouts, force bool) error {
 	if err := t.Check(); err != nil {
 		return err
 	}
-	d, err := open(path, os.O_RDWR|unix.O_EXCL) // the kernel refuses a device that is mounted
+	d, err := open(path, os.O_RDWR|unix.O_EXCL) // O_EXCL fails for a mounted device
 	if err != nil {
 		return err
 	}
@@ -124,16 +128,16 @@ func Create(path string, t sbd.Timeouts, force bool) error {
 	}
 	if !force && slices.Max(old) != 0 {
 		if _, err := sbd.Parse(old, d.sector); err == nil {
-			return errors.New("it is formatted already: quorate sbd create --force empties it")
+			return errors.New("the disk is already formatted; use quorate sbd create --force to format it again")
 		}
-		return errors.New("it holds other data: quorate sbd create --force overwrites them")
+		return errors.New("the disk holds other data; use quorate sbd create --force to overwrite it")
 	}
 	h := sbd.Header{Timeouts: t, Slots: sbd.MaxSlots, SectorSize: d.sector, Minor: 1}
 	_, _ = rand.Read(h.UUID[:]) // never fails
 	return d.write(sbd.Write{Data: h.Image()})
 }
 
-// aligned returns a buffer that direct I/O takes.
+// aligned returns a page-aligned buffer, as direct I/O requires.
 func aligned(n int) []byte {
 	const page = 4096
 	b := make([]byte, n+page)

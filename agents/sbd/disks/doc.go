@@ -1,11 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package disks does the input and output of package sbd, on block devices and on files
-// of a shared file system, always past the kernel's cache.
+// Package disks performs the I/O for package sbd. It works on block devices and on files
+// in a shared file system, and always bypasses the page cache.
 //
-// The mailboxes begin at a disk's first byte, where the program sbd has them. On a quorum
-// disk they lie behind its blocks, where only Quorate finds them.
+// The SBD data normally starts at the first byte of a disk, where the sbd program expects
+// it. On a quorum disk, it follows the quorum blocks, where only Quorate can find it.
 //
-// A disk may hang for good, so each has a goroutine of its own that nobody waits for.
+// I/O on a disk can hang forever, so each disk has its own goroutine, which is never
+// waited for.
 package disks

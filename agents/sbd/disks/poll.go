@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// patience is how long [Tables] waits for a disk.
-	patience = 5 * time.Second
-	// maxClaims bounds how often [Allocate] loses a slot to a rival.
+	// readTimeout is how long [Tables] waits for a disk.
+	readTimeout = 5 * time.Second
+	// maxClaims limits how often [Allocate] retries after another node takes the slot.
 	maxClaims = 8
 )
 
-// A Turn is a reading whose disk waits for [Turn.Then].
+// A Turn is one reading of a disk. The disk's goroutine waits until [Turn.Then] is
+// called.
 type Turn struct {
 	sbd.Reading
 	next chan<- next
@@ -34,12 +35,13 @@ type next struct {
 	pause time.Duration
 }
 
-// Then has the disk written to, unless w is nil, and read again after a pause.
+// Then tells the disk's goroutine to write w, if it is not nil, and to read the disk
+// again after the pause.
 func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- next{w, pause} }
 
-// Poll reads a node's slot on each of the devices until ctx is done.
+// Poll repeatedly reads a node's slot on each device until ctx is done.
 func Poll(ctx context.Context, c clock.Clock, devices []string, node string) <-chan Turn {
-	turns := make(chan Turn, len(devices)) // no disk has more than one turn at a time
+	turns := make(chan Turn, len(devices)) // each disk has at most one outstanding turn
 	for i, path := range devices {
 		go poll(ctx, c, i, path, node, turns)
 	}
@@ -79,7 +81,7 @@ func pause(ctx context.Context, c clock.Clock, d time.Duration) {
 	}
 }
 
-// Send delivers a message to a node, as [sbd.Sender] does it.
+// Send delivers a message to a node by running an [sbd.Sender] on the disks.
 func Send(ctx context.Context, c clock.Clock, s sbd.Settings, to string, m sbd.Message) error {
 	if err := sbd.CheckName(to); err != nil {
 		return err
@@ -104,9 +106,9 @@ func Send(ctx context.Context, c clock.Clock, s sbd.Settings, to string, m sbd.M
 	}
 }
 
-// Tables reads all of each device once, and returns a table or an error for each.
+// Tables reads each device once and returns a table or an error for each.
 func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	tables := make([]sbd.Table, len(devices))
 	faults := slices.Repeat([]error{sbd.ErrSilent}, len(devices))
@@ -121,7 +123,7 @@ func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, 
 	return tables, faults
 }
 
-// Allocate gives a node a slot on a disk, unless it has one.
+// Allocate assigns a slot on a disk to a node, unless the node already has one.
 func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 	if err := sbd.CheckName(node); err != nil {
 		return err
@@ -140,5 +142,5 @@ func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 		}
 		pause(ctx, c, t.Header.Allocate)
 	}
-	return errors.New("other nodes took each slot that was claimed: try again")
+	return errors.New("other nodes kept taking the claimed slot; try again")
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// Ours returns the variables of a node's own daemons.
+// Ours returns the SBD variables from Quorate's configuration file.
 func Ours(node paths.Tree) (sbd.Variables, error) { return variables(node, "/etc/default/quorate") }
 
-// Theirs returns the variables of the daemon sbd.
+// Theirs returns the variables from the sbd daemon's configuration file.
 func Theirs(node paths.Tree) (sbd.Variables, error) {
 	return variables(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
 }
@@ -32,18 +32,18 @@ func variables(node paths.Tree, files ...string) (sbd.Variables, error) {
 	return nil, nil
 }
 
-// Configured returns what a node sends messages with: its name, and the given devices or
-// else those that it watches, by lrmd or by sbd.
+// Configured returns the settings that a node uses to send messages. If devices is empty,
+// it uses the devices that lrmd or sbd monitors on the node.
 func Configured(node paths.Tree, devices []string) (sbd.Settings, error) {
 	v, err := Ours(node)
 	if err == nil && len(v.Devices()) == 0 {
 		v, err = Theirs(node)
 	}
-	host, nameless := os.Hostname()
-	if err = errors.Join(err, nameless); err != nil {
-		return sbd.Settings{}, fmt.Errorf("read the settings of SBD: %w", err)
+	host, hostErr := os.Hostname()
+	if err = errors.Join(err, hostErr); err != nil {
+		return sbd.Settings{}, fmt.Errorf("read the SBD settings: %w", err)
 	}
-	s, _ := v.Settings(host) // what only a watcher reads must not keep a node from fencing
+	s, _ := v.Settings(host) // errors in watcher-only settings must not prevent fencing
 	if len(devices) > 0 {
 		s.Devices = devices
 	}

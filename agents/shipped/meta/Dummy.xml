@@ -3,27 +3,27 @@
 <resource-agent name="Dummy" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">
-Does nothing but note in a file whether it is started: for tests, and as a place holder that other resources can follow.
+Only records in a file whether it is started. Use it for tests, or as a placeholder that other resources can depend on.
   </longdesc>
   <shortdesc lang="en">Stateless resource that does nothing</shortdesc>
   <parameters>
     <parameter name="state" unique-group="state">
       <longdesc lang="en">
-Where to note that the resource is started. By default a file of the resource's name in the agents' run folder.
+The file that records that the resource is started. The default is a file named after the resource in the agents' runtime directory.
       </longdesc>
       <shortdesc lang="en">State file</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="passwd" reloadable="1">
       <longdesc lang="en">
-Is not used; for tests of how secrets are treated.
+Not used. It exists to test the handling of secrets.
       </longdesc>
       <shortdesc lang="en">Password</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="fake" reloadable="1">
       <longdesc lang="en">
-Is not used; change it to see what a change of parameters does.
+Not used. Change it to see how the cluster reacts to a parameter change.
       </longdesc>
       <shortdesc lang="en">Fake attribute</shortdesc>
       <content type="string" default="dummy"/>
@@ -32,19 +32,19 @@ Is not used; change it to see what a change of parameters does.
       <longdesc lang="en">
 How many seconds start, stop and monitor wait before they act.
       </longdesc>
-      <shortdesc lang="en">Time that each action takes</shortdesc>
+      <shortdesc lang="en">Duration of each action</shortdesc>
       <content type="string" default="0"/>
     </parameter>
     <parameter name="fail_start_on" reloadable="1">
       <longdesc lang="en">
-On the node of this name, start fails.
+The name of a node on which the start action fails.
       </longdesc>
       <shortdesc lang="en">Node to fail on</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="envfile" reloadable="1">
       <longdesc lang="en">
-Is not used.
+Not used.
       </longdesc>
       <shortdesc lang="en">Environment dump</shortdesc>
       <content type="string"/>

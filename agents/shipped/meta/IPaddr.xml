@@ -3,48 +3,48 @@
 <resource-agent name="IPaddr" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">
-Puts an IPv4 or IPv6 address on an interface of this node and tells the network that it moved here. On stop the address is removed.
+Adds an IPv4 or IPv6 address to an interface of this node and announces the new location to the network. Stop removes the address.
   </longdesc>
   <shortdesc lang="en">Manages a floating IPv4 or IPv6 address</shortdesc>
   <parameters>
     <parameter name="ip" unique-group="address" required="1">
       <longdesc lang="en">
-The address to put on an interface, such as 192.0.2.10 or 2001:db8::10.
+The address to add, such as 192.0.2.10 or 2001:db8::10.
       </longdesc>
       <shortdesc lang="en">IPv4 or IPv6 address</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="nic">
       <longdesc lang="en">
-The interface to put the address on. By default the one that has a directly connected network with the address; must be set for link-local IPv6 addresses. A label may follow after a colon.
+The interface to add the address to, optionally followed by a colon and a label. The default is the interface whose directly connected network contains the address. It is required for link-local IPv6 addresses.
       </longdesc>
       <shortdesc lang="en">Network interface</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="cidr_netmask">
       <longdesc lang="en">
-The prefix length (24), or for IPv4 a mask (255.255.255.0). By default that of the connected network.
+The prefix length (24) or, for IPv4, the netmask (255.255.255.0). The default is that of the connected network.
       </longdesc>
       <shortdesc lang="en">Prefix length</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="broadcast">
       <longdesc lang="en">
-The broadcast address (IPv4), or + or - for the last or the first address of the network. By default the last.
+The IPv4 broadcast address. Use + for the last address of the network (the default) or - for the first.
       </longdesc>
       <shortdesc lang="en">Broadcast address</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="iflabel">
       <longdesc lang="en">
-A label for the address, shown after the name of the interface (IPv4).
+A label for an IPv4 address, shown after the interface name.
       </longdesc>
       <shortdesc lang="en">Label</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="arp_count">
       <longdesc lang="en">
-How often the address is announced after the start (gratuitous ARP, unsolicited neighbour advertisement); 0 is never.
+How many times the address is announced after a start, by gratuitous ARP or unsolicited neighbor advertisement. 0 disables announcements.
       </longdesc>
       <shortdesc lang="en">Number of announcements</shortdesc>
       <content type="integer" default="5"/>
@@ -58,112 +58,112 @@ Milliseconds between announcements.
     </parameter>
     <parameter name="arp_bg">
       <longdesc lang="en">
-Whether announcements after the first are sent after the start is done.
+Whether to repeat the announcements in the background, so that the start does not wait for them.
       </longdesc>
       <shortdesc lang="en">Announce in the background</shortdesc>
       <content type="string" default="true"/>
     </parameter>
     <parameter name="nodad">
       <longdesc lang="en">
-Use an IPv6 address at once, without asking whether another machine has it.
+Use an IPv6 address immediately, without checking whether another machine has it.
       </longdesc>
       <shortdesc lang="en">No duplicate address detection</shortdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="noprefixroute">
       <longdesc lang="en">
-Do not add the route of the network with the address.
+Do not add a route for the address's network.
       </longdesc>
       <shortdesc lang="en">No route for the prefix</shortdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="preferred_lft">
       <longdesc lang="en">
-Seconds for which the address is preferred as a source, or forever. With 0 this machine's connections use another address.
+The number of seconds for which the address is preferred as a source address, or "forever". With 0, outgoing connections use another address.
       </longdesc>
       <shortdesc lang="en">Preferred lifetime</shortdesc>
       <content type="string" default="forever"/>
     </parameter>
     <parameter name="lvs_support">
       <longdesc lang="en">
-For a load balancer (LVS, direct routing) whose servers have the address on lo (IPv4): it is taken off lo while the resource runs here, and put back on stop.
+Support an LVS load balancer with direct routing, whose real servers have the IPv4 address on lo. The address is removed from lo while the resource runs on the node, and restored on stop.
       </longdesc>
       <shortdesc lang="en">Load balancer</shortdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="lvs_ipv6_addrlabel">
       <longdesc lang="en">
-For a load balancer (LVS, direct routing) with an IPv6 address: the address gets a label of its own, so that connections of this machine do not use it as their source.
+Support an LVS load balancer with direct routing and an IPv6 address. The address gets its own address label, so that outgoing connections do not use it as their source.
       </longdesc>
       <shortdesc lang="en">Load balancer with IPv6</shortdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="lvs_ipv6_addrlabel_value">
       <longdesc lang="en">
-The label of lvs_ipv6_addrlabel; one that "ip addrlabel list" does not show.
+The label that lvs_ipv6_addrlabel uses. Choose one that "ip addrlabel list" does not show.
       </longdesc>
       <shortdesc lang="en">Label of the IPv6 address</shortdesc>
       <content type="integer" default="99"/>
     </parameter>
     <parameter name="mac">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="clusterip_hash">
       <longdesc lang="en">
-Is refused: instances of a clone cannot share one address, since Linux has no CLUSTERIP any more. Use a load balancer such as LVS.
+Not supported. Clone instances cannot share one address, because Linux no longer has CLUSTERIP. Use a load balancer such as LVS.
       </longdesc>
-      <shortdesc lang="en">Refused</shortdesc>
+      <shortdesc lang="en">Not supported</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="unique_clone_address">
       <longdesc lang="en">
-Each instance of a globally unique clone has an address of its own: ip plus the number of the instance.
+Give each instance of a globally unique clone its own address, which is ip plus the instance number.
       </longdesc>
       <shortdesc lang="en">An address for each instance</shortdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="arp_count_refresh">
       <longdesc lang="en">
-How often the address is announced with each monitor, for neighbours that have missed its move.
+How many times the address is announced during each monitor, for neighbors that missed the move.
       </longdesc>
-      <shortdesc lang="en">Announcements while monitored</shortdesc>
+      <shortdesc lang="en">Announcements per monitor</shortdesc>
       <content type="integer" default="0"/>
     </parameter>
     <parameter name="arp_sender">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="send_arp_opts">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="flush_routes">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="boolean"/>
     </parameter>
     <parameter name="run_arping">
       <longdesc lang="en">
-Ask the network for another machine with the IPv4 address first, which takes two seconds; the start fails if one answers.
+Check first whether another machine has the IPv4 address, and fail the start if one does. The check takes two seconds.
       </longdesc>
       <shortdesc lang="en">Look for a duplicate address</shortdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="network_namespace">
       <longdesc lang="en">
-The network namespace in which the interface is (see ip-netns(8)). By default that of the cluster.
+The network namespace of the interface (see ip-netns(8)). The default is the cluster's own namespace.
       </longdesc>
       <shortdesc lang="en">Network namespace</shortdesc>
       <content type="string"/>
@@ -191,21 +191,21 @@ Older name of arp_bg.
     </parameter>
     <parameter name="ARP_NETMASK">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="local_start_script">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="local_stop_script">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>

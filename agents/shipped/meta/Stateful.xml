@@ -3,27 +3,27 @@
 <resource-agent name="Stateful" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">
-Notes its role in a file and sets its promotion score as an agent with roles does: for tests of promotable clones.
+Records its role in a file and sets a promotion score, as a real promotable agent does. Use it to test promotable clones.
   </longdesc>
-  <shortdesc lang="en">Resource with roles that does nothing</shortdesc>
+  <shortdesc lang="en">Promotable resource that does nothing</shortdesc>
   <parameters>
     <parameter name="state" unique-group="state">
       <longdesc lang="en">
-Where to note that the resource is started. By default a file of the resource's name in the agents' run folder.
+The file that records that the resource is started. The default is a file named after the resource in the agents' runtime directory.
       </longdesc>
       <shortdesc lang="en">State file</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="envfile" reloadable="1">
       <longdesc lang="en">
-Is not used.
+Not used.
       </longdesc>
       <shortdesc lang="en">Environment dump</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="notify_delay" reloadable="1">
       <longdesc lang="en">
-Is not used.
+Not used.
       </longdesc>
       <shortdesc lang="en">Delay of notifications</shortdesc>
       <content type="string" default="0"/>
@@ -32,7 +32,7 @@ Is not used.
       <longdesc lang="en">
 How many seconds start, stop and monitor wait before they act.
       </longdesc>
-      <shortdesc lang="en">Time that each action takes</shortdesc>
+      <shortdesc lang="en">Duration of each action</shortdesc>
       <content type="string" default="0"/>
     </parameter>
   </parameters>

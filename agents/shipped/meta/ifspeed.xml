@@ -1,7 +1,7 @@
 <?xml version="1.0"?>
 <resource-agent name="ifspeed" version="1.0">
   <version>1.1</version>
-  <longdesc lang="en">Sets a node attribute to the speed of a network interface, and to 0 without a carrier. Bridges, bonds and VLANs count for the working interfaces below them; a balancing bond for 80 % of their sum.</longdesc>
+  <longdesc lang="en">Sets a node attribute to the speed of a network interface, or to 0 if it has no carrier. The speed of a bridge, bond or VLAN is derived from the underlying interfaces that are up. A load-balancing bond counts as 80% of their sum.</longdesc>
   <shortdesc lang="en">Speed of an interface as a node attribute</shortdesc>
   <parameters>
     <parameter name="name" unique-group="name">
@@ -10,7 +10,7 @@
       <content type="string" default="ifspeed"/>
     </parameter>
     <parameter name="iface">
-      <longdesc lang="en">The interface; needed unless ip is set.</longdesc>
+      <longdesc lang="en">The interface to measure. It is required unless ip is set.</longdesc>
       <shortdesc lang="en">Interface</shortdesc>
       <content type="string"/>
     </parameter>
@@ -20,17 +20,17 @@
       <content type="string"/>
     </parameter>
     <parameter name="bridge_ports" reloadable="1">
-      <longdesc lang="en">The ports of a bridge that count; detect takes those towards the root bridge.</longdesc>
+      <longdesc lang="en">The bridge ports to include. The value "detect" selects the ports that lead to the root bridge.</longdesc>
       <shortdesc lang="en">Uplinks</shortdesc>
       <content type="string" default="detect"/>
     </parameter>
     <parameter name="weight_base" reloadable="1">
-      <longdesc lang="en">The value for 1 Gbit/s.</longdesc>
+      <longdesc lang="en">The attribute value for a speed of 1 Gbit/s.</longdesc>
       <shortdesc lang="en">Weight</shortdesc>
       <content type="integer" default="1000"/>
     </parameter>
     <parameter name="dampen" reloadable="1">
-      <longdesc lang="en">How long a new value is held back before the cluster acts on it.</longdesc>
+      <longdesc lang="en">How long the cluster waits for further changes before it acts on a new value.</longdesc>
       <shortdesc lang="en">Dampening</shortdesc>
       <content type="string" default="5s"/>
     </parameter>
@@ -40,7 +40,7 @@
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="state" unique-group="state">
-      <longdesc lang="en">The file that notes the start; by default one in /run.</longdesc>
+      <longdesc lang="en">The file that records that the resource is started. The default is a file in /run.</longdesc>
       <shortdesc lang="en">State file</shortdesc>
       <content type="string"/>
     </parameter>

@@ -3,20 +3,20 @@
 <resource-agent name="ping" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">
-Pings hosts and sets a node attribute to the number of those that answer, times a multiplier, so that rules can keep resources on well connected nodes.
+Pings hosts and sets a node attribute to the number of hosts that reply, times a multiplier. Rules can use the attribute to keep resources on well-connected nodes.
   </longdesc>
   <shortdesc lang="en">Node connectivity</shortdesc>
   <parameters>
     <parameter name="state" unique-group="state">
       <longdesc lang="en">
-Where to note that the resource is started. By default a file of the resource's name in the agents' run folder.
+The file that records that the resource is started. The default is a file named after the resource in the agents' runtime directory.
       </longdesc>
       <shortdesc lang="en">State file</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="pidfile">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
@@ -37,21 +37,21 @@ The name of the node attribute.
     </parameter>
     <parameter name="multiplier" reloadable="1">
       <longdesc lang="en">
-By how much each host that answers counts.
+The amount that each reachable host adds to the attribute.
       </longdesc>
       <shortdesc lang="en">Value of a host</shortdesc>
       <content type="integer" default="1"/>
     </parameter>
     <parameter name="host_list" required="1" reloadable="1">
       <longdesc lang="en">
-The hosts to ping, separated by blanks.
+The hosts to ping, separated by spaces.
       </longdesc>
       <shortdesc lang="en">Hosts</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="attempts" reloadable="1">
       <longdesc lang="en">
-How many requests are sent to a host before it counts as not reachable.
+How many requests are sent to a host before it is considered unreachable.
       </longdesc>
       <shortdesc lang="en">Attempts</shortdesc>
       <content type="integer" default="3"/>
@@ -60,40 +60,40 @@ How many requests are sent to a host before it counts as not reachable.
       <longdesc lang="en">
 How many seconds to wait for each answer.
       </longdesc>
-      <shortdesc lang="en">Time for an answer</shortdesc>
+      <shortdesc lang="en">Reply timeout</shortdesc>
       <content type="integer" default="2"/>
     </parameter>
     <parameter name="options">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="failure_score" reloadable="1">
       <longdesc lang="en">
-If the value is less than this the monitor fails.
+The monitor fails if the attribute's value is less than this.
       </longdesc>
-      <shortdesc lang="en">Least value</shortdesc>
+      <shortdesc lang="en">Minimum value</shortdesc>
       <content type="integer" default="0"/>
     </parameter>
     <parameter name="failure_retries">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="integer"/>
     </parameter>
     <parameter name="use_fping">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="boolean"/>
     </parameter>
     <parameter name="debug">
       <longdesc lang="en">
-Is accepted for the sake of existing configurations and has no effect.
+Accepted for compatibility with existing configurations. It has no effect.
       </longdesc>
       <shortdesc lang="en">No effect</shortdesc>
       <content type="string"/>

@@ -3,7 +3,7 @@
 <resource-agent name="webdemo" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">
-A small web server that says which node it runs on, or serves a folder: for demonstrations and tests.
+A small web server for demonstrations and tests. It shows which node it runs on, or serves a directory.
   </longdesc>
   <shortdesc lang="en">Web server for demonstrations</shortdesc>
   <parameters>
@@ -16,21 +16,21 @@ The TCP port.
     </parameter>
     <parameter name="address" unique-group="socket">
       <longdesc lang="en">
-The address to listen on; all by default.
+The address to listen on. The default is all addresses.
       </longdesc>
       <shortdesc lang="en">Address</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="docroot">
       <longdesc lang="en">
-A folder to serve instead of the built-in page.
+A directory to serve instead of the built-in page.
       </longdesc>
-      <shortdesc lang="en">Folder</shortdesc>
+      <shortdesc lang="en">Directory</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="text">
       <longdesc lang="en">
-What the built-in page says.
+The text of the built-in page.
       </longdesc>
       <shortdesc lang="en">Text</shortdesc>
       <content type="string" default="It works."/>

@@ -16,10 +16,9 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-// Where there is no agent at all, a probe and a stop of whatever the configuration
-// names say that nothing is installed or runs, never that they could not be run:
-// for that a node would be fenced.
-func TestProbesAndStopsOfAnythingEndWithTheTruth(t *testing.T) {
+// If an agent does not exist, a probe or stop must report "not installed", "not running"
+// or success for any configuration. An execution error would get the node fenced.
+func TestProbeAndStopOfMissingAgentNeverFail(t *testing.T) {
 	none := t.TempDir()
 	classes := map[string]interface {
 		Run(ctx context.Context, req agents.Request) agents.Result
@@ -28,7 +27,7 @@ func TestProbesAndStopsOfAnythingEndWithTheTruth(t *testing.T) {
 		"lsb":     lsb.New(lsb.Config{Dir: none}),
 		"stonith": fence.New(fence.Config{Dirs: []string{none}, State: none}),
 	}
-	truth := map[string][]agents.ExitCode{
+	acceptable := map[string][]agents.ExitCode{
 		"monitor": {agents.NotInstalled, agents.NotRunning},
 		"stop":    {agents.OK, agents.NotInstalled},
 	}
@@ -39,7 +38,7 @@ func TestProbesAndStopsOfAnythingEndWithTheTruth(t *testing.T) {
 			Params: rapid.MapOf(word, word).Draw(t, "params"),
 		}
 		for name, class := range classes {
-			for action, want := range truth {
+			for action, want := range acceptable {
 				req.Action = action
 				if r := class.Run(context.Background(), req); !slices.Contains(want, r.Exit) || r.Status != agents.StatusDone && r.Status != agents.StatusNotInstalled {
 					t.Errorf("%s of %s: %v, %v: %s", action, name, r.Exit, r.Status, r.Reason)

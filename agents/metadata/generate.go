@@ -15,7 +15,7 @@ import (
 
 const doctype = "<?xml version=\"1.0\"?>\n<!DOCTYPE resource-agent SYSTEM \"ra-api-1.dtd\">\n"
 
-// Systemd makes the metadata of a unit from its description.
+// Systemd generates metadata for a systemd unit from its description.
 func Systemd(name, description string) string {
 	return doctype + fmt.Sprintf(`<resource-agent name="%[1]s" version="0.1">
   <version>1.1</version>
@@ -36,7 +36,7 @@ func Systemd(name, description string) string {
 `, escape(name), escape(description))
 }
 
-// lsbInfo is what an init script's INIT INFO block says.
+// lsbInfo is the content of an init script's INIT INFO block.
 type lsbInfo struct {
 	fields map[string]string
 	short  string
@@ -48,8 +48,8 @@ var lsbKeys = []string{
 	"Default-Start", "Default-Stop",
 }
 
-// LSB makes the metadata of an init script from the comment block that the
-// Linux Standard Base defines; the script need not have one.
+// LSB generates metadata for an init script from the INIT INFO comment block defined by
+// the Linux Standard Base. The block is optional.
 func LSB(name string, script []byte) string {
 	info := parseInitInfo(script)
 	short := info.short
@@ -88,7 +88,7 @@ func LSB(name string, script []byte) string {
 `, escape(name), escape(long), escape(short), special.String())
 }
 
-// maxInitInfo bounds the lines read of an init script.
+// maxInitInfo is the maximum number of lines that are searched for the INIT INFO block.
 const maxInitInfo = 1000
 
 func parseInitInfo(script []byte) lsbInfo {
@@ -134,14 +134,15 @@ func parseInitInfo(script []byte) lsbInfo {
 
 func escape(s string) string {
 	var b strings.Builder
-	// EscapeText replaces what XML cannot hold; a Builder does not fail.
+	// EscapeText replaces characters that are invalid in XML. Writing to a Builder cannot
+	// fail.
 	_ = xml.EscapeText(&b, []byte(s))
 	return b.String()
 }
 
-// Fence completes a fence agent's metadata for display, as configuration tools
-// expect it: start and stop actions are there, and the parameters that the
-// cluster fills in itself are not required.
+// Fence adjusts a fence agent's metadata to what configuration tools expect. It adds the
+// start and stop actions, and marks the parameters that the cluster fills in as not
+// required.
 func Fence(text string) (string, error) {
 	if _, err := Parse([]byte(text)); err != nil {
 		return "", err

@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// When systemd re-executes itself, for example during an upgrade, replies and job
+// completion signals are lost, but units and jobs are not. Requests are therefore
+// retried, and the result of a job is derived from the unit's state.
+
+// retry repeats a request until systemd replies or ctx is done.
+func retry[T any](ctx context.Context, c *Class, request func(context.Context) (T, error)) (T, error) {
+	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
+		v, err := request(ctx)
+		if !errors.Is(err, errLost) || !c.pause(ctx, wait) {
+			return v, err
+		}
+	}
+}
+
+// pause sleeps for d. It returns false if ctx is done first.
+func (c *Class) pause(ctx context.Context, d time.Duration) bool {
+	t := c.cfg.Clock.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C():
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (c *Class) unitState(ctx context.Context, name string) (unit, error) {
+	return retry(ctx, c, func(ctx context.Context) (unit, error) { return c.mgr.unit(ctx, name) })
+}
+
+func (c *Class) reload(ctx context.Context) error {
+	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, c.mgr.reload(ctx) })
+	return err
+}
+
+// job runs a job and returns its result. If the result is lost, job submits the job
+// again, unless the unit has already reached the desired state. That is safe because
+// systemd merges the new request with a job that is still queued or running.
+func (c *Class) job(ctx context.Context, verb, name string) (string, error) {
+	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
+		result, err := c.mgr.job(ctx, verb, name)
+		if !errors.Is(err, errLost) || !c.pause(ctx, wait) {
+			return result, err
+		}
+		u, err := c.unitState(ctx, name)
+		if err != nil {
+			return "", err
+		}
+		if verb == "start" && up(u) || verb == "stop" && !up(u) && u.active != "deactivating" {
+			return "done", nil
+		}
+	}
+}
