@@ -80,7 +80,7 @@ func TestInvalidInputIsReportedWithTheReason(t *testing.T) {
 	for args, want := range map[string]string{
 		"-d 2024-14-01": "iso8601 \terror: \"2024-14-01\": there is no month 14\niso8601: Invalid date/time specified: 2024-14-01\n",
 		"-D P1X":        "iso8601 \terror: \"P1X\": unknown unit\niso8601: Invalid duration specified: P1X\n",
-		"-p 2024/x":     "iso8601 \terror: \"x\": no date\niso8601: Invalid interval specified: 2024/x\n",
+		"-p 2024/x":     "iso8601 \terror: \"x\": invalid date\niso8601: Invalid interval specified: 2024/x\n",
 	} {
 		if out, complaints, code := call(t, args); code != exit.InvalidParam || out != "" || complaints != want {
 			t.Errorf("%s: exit code %d, %q, %q", args, code, out, complaints)

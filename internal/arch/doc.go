@@ -1,10 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package arch holds no code: its tests keep the shape of the tree. They check
-// that packages import only toward the left of the order that
-// docs/architecture.md draws, that protobuf and gRPC stop at the servers and
-// clients, that pure cores stay pure, that each package and each exported name
-// says what it is for, that each file carries its licence, and that none grows
-// beyond what one can read.
+// Package arch contains only tests, which enforce the structure of the source tree. They
+// check that imports follow the layer order in docs/architecture.md, that only servers
+// and clients use protobuf and gRPC, that pure cores do no I/O, that every package and
+// exported name is documented, that every file has a license header, and that no file is
+// too long.
 package arch

@@ -13,11 +13,11 @@ import (
 	"testing"
 )
 
-// oneWay are packages in which what a change touches can be read off the files: if one
-// file calls another, that one does not call it.
+// oneWay lists the packages in which no two files may call each other. That makes it easy
+// to see which files a change can affect.
 var oneWay = []string{"crmd/core", "crmd/dc", "crmd/local", "crmd/calls"}
 
-func TestCallsBetweenFilesRunOneWay(t *testing.T) {
+func TestFilesDoNotCallEachOther(t *testing.T) {
 	for _, dir := range oneWay {
 		calls := callsOf(t, filepath.Join(root, dir))
 		if len(calls) == 0 {
@@ -25,7 +25,7 @@ func TestCallsBetweenFilesRunOneWay(t *testing.T) {
 		}
 		for _, pair := range slices.SortedFunc(keysOf(calls), comparePairs) {
 			if back, both := calls[[2]string{pair[1], pair[0]}]; both && pair[0] < pair[1] {
-				t.Errorf("%s: %s calls %v of %s, which calls %v of it", dir, pair[0], calls[pair], pair[1], back)
+				t.Errorf("%s: %s calls %v in %s, which calls back %v", dir, pair[0], calls[pair], pair[1], back)
 			}
 		}
 	}
@@ -43,8 +43,9 @@ func keysOf(m map[[2]string][]string) func(yield func([2]string) bool) {
 
 func comparePairs(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 
-// callsOf returns the names of the functions that each file of a package calls of each
-// other. Methods go by their names; one that several types have counts for none.
+// callsOf returns, for each pair of files in a package, the functions that the first file
+// calls in the second. Methods are matched by name only, so a name that several types
+// share is ignored.
 func callsOf(t *testing.T, dir string) map[[2]string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))

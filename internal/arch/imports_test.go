@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// A layer is a part of the tree with the parts that it may import. The first
-// row whose folder holds a package decides.
+// A layer is a directory and the directories that its packages may import. A package
+// belongs to the first layer that contains it.
 type layer struct {
-	folder string
+	prefix string
 	may    []string
 }
 
-// everything may be imported by the programs and by the tests of the whole.
+// everything lists the layers that programs and whole-system tests may import.
 var everything = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
 
 var layers = []layer{
@@ -35,28 +35,29 @@ var layers = []layer{
 	{"crmd", everything},
 	{"cli", append([]string{"cli"}, everything...)},
 	{"console", append([]string{"console", "cli/crm"}, everything...)},
-	{"cmd/consoled", []string{"console", "internal"}}, // and no tool: it would start later
+	{"cmd/consoled", []string{"console", "internal"}}, // no tools, which would slow its startup
 	{"cmd/console-login", []string{"console/login", "internal/paths"}},
 	{"cmd", append([]string{"cli", "cmd/internal"}, everything...)},
 	{"test", append([]string{"test", "cli"}, everything...)},
 }
 
-// pureCIB are the packages of cib that only compute; pengine sees no others.
+// pureCIB lists the cib packages that do no I/O. They are the only ones that pengine may
+// import.
 var pureCIB = []string{
 	"cib/document", "cib/patch", "cib/schema", "cib/rule", "cib/attrs", "cib/xpath", "cib/opdigest", "cib/options", "cib/acl",
 }
 
-// appOnly are the parts of internal that only programs and tests use.
+// appOnly lists the internal packages that only programs and tests may import.
 var appOnly = []string{"internal/sim", "internal/testkit", "internal/arch"}
 
-func TestImportsPointLeft(t *testing.T) {
+func TestImportsFollowLayerOrder(t *testing.T) {
 	for _, s := range tree(t) {
 		if s.isTest() {
 			continue
 		}
-		i := slices.IndexFunc(layers, func(l layer) bool { return within(s.dir, l.folder) })
+		i := slices.IndexFunc(layers, func(l layer) bool { return within(s.dir, l.prefix) })
 		if i < 0 {
-			t.Errorf("%s: the folder has no place in the order of layers", s.path)
+			t.Errorf("%s: the directory does not belong to any layer", s.path)
 			continue
 		}
 		for _, imp := range s.imports {
@@ -90,7 +91,7 @@ func TestSimulationIsForTestsOnly(t *testing.T) {
 	}
 }
 
-func TestProtobufStopsAtServersAndClients(t *testing.T) {
+func TestOnlyServersAndClientsImportProtobuf(t *testing.T) {
 	for _, s := range tree(t) {
 		last := path.Base(s.dir)
 		if withinAny(s.dir, "proto", "internal/ipc") || last == "server" || last == "client" ||
@@ -99,14 +100,14 @@ func TestProtobufStopsAtServersAndClients(t *testing.T) {
 		}
 		for _, imp := range s.imports {
 			if within(imp, module+"/proto") || within(imp, "google.golang.org/grpc") || within(imp, "google.golang.org/protobuf") {
-				t.Errorf("%s imports %s outside a server or client folder", s.path, imp)
+				t.Errorf("%s imports %s outside a server or client directory", s.path, imp)
 			}
 		}
 	}
 }
 
-// cores are the folders that only compute: events and time go in, outputs come
-// out. Their subfolders are theirs to list.
+// cores lists the pure packages, which take events and the time as input and return
+// outputs. Subdirectories are not included unless they are listed too.
 var cores = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg", "messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs", "cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
@@ -121,8 +122,8 @@ var cores = []string{
 	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
-// impure are imports that a core has no use for. A generator of math/rand/v2 that
-// is seeded from outside is allowed; its global functions are not (golangci).
+// impure lists the imports that a core may not use. A math/rand/v2 generator seeded by
+// the caller is allowed, and the linter forbids that package's global functions.
 var impure = []string{"os", "os/exec", "net", "log", "log/slog", "math/rand", "crypto/rand", "syscall"}
 
 func TestCoresStayPure(t *testing.T) {

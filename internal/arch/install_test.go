@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// installer calls dist/install.sh for an image with a few stand-ins for programs.
+// installer returns an empty image directory and a function that runs dist/install.sh on
+// it with a few fake programs.
 func installer(t *testing.T) (image string, run func(mode string) string) {
 	t.Helper()
 	image, bin := t.TempDir(), t.TempDir()
@@ -49,9 +50,9 @@ func filesOf(t *testing.T, image string) []string {
 	return list
 }
 
-// What make install puts in place make uninstall takes away, and nothing of anybody
-// else's that came to stand there meanwhile.
-func TestAnInstallationIsTakenAwayWhole(t *testing.T) {
+// "make uninstall" removes everything that "make install" installed, except the settings
+// and any files that another package has replaced since.
+func TestUninstallRemovesOnlyOwnFiles(t *testing.T) {
 	image, run := installer(t)
 	run("install")
 	const settings = "/etc/default/quorate"
@@ -60,7 +61,7 @@ func TestAnInstallationIsTakenAwayWhole(t *testing.T) {
 	slices.Sort(listed)
 	slices.Sort(installed)
 	if !slices.Equal(listed, installed) {
-		t.Errorf("installed are\n%s\nlisted are\n%s", strings.Join(installed, "\n"), strings.Join(listed, "\n"))
+		t.Errorf("installed files:\n%s\nlisted files:\n%s", strings.Join(installed, "\n"), strings.Join(listed, "\n"))
 	}
 	theirs := []string{"/usr/lib/systemd/system/corosync.service", "/usr/sbin/crm"}
 	for _, f := range theirs {
@@ -75,6 +76,6 @@ func TestAnInstallationIsTakenAwayWhole(t *testing.T) {
 	left := filesOf(t, image)
 	slices.Sort(left)
 	if want := append([]string{settings}, theirs...); !slices.Equal(left, want) {
-		t.Errorf("left are %v, want %v", left, want)
+		t.Errorf("remaining files: %v, want %v", left, want)
 	}
 }

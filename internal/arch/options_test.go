@@ -14,19 +14,19 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// acting are the parts of the tree that act on options; others only show or check
-// them.
+// acting lists the directories whose code acts on options. Other code only displays or
+// validates them.
 var acting = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
-// TestEachOptionIsUsedOrWarnedOf goes through the table of cib/options: what a row
-// says uses the option must name it, and an option without effect must not be named
-// where it could have one. Whoever makes an option work removes Idle from its row and
-// fills in UsedBy.
+// TestEachOptionIsUsedOrWarnedOf checks the table in cib/options against the code. Every
+// directory in an option's UsedBy must mention the option, and an option marked Idle must
+// not be mentioned by code that could act on it. When you implement an option, remove
+// Idle from its row and fill in UsedBy.
 func TestEachOptionIsUsedOrWarnedOf(t *testing.T) {
 	files := tree(t)
-	names := func(folder string, o *options.Option) bool {
+	names := func(prefix string, o *options.Option) bool {
 		for _, s := range files {
-			if s.isTest() || !within(s.dir, folder) {
+			if s.isTest() || !within(s.dir, prefix) {
 				continue
 			}
 			for _, n := range o.Names() {
@@ -43,35 +43,35 @@ func TestEachOptionIsUsedOrWarnedOf(t *testing.T) {
 		for _, o := range options.Of(kind) {
 			switch {
 			case o.Idle != "" && len(o.UsedBy) > 0:
-				t.Errorf("%s has no effect and is used by %v: which of both?", o.Name, o.UsedBy)
+				t.Errorf("%s is marked Idle but has UsedBy %v: remove one of them", o.Name, o.UsedBy)
 			case o.Idle != "":
-				for _, folder := range acting {
-					if kind == options.OfCluster && names(folder, o) {
-						t.Errorf("%s is named in %s, but its row in cib/options says that it has no effect: remove Idle, and fill in UsedBy", o.Name, folder)
+				for _, prefix := range acting {
+					if kind == options.OfCluster && names(prefix, o) {
+						t.Errorf("%s is named in %s, but its row in cib/options says that it has no effect: remove Idle, and fill in UsedBy", o.Name, prefix)
 					}
 				}
 			case len(o.UsedBy) == 0:
 				t.Errorf("nothing uses %s, and nobody is warned: fill in UsedBy or Idle", o.Name)
 			}
-			for _, folder := range o.UsedBy {
-				if !names(folder, o) && !perAction(o.Name) {
-					t.Errorf("%s is not named in %s, which is to use it", o.Name, folder)
+			for _, prefix := range o.UsedBy {
+				if !names(prefix, o) && !perAction(o.Name) {
+					t.Errorf("%s is not mentioned in %s, although UsedBy says so", o.Name, prefix)
 				}
 			}
 		}
 	}
 }
 
-// perAction reports whether a parameter of fence devices is one of those that are
-// read by the action in their name.
+// perAction reports whether name is a fence device parameter of the form
+// pcmk_ACTION_SUFFIX. The code parses these generically and never mentions them by name.
 func perAction(name string) bool {
 	return strings.HasPrefix(name, "pcmk_") && strings.Count(name, "_") == 2 &&
 		(strings.HasSuffix(name, "_action") || strings.HasSuffix(name, "_timeout") || strings.HasSuffix(name, "_retries"))
 }
 
-// TestPagesOfOptionsAreUpToDate is here because whoever changes a row of the table
-// runs these tests, and not those of the tools.
-func TestPagesOfOptionsAreUpToDate(t *testing.T) {
+// TestOptionPagesAreUpToDate is in this package because a developer who changes the
+// options table runs these tests, but not those of the tools.
+func TestOptionPagesAreUpToDate(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(root, "docs", name))
 		if err != nil {
@@ -84,7 +84,7 @@ func TestPagesOfOptionsAreUpToDate(t *testing.T) {
 		"operations/options.md": settings.Page(read("man/src/options.md")),
 	} {
 		if !strings.HasSuffix(read(name), want) {
-			t.Errorf("docs/%s is not what cib/options says: make generate, or go run ./cmd/quorate man docs/man/src docs/man docs/operations", name)
+			t.Errorf("docs/%s is out of date with cib/options: run make generate, or go run ./cmd/quorate man docs/man/src docs/man docs/operations", name)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestNoExpressionIsCompiledAtAToolsStart(t *testing.T) {
+func TestNoRegexpIsCompiledAtStartup(t *testing.T) {
 	for _, s := range tree(t) {
 		if s.isTest() || withinAny(s.dir, "test", "console", "internal/docsite") {
 			continue
@@ -22,7 +22,7 @@ func TestNoExpressionIsCompiledAtAToolsStart(t *testing.T) {
 				return false
 			case *ast.CallExpr:
 				if types.ExprString(n.Fun) == "regexp.MustCompile" {
-					t.Errorf("%s compiles an expression when the program starts: use lazy.Regexp", s.path)
+					t.Errorf("%s compiles a regular expression when the program starts: use lazy.Regexp", s.path)
 				}
 			}
 			return true

@@ -18,9 +18,9 @@ import (
 
 const module = "github.com/quorate/quorate"
 
-// A source is one Go file of the tree.
+// A source is one Go file in the tree.
 type source struct {
-	path    string // from the root of the tree, with slashes
+	path    string // slash-separated, relative to the root of the tree
 	dir     string
 	text    string
 	ast     *ast.File
@@ -95,13 +95,13 @@ func tree(t *testing.T) []*source {
 	return all
 }
 
-// within tells whether dir is folder or below it.
-func within(dir, folder string) bool {
-	return dir == folder || strings.HasPrefix(dir, folder+"/")
+// within reports whether dir is prefix or one of its subdirectories.
+func within(dir, prefix string) bool {
+	return dir == prefix || strings.HasPrefix(dir, prefix+"/")
 }
 
-func withinAny(dir string, folders ...string) bool {
-	for _, f := range folders {
+func withinAny(dir string, prefixes ...string) bool {
+	for _, f := range prefixes {
 		if within(dir, f) {
 			return true
 		}

@@ -14,7 +14,8 @@ import (
 	"testing"
 )
 
-// units reads the units that ship: their settings by name, in order.
+// units parses the shipped systemd units. It returns the values of each setting in order,
+// by unit and setting name.
 func units(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(root, "dist/systemd/*.*"))
@@ -38,7 +39,7 @@ func units(t *testing.T) map[string]map[string][]string {
 	return all
 }
 
-func TestUnitsOfTheClusterObeyTheKernelCommandLine(t *testing.T) {
+func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 	for name, u := range units(t) {
 		if server := name == "corosync-qnetd.service"; server == slices.Contains(u["ConditionKernelCommandLine"], "!nocluster") {
 			t.Errorf("%s: ConditionKernelCommandLine=%v", name, u["ConditionKernelCommandLine"])
@@ -46,8 +47,9 @@ func TestUnitsOfTheClusterObeyTheKernelCommandLine(t *testing.T) {
 	}
 }
 
-// systemd.special(7): only a unit that wants the target has anybody wait for it.
-func TestUnitsThatWaitForTheNetworkWantIt(t *testing.T) {
+// According to systemd.special(7), ordering after network-online.target has an effect
+// only if some unit also wants that target.
+func TestUnitsAfterNetworkOnlineAlsoWantIt(t *testing.T) {
 	waiting := 0
 	for name, u := range units(t) {
 		if !slices.Contains(u["After"], "network-online.target") {
@@ -58,13 +60,13 @@ func TestUnitsThatWaitForTheNetworkWantIt(t *testing.T) {
 		}
 	}
 	if waiting < 2 {
-		t.Errorf("%d units wait for the network, not messaging and the arbitration server", waiting)
+		t.Errorf("%d units wait for the network, want at least messagingd and qnetd", waiting)
 	}
 }
 
-// systemd.kill(5): with SendSIGKILL=no a unit whose whole control group is to end
-// is not started again while a process of it is left.
-func TestUnitsThatAreNeverKilledMayStartAgain(t *testing.T) {
+// According to systemd.kill(5), a unit with SendSIGKILL=no and the default kill mode
+// cannot be restarted while any of its processes remain.
+func TestUnitsWithoutSIGKILLUseProcessKillMode(t *testing.T) {
 	for name, u := range units(t) {
 		if slices.Contains(u["SendSIGKILL"], "no") && !slices.Contains(u["KillMode"], "process") {
 			t.Errorf("%s has SendSIGKILL=no and KillMode=%v", name, u["KillMode"])
@@ -72,8 +74,9 @@ func TestUnitsThatAreNeverKilledMayStartAgain(t *testing.T) {
 	}
 }
 
-// systemd.exec(5): a runtime folder is given to the unit's user with all in it.
-func TestNoUnitTakesTheFolderOfTheSockets(t *testing.T) {
+// According to systemd.exec(5), a runtime directory and all its contents are handed to
+// the unit's user.
+func TestNoUnitOwnsSocketDirectory(t *testing.T) {
 	for name, u := range units(t) {
 		if slices.Contains(u["RuntimeDirectory"], "quorate") {
 			t.Errorf("%s takes /run/quorate from the other daemons", name)
@@ -81,8 +84,8 @@ func TestNoUnitTakesTheFolderOfTheSockets(t *testing.T) {
 	}
 }
 
-// generated returns the drop-ins that the generator makes for messagingd on a machine
-// with that configuration and those capabilities.
+// generated returns the drop-ins that the systemd generator creates for messagingd, given
+// a corosync.conf and a capability bounding set.
 func generated(t *testing.T, conf, capabilities string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -99,7 +102,7 @@ func generated(t *testing.T, conf, capabilities string) string {
 		t.Fatalf("%v: %s", err, out)
 	}
 	var all []byte
-	files, _ := filepath.Glob(filepath.Join(dir, "quorate-messagingd.service.d", "*.conf")) // sorted, as systemd reads them
+	files, _ := filepath.Glob(filepath.Join(dir, "quorate-messagingd.service.d", "*.conf")) // sorted, in the order in which systemd reads them
 	for _, f := range files {
 		text, err := os.ReadFile(f)
 		if err != nil {
@@ -110,9 +113,9 @@ func generated(t *testing.T, conf, capabilities string) string {
 	return string(all)
 }
 
-// The daemon that parses packets from the network may use one block device, the
-// quorum disk of the configuration, and is root only where nothing less will do.
-func TestMessagingHasTheRightsThatItsConfigurationNeeds(t *testing.T) {
+// messagingd parses packets from the network, so it may access only the configured quorum
+// disk, and runs as root only if its configuration requires that.
+func TestGeneratorGrantsMessagingdOnlyRequiredPrivileges(t *testing.T) {
 	const (
 		every  = "000001ffffffffff"
 		device = "[Service]\nDeviceAllow=%s rw\n"
@@ -142,16 +145,17 @@ func TestMessagingHasTheRightsThatItsConfigurationNeeds(t *testing.T) {
 	}
 }
 
-// exposures are the most that systemd-analyze security may say of a unit, in tenths.
-// messagingd reads files of root's, tunes its sockets, has real-time priority, writes
-// its log wherever corosync.conf says and sees which programs its clients are.
+// exposures holds the highest exposure level that "systemd-analyze security" may report
+// for each unit, in tenths. messagingd's limit is higher because it reads root's files,
+// tunes its sockets, has real-time priority, writes its log wherever corosync.conf says
+// and inspects its clients' processes.
 var exposures = map[string]int{
 	"corosync-qnetd.service": 20, "quorate-cibd.service": 20, "quorate-crmd.service": 20, "quorate-pengined.service": 20,
 	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25, "quorate-console.service": 20,
 }
 
-// One daemon runs programs, as root and with no limits: the executor.
-func TestDaemonsHaveTheRightsThatTheyNeed(t *testing.T) {
+// All daemons are sandboxed except the executor, which runs agents as root.
+func TestUnitsStayWithinExposureLimits(t *testing.T) {
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip(err)
@@ -163,7 +167,7 @@ func TestDaemonsHaveTheRightsThatTheyNeed(t *testing.T) {
 		}
 		most, ok := exposures[name]
 		if !ok {
-			t.Errorf("%s: nothing says which rights it needs", name)
+			t.Errorf("%s: no entry in exposures", name)
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, "dist/systemd", name))

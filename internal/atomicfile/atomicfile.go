@@ -11,16 +11,17 @@ import (
 	"path/filepath"
 )
 
-// WriteFile replaces path by data with mode perm (not lessened by the umask):
-// it writes a new file beside it, syncs it, renames it over path and syncs the
-// folder. Owner and group of a file that is replaced are kept where the caller
-// may do so. On an error path is as it was, except after a failed sync of the
-// folder, when the new content is visible but may not survive a power loss.
+// WriteFile atomically replaces the file at path with data. The mode is perm, regardless
+// of the umask. It writes a temporary file in the same directory, syncs it, renames it to
+// path and syncs the directory. The owner and group of an existing file are preserved if
+// the caller has permission. After an error, path is unchanged, unless syncing the
+// directory failed: in that case the new content is visible but may not survive a power
+// loss.
 func WriteFile(path string, data []byte, perm fs.FileMode) error {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
 	if err != nil {
-		return fmt.Errorf("atomicfile: create beside %s: %w", path, err)
+		return fmt.Errorf("atomicfile: create a temporary file for %s: %w", path, err)
 	}
 	tmp := f.Name()
 	if err := fill(f, data, perm, path); err != nil {
@@ -32,7 +33,7 @@ func WriteFile(path string, data []byte, perm fs.FileMode) error {
 	return SyncDir(dir)
 }
 
-// fill writes and syncs f and closes it in any case.
+// fill writes and syncs f. It always closes f.
 func fill(f *os.File, data []byte, perm fs.FileMode, old string) error {
 	_, err := f.Write(data)
 	if err == nil {
@@ -45,15 +46,15 @@ func fill(f *os.File, data []byte, perm fs.FileMode, old string) error {
 	return errors.Join(err, f.Close())
 }
 
-// SyncDir makes the names in a folder durable: files made, renamed or removed
-// in it.
+// SyncDir syncs a directory, which makes the creation, renaming and removal of its files
+// durable.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
-		return fmt.Errorf("atomicfile: open folder: %w", err)
+		return fmt.Errorf("atomicfile: open directory: %w", err)
 	}
 	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("atomicfile: sync folder %s: %w", dir, err)
+		return fmt.Errorf("atomicfile: sync directory %s: %w", dir, err)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func TestWriteFileReplacesContentAndMode(t *testing.T) {
 	}
 	entries, _ := os.ReadDir(dir)
 	if len(entries) != 1 {
-		t.Errorf("%d entries in the folder, want the file alone", len(entries))
+		t.Errorf("%d entries in the directory, want only the file", len(entries))
 	}
 }
 
@@ -38,10 +38,10 @@ func TestWriteFileLeavesNothingBehindOnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := WriteFile(target, []byte("x"), 0o600); err == nil {
-		t.Fatal("a folder was replaced by a file")
+		t.Fatal("a directory was replaced by a file")
 	}
 	entries, _ := os.ReadDir(dir)
 	if len(entries) != 1 {
-		t.Errorf("%d entries in the folder, want the old one alone", len(entries))
+		t.Errorf("%d entries in the directory, want only the old one", len(entries))
 	}
 }

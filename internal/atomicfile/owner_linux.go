@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// keepOwner gives f the owner and group of the file that it will replace. It is
-// a courtesy: who may not do so keeps his own.
+// keepOwner gives f the owner and group of the file that it will replace. If the caller
+// lacks permission to do so, f keeps the caller's ownership.
 func keepOwner(f *os.File, old string) {
 	fi, err := os.Stat(old)
 	if err != nil {

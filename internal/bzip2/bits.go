@@ -3,14 +3,14 @@
 
 package bzip2
 
-// bitWriter packs bits, the highest first.
+// A bitWriter packs bits into bytes, most significant bit first.
 type bitWriter struct {
 	out  []byte
 	acc  uint64
 	bits uint
 }
 
-// put writes the n low bits of v; n is at most 48.
+// put writes the n low bits of v. n must be at most 48.
 func (w *bitWriter) put(v uint64, n uint) {
 	w.acc = w.acc<<n | v&(1<<n-1)
 	w.bits += n
@@ -21,7 +21,7 @@ func (w *bitWriter) put(v uint64, n uint) {
 	w.acc &= 1<<w.bits - 1
 }
 
-// bytes pads the last byte with zeros.
+// bytes pads the last byte with zeros and returns the output.
 func (w *bitWriter) bytes() []byte {
 	if w.bits > 0 {
 		w.put(0, 8-w.bits)
@@ -29,7 +29,7 @@ func (w *bitWriter) bytes() []byte {
 	return w.out
 }
 
-// crcTable is for the polynomial 0x04c11db7 with the highest bit first.
+// crcTable is the table for the CRC polynomial 0x04c11db7, most significant bit first.
 var crcTable = makeCRCTable()
 
 func makeCRCTable() (t [256]uint32) {

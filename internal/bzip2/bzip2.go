@@ -3,12 +3,12 @@
 
 package bzip2
 
-// level sets the size of blocks: level × 100,000 bytes.
+// level is the block size in units of 100,000 bytes.
 const level = 4
 
 const blockSize = level*100_000 - 20
 
-// Compress gives the data in the bzip2 format.
+// Compress returns data compressed in the bzip2 format.
 func Compress(data []byte) []byte {
 	w := &bitWriter{out: append([]byte("BZh"), '0'+level)}
 	combined := uint32(0)
@@ -24,8 +24,8 @@ func Compress(data []byte) []byte {
 	return w.bytes()
 }
 
-// runs shortens runs of equal bytes until a block is full, and tells how much of
-// the data that took.
+// runs applies run-length encoding to data until a block is full. It returns the block
+// and the number of input bytes consumed.
 func runs(data []byte) (block []byte, used int) {
 	for used < len(data) && len(block) < blockSize-5 {
 		b, n := data[used], 1
@@ -99,7 +99,7 @@ func bit(b bool) uint64 {
 	return 0
 }
 
-// lengths writes code lengths as steps from one to the next.
+// lengths writes the code lengths in delta encoding.
 func (w *bitWriter) lengths(lengths []uint8) {
 	at := lengths[0]
 	w.put(uint64(at), 5)
@@ -114,8 +114,8 @@ func (w *bitWriter) lengths(lengths []uint8) {
 	}
 }
 
-// moveToFront replaces bytes by how long ago they were seen; runs of the last
-// one become numbers of two digits, RUNA and RUNB.
+// moveToFront applies the move-to-front transform. Runs of zeros are encoded as base-2
+// numbers with the digits RUNA and RUNB.
 func moveToFront(data []byte, used *[256]bool) (symbols []uint16, alphabet int) {
 	var list []byte
 	for i, u := range used {
@@ -148,9 +148,9 @@ func moveToFront(data []byte, used *[256]bool) (symbols []uint16, alphabet int) 
 	return append(symbols, uint16(len(list)+1)), len(list) + 2
 }
 
-// transform sorts the rotations of the block (Burrows and Wheeler) by doubling
-// the length that is compared. It gives the last column and the place of the
-// block itself.
+// transform applies the Burrows-Wheeler transform, sorting the rotations by prefix
+// doubling. It returns the last column and the index of the original block among the
+// sorted rotations.
 func transform(block []byte) (last []byte, origin int) {
 	n := len(block)
 	order, rank := make([]int32, n), make([]int32, n)

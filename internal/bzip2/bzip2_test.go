@@ -19,7 +19,7 @@ func check(t interface{ Fatalf(string, ...any) }, data []byte) {
 	}
 }
 
-func TestWhatIsCompressedReadsBack(t *testing.T) {
+func TestCompressedDataRoundTrips(t *testing.T) {
 	long := bytes.Repeat([]byte("<primitive id=\"r\" class=\"ocf\"/>\n"), 40_000)
 	for i := range long {
 		if i%97 == 0 {
@@ -34,7 +34,7 @@ func TestWhatIsCompressedReadsBack(t *testing.T) {
 	}
 }
 
-func TestAnyDataReadsBack(t *testing.T) {
+func TestRandomDataRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		unit := rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "unit")
 		check(t, bytes.Repeat(unit, rapid.IntRange(1, 50).Draw(t, "times")))

@@ -5,10 +5,12 @@ package bzip2
 
 import "sort"
 
-// maxLength is the longest code that is made; readers take 20.
+// maxLength is the maximum code length that the encoder produces. Decoders accept up to
+// 20.
 const maxLength = 17
 
-// codeLengths gives a prefix code for the frequencies. Every symbol gets a code.
+// codeLengths returns the lengths of a prefix code for the given frequencies. Every
+// symbol gets a code, even if its frequency is 0.
 func codeLengths(freq []int) []uint8 {
 	weights := make([]int, len(freq))
 	for i, f := range freq {
@@ -25,7 +27,7 @@ func codeLengths(freq []int) []uint8 {
 	}
 }
 
-// tree builds a Huffman tree and gives the depth of each leaf.
+// tree builds a Huffman tree and returns the depth of each leaf.
 func tree(weights []int) (lengths []uint8, longest int) {
 	n := len(weights)
 	lengths = make([]uint8, n)
@@ -67,7 +69,7 @@ func tree(weights []int) (lengths []uint8, longest int) {
 	return lengths, longest
 }
 
-// codes gives the canonical codes of the lengths.
+// codes returns the canonical Huffman codes for the given lengths.
 func codes(lengths []uint8) []uint32 {
 	out := make([]uint32, len(lengths))
 	next := uint32(0)

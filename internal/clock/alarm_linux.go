@@ -15,15 +15,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Alarms are the timers of a daemon. They hang on one timer of the kernel's that
-// is waited for like a socket. Go's own timers keep its monitor thread awake from
-// the moment that one is due until the thread that waits for the network, by whole
-// milliseconds, takes it up: most of what a daemon at rest cost was that.
+// alarms implements a daemon's timers on a single timerfd, which the runtime polls like a
+// socket. Go's own timers keep the sysmon thread spinning from the moment a timer is due
+// until the network poller, which has millisecond resolution, wakes up. That accounted
+// for most of an idle daemon's CPU time.
 type alarms struct {
 	start   time.Time
 	file    syscall.RawConn
-	calls   chan func()  // to goroutines that have nothing to do
-	callers atomic.Int32 // how many those are
+	calls   chan func()  // passes callbacks to idle worker goroutines
+	callers atomic.Int32 // number of idle workers
 
 	mu    sync.Mutex
 	queue alarmQueue // guarded by mu
@@ -31,18 +31,18 @@ type alarms struct {
 	fd    uintptr
 }
 
-// An alarm is one timer. Its fields are guarded by the mutex of the alarms.
+// An alarm is one timer. Its fields are guarded by of.mu.
 type alarm struct {
 	of    *alarms
 	f     func()
-	at    time.Duration // since start
-	index int           // in the queue, -1: not there
+	at    time.Duration // deadline, relative to of.start
+	index int           // index in the queue, or -1 if not queued
 }
 
-// never is later than all alarms.
+// never is a time later than any alarm.
 const never = time.Duration(1<<63 - 1)
 
-// newAlarms makes a kernel's timer; it fails where the descriptors are used up.
+// newAlarms creates the timerfd. It fails if the process has run out of file descriptors.
 func newAlarms() (*alarms, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
@@ -58,10 +58,10 @@ func newAlarms() (*alarms, error) {
 	return a, nil
 }
 
-// run calls what is due as long as the process lives. It holds the file, which
-// would be closed otherwise.
+// run dispatches expired alarms for the lifetime of the process. It keeps f reachable, so
+// that the garbage collector does not close it.
 func (a *alarms) run(f *os.File) {
-	for a.file.Read(a.rung) == nil {
+	for a.file.Read(a.expired) == nil {
 		for _, f := range a.due() {
 			select {
 			case a.calls <- f:
@@ -73,11 +73,11 @@ func (a *alarms) run(f *os.File) {
 	_ = f.Close()
 }
 
-// maxCallers bounds the goroutines that wait for another call to make.
+// maxCallers limits the number of idle worker goroutines.
 const maxCallers = 4
 
-// call makes calls, one after the other: a goroutine that has made one has the
-// stack for the next.
+// call is a worker goroutine that runs callbacks one after another. Reusing a goroutine
+// avoids growing a new stack for each callback.
 func (a *alarms) call(f func()) {
 	for {
 		f()
@@ -90,29 +90,29 @@ func (a *alarms) call(f func()) {
 	}
 }
 
-// rung tells whether the kernel's timer has run out; where not it is waited for.
-// What it would give to a reader is of no use.
-func (a *alarms) rung(uintptr) bool {
+// expired reports whether the timerfd's deadline has passed. If not, the runtime waits
+// for the descriptor. The expiration count is not needed, so it is never read.
+func (a *alarms) expired(uintptr) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.start) >= a.armed
 }
 
-// due takes out what is due and sets the kernel's timer for the next.
+// due removes the expired alarms, returns their callbacks and rearms the timerfd.
 func (a *alarms) due() []func() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.armed = never
 	var fs []func()
 	for now := time.Since(a.start); len(a.queue) > 0 && a.queue[0].at <= now; {
-		fs = append(fs, heap.Pop(&a.queue).(*alarm).f) //nolint:forcetypeassert // nothing else is there
+		fs = append(fs, heap.Pop(&a.queue).(*alarm).f) //nolint:forcetypeassert // the queue holds only alarms
 	}
 	a.armLocked()
 	return fs
 }
 
-// armLocked sets the kernel's timer if the first alarm comes before it. One that
-// is set too early costs a look.
+// armLocked rearms the timerfd if the first alarm is earlier than its current deadline. A
+// deadline that is too early only causes an extra wakeup.
 func (a *alarms) armLocked() {
 	if len(a.queue) == 0 || a.queue[0].at >= a.armed {
 		return
@@ -120,17 +120,17 @@ func (a *alarms) armLocked() {
 	a.armed = a.queue[0].at
 	var spec unix.ItimerSpec
 	spec.Value = unix.NsecToTimespec(max(int64(a.armed-time.Since(a.start)), 1))
-	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) //nolint:gosec // as the kernel has it
+	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) //nolint:gosec // the system call takes a pointer
 }
 
-// after makes an alarm.
+// after creates an alarm that calls f after d.
 func (a *alarms) after(d time.Duration, f func()) *alarm {
 	t := &alarm{of: a, f: f, index: -1}
 	t.Reset(d)
 	return t
 }
 
-// Stop prevents the call; it tells whether it came in time.
+// Stop cancels the alarm and reports whether it was active.
 func (t *alarm) Stop() bool {
 	t.of.mu.Lock()
 	defer t.of.mu.Unlock()
@@ -141,7 +141,7 @@ func (t *alarm) Stop() bool {
 	return true
 }
 
-// Reset moves the call to d from now; it tells whether the alarm was active.
+// Reset reschedules the alarm for d from now and reports whether it was active.
 func (t *alarm) Reset(d time.Duration) bool {
 	t.of.mu.Lock()
 	defer t.of.mu.Unlock()
@@ -156,7 +156,7 @@ func (t *alarm) Reset(d time.Duration) bool {
 	return active
 }
 
-// An alarmQueue is a heap, the earliest first.
+// An alarmQueue is a min-heap of alarms, ordered by deadline.
 type alarmQueue []*alarm
 
 func (q alarmQueue) Len() int           { return len(q) }
@@ -167,14 +167,14 @@ func (q alarmQueue) Swap(i, j int) {
 	q[i].index, q[j].index = i, j
 }
 
-// Push appends an alarm.
+// Push implements heap.Interface.
 func (q *alarmQueue) Push(x any) {
-	t := x.(*alarm) //nolint:forcetypeassert // nothing else is there
+	t := x.(*alarm) //nolint:forcetypeassert // the queue holds only alarms
 	t.index = len(*q)
 	*q = append(*q, t)
 }
 
-// Pop takes the last off.
+// Pop implements heap.Interface.
 func (q *alarmQueue) Pop() any {
 	last := len(*q) - 1
 	t := (*q)[last]

@@ -14,54 +14,54 @@ import (
 	"github.com/quorate/quorate/internal/invariant"
 )
 
-// Boottime returns the production clock: CLOCK_BOOTTIME, which counts the time
-// that the machine was suspended. A suspend shows in Now within offsetEvery of
-// running time. Its timers run on the kernel's monotonic time; after a suspend
-// they are late by it, which the reader of Now sees.
+// Boottime returns the production clock, which is based on CLOCK_BOOTTIME and so includes
+// the time that the machine was suspended. Now reflects a suspend within offsetInterval
+// after the machine resumes. Timers use the monotonic clock, so a suspend delays them,
+// which the caller can detect with Now.
 func Boottime() Clock {
 	b := &boottime{start: time.Now(), alarms: sync.OnceValue(func() *alarms {
-		a, _ := newAlarms() // else Go's own timers have to do
+		a, _ := newAlarms() // on error, fall back to Go's timers
 		return a
 	})}
 	b.offset.Store(int64(readBoottime()))
 	return b
 }
 
-// Reading CLOCK_BOOTTIME costs a system call, reading Go's monotonic clock does
-// not; they differ by the suspends.
+// Reading CLOCK_BOOTTIME costs a system call, whereas reading Go's monotonic clock does
+// not. The two differ only by the time spent suspended, so Now caches that offset.
 const (
-	// offsetEvery is how often their difference is looked at.
-	offsetEvery = 2 * time.Millisecond
-	// leastSuspend is what counts as a suspend; less is the time between two
-	// readings.
-	leastSuspend = time.Millisecond
-	// offsetTries bounds how often a suspend is looked at before it is believed:
-	// this thread may have been interrupted between two readings.
+	// offsetInterval is how often the offset is refreshed.
+	offsetInterval = 2 * time.Millisecond
+	// minSuspend is the smallest change of the offset that counts as a suspend. Smaller
+	// changes are just the time between reading the two clocks.
+	minSuspend = time.Millisecond
+	// offsetTries is how many measurements must show a suspend before it is accepted,
+	// because the thread may have been preempted between reading the two clocks.
 	offsetTries = 3
 )
 
 type boottime struct {
-	alarms func() *alarms // nil where there are none to be had
-	start  time.Time
-	looked atomic.Int64 // when offset was looked at last, since start
-	offset atomic.Int64 // CLOCK_BOOTTIME at start, and all suspends since
+	alarms    func() *alarms // returns nil if no timerfd could be created
+	start     time.Time
+	lastCheck atomic.Int64 // when offset was last refreshed, relative to start
+	offset    atomic.Int64 // CLOCK_BOOTTIME at start, plus all suspends since then
 }
 
 func (b *boottime) Now() time.Duration {
 	now := time.Since(b.start)
-	if looked := b.looked.Load(); int64(now)-looked > int64(offsetEvery) && b.looked.CompareAndSwap(looked, int64(now)) {
-		b.look()
+	if lastCheck := b.lastCheck.Load(); int64(now)-lastCheck > int64(offsetInterval) && b.lastCheck.CompareAndSwap(lastCheck, int64(now)) {
+		b.updateOffset()
 	}
 	return now + time.Duration(b.offset.Load())
 }
 
-// look takes in a suspend.
-func (b *boottime) look() {
+// updateOffset adds any new suspend time to the offset.
+func (b *boottime) updateOffset() {
 	had := time.Duration(b.offset.Load())
 	var offset time.Duration
 	for range offsetTries {
 		offset = -time.Since(b.start) + readBoottime()
-		if offset-had < leastSuspend {
+		if offset-had < minSuspend {
 			return
 		}
 	}
@@ -70,9 +70,9 @@ func (b *boottime) look() {
 
 func readBoottime() time.Duration {
 	var ts unix.Timespec
-	// It does not wait, so Go's scheduler need not know of it: that would wake its
-	// monitor thread.
-	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0) //nolint:gosec // as the kernel has it
+	// The call does not block, so use RawSyscall. Notifying the scheduler would wake the
+	// sysmon thread.
+	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0) //nolint:gosec // the system call takes a pointer
 	invariant.Check(errno == 0, "CLOCK_BOOTTIME is readable: %v", errno)
 	return time.Duration(ts.Nano())
 }

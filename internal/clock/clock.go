@@ -5,30 +5,30 @@ package clock
 
 import "time"
 
-// A Clock tells time and wakes its user. It is safe for concurrent use.
+// A Clock provides the current time and timers. It is safe for concurrent use.
 type Clock interface {
-	// Now is the time since an arbitrary start. It never goes back.
+	// Now returns the time since an arbitrary starting point. It never decreases.
 	Now() time.Duration
-	// Wall is the calendar time, for people and files only.
+	// Wall returns the calendar time. Use it only for display and for files.
 	Wall() time.Time
 	// AfterFunc calls f in its own goroutine once d has passed.
 	AfterFunc(d time.Duration, f func()) Timer
-	// NewTimer sends on its channel once d has passed.
+	// NewTimer returns a timer that sends on its channel once d has passed.
 	NewTimer(d time.Duration) ChanTimer
 }
 
-// A Timer is a call that is yet to be made.
+// A Timer is a scheduled call.
 type Timer interface {
-	// Stop prevents the call; it tells whether it came in time.
+	// Stop cancels the call and reports whether the timer was active.
 	Stop() bool
-	// Reset moves the call to d from now; it tells whether the timer was active.
+	// Reset reschedules the call for d from now and reports whether the timer was active.
 	Reset(d time.Duration) bool
 }
 
-// A ChanTimer is a Timer that sends on a channel instead of calling.
+// A ChanTimer is a Timer that sends on a channel instead of calling a function.
 type ChanTimer interface {
 	Timer
-	// C is the channel; it has no stale value after Stop or Reset.
+	// C returns the channel. It holds no stale value after Stop or Reset.
 	C() <-chan time.Time
 }
 
@@ -36,8 +36,8 @@ type runtimeTimer struct{ *time.Timer }
 
 func (t runtimeTimer) C() <-chan time.Time { return t.Timer.C }
 
-// Runtime returns a clock on Go's own monotonic time. Inside a testing/synctest
-// bubble it follows the bubble's time.
+// Runtime returns a clock based on Go's monotonic time. Inside a testing/synctest bubble,
+// it uses the bubble's fake time.
 func Runtime() Clock { return &runtimeClock{start: time.Now()} }
 
 type runtimeClock struct{ start time.Time }

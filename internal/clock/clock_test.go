@@ -24,9 +24,9 @@ func TestBoottimeNeverGoesBack(t *testing.T) {
 	}
 }
 
-// Each call comes once and never early, whatever the order in which they were set,
-// moved and stopped; a stopped one does not come.
-func TestBoottimeCallsWhatIsDue(t *testing.T) {
+// Each timer fires once and never early, regardless of the order in which timers are
+// created, reset and stopped. A stopped timer does not fire.
+func TestBoottimeTimersFireOnceAndNeverEarly(t *testing.T) {
 	c := Boottime()
 	began := c.Now()
 	got := make(chan int, 10)
@@ -51,15 +51,15 @@ func TestBoottimeCallsWhatIsDue(t *testing.T) {
 	for range 4 {
 		calls[<-got]++
 	}
-	if want := map[int]int{0: 1, 1: 1, 2: 1, 3: 1}; !maps.Equal(calls, want) && calls[0] != 2 { // a busy machine may have called before the move
+	if want := map[int]int{0: 1, 1: 1, 2: 1, 3: 1}; !maps.Equal(calls, want) && calls[0] != 2 { // on a busy machine, timer 0 may fire before it is reset
 		t.Errorf("calls %v, want %v", calls, want)
 	}
 	if moved.Reset(0); <-got < 0 {
-		t.Error("a stopped call came")
+		t.Error("a stopped timer fired")
 	}
 }
 
-func TestRuntimeFollowsTheBubble(t *testing.T) {
+func TestRuntimeClockUsesSynctestTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Runtime()
 		<-c.NewTimer(3 * time.Second).C()
@@ -69,7 +69,7 @@ func TestRuntimeFollowsTheBubble(t *testing.T) {
 	})
 }
 
-func TestManualCallsInOrderOfInstants(t *testing.T) {
+func TestManualFiresTimersInOrder(t *testing.T) {
 	m := NewManual(time.Unix(0, 0))
 	var got []time.Duration
 	note := func() { got = append(got, m.Now()) }

@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package clock is the one source of time of the shells. A core never holds a
-// Clock: its shell reads it and passes the instant in.
+// Package clock is the only source of time for the daemons' shells. A pure core never
+// holds a Clock: its shell reads the time and passes it in.
 //
-// Instants are durations since an arbitrary start, so that they cannot be
-// mistaken for wall time and cannot jump with it. In production they come from
-// CLOCK_BOOTTIME, which goes on while the machine is suspended: a node that
-// wakes up sees at once how long it was away.
+// Instants are durations since an arbitrary starting point, so they cannot be confused
+// with wall time and do not jump when it is set. In production they come from
+// CLOCK_BOOTTIME, which keeps counting while the machine is suspended, so a node that
+// resumes sees immediately how long it was gone.
 package clock

@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// A Manual clock stands still until it is advanced. It is for tests and
-// simulations that need no goroutines of their own; calls of AfterFunc are made
-// by Advance, in the order of their instants.
+// A Manual clock moves only when Advance is called. It is meant for tests and
+// simulations, and starts no goroutines: Advance runs the AfterFunc callbacks itself, in
+// order of their deadlines.
 type Manual struct {
 	mu     sync.Mutex
 	now    time.Duration // guarded by mu
-	wall   time.Time     // calendar time at now 0
+	wall   time.Time     // calendar time when now is 0
 	timers []*manualTimer
 }
 
-// NewManual returns a clock that shows 0 and the given calendar time.
+// NewManual returns a clock whose Now is 0 and whose calendar time is wall.
 func NewManual(wall time.Time) *Manual { return &Manual{wall: wall} }
 
 // Now implements Clock.
@@ -52,8 +52,8 @@ func (m *Manual) NewTimer(d time.Duration) ChanTimer {
 	return t
 }
 
-// Advance moves the clock on by d and makes the calls that fall due, one after
-// the other, each at its own instant.
+// Advance moves the clock forward by d. It runs the expired callbacks one at a time, with
+// the clock set to each callback's deadline.
 func (m *Manual) Advance(d time.Duration) {
 	m.mu.Lock()
 	end := m.now + d
@@ -118,7 +118,7 @@ func (t *manualTimer) Reset(d time.Duration) bool {
 	return active
 }
 
-// drain takes back a value that was sent but not read, as time.Timer does.
+// drain discards a value that was sent but not received, as time.Timer does.
 func (t *manualTimer) drain() {
 	select {
 	case <-t.ch:

@@ -21,31 +21,31 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// An Env is what a daemon's body works with.
+// An Env holds the facilities that Main sets up for a daemon.
 type Env struct {
 	Name    string
 	Paths   Paths
 	Log     *slog.Logger
 	Level   *slog.LevelVar // lowest level that Log writes to standard error
-	Journal bool           // standard error is the journal
+	Journal bool           // standard error is connected to the systemd journal
 	Syslog  *Syslog
 	Metrics *prometheus.Registry
-	Args    []string // operands after the flags
+	Args    []string // command-line arguments after the flags
 	Clock   clock.Clock
-	// Ready tells systemd that the daemon serves. Calls after the first do nothing.
+	// Ready tells systemd that the daemon is ready. Only the first call has an effect.
 	Ready func()
-	// Stopping tells systemd what a daemon that was told to end still waits for,
-	// which systemctl status shows, and extends the time that it may take by
-	// [StopExtension]. Call it again within that time.
+	// Stopping tells systemd what a stopping daemon is still waiting for, which
+	// "systemctl status" displays. It also extends the stop timeout by [StopExtension].
+	// Call it again before that time is up.
 	Stopping func(waitsFor string)
 
 	mu     sync.Mutex
 	health func(context.Context) error // guarded by mu
 }
 
-// SetHealth registers the check that the watchdog makes: it must come back
-// within its context's deadline, through the goroutine that owns the daemon's
-// core, with nil while that is well.
+// SetHealth registers the health check for the systemd watchdog. The check must return
+// before its context's deadline, and return nil if the daemon is healthy. It should go
+// through the goroutine that owns the daemon's core, so that it detects a hang.
 func (e *Env) SetHealth(check func(context.Context) error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -65,8 +65,8 @@ func (e *Env) healthy(ctx context.Context) error {
 // A Body runs a daemon until ctx is done.
 type Body func(ctx context.Context, env *Env) error
 
-// Main runs a daemon and ends the process. setup declares the daemon's own
-// flags and returns its body, which runs once the flags are parsed.
+// Main runs a daemon and exits the process. setup declares the daemon's flags and returns
+// the function that runs once the flags have been parsed.
 func Main(name string, setup func(fs *flag.FlagSet) func(ctx context.Context, env *Env) error) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	p := process{name: name, args: os.Args[1:], stderr: os.Stderr, getenv: os.Getenv}
@@ -80,20 +80,20 @@ const (
 	exitOK    = 0
 	exitError = 1
 	exitUsage = 64
-	// ExitFinal ends a daemon that its supervisor must not start again.
+	// ExitFinal tells the supervisor not to restart the daemon.
 	ExitFinal = 100
 )
 
-// A finalError ends a daemon for good; see [Final].
+// A finalError is an error that has been marked by [Final].
 type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
 
-// Final marks the error with which a body ends where the daemon must stay
-// stopped until the administrator starts it: the exit code is then [ExitFinal].
+// Final marks an error returned by a [Body] to mean that the daemon must stay stopped
+// until an administrator starts it. The exit code is then [ExitFinal].
 func Final(err error) error { return finalError{err} }
 
-// A process is what Main takes from the operating system.
+// A process holds the inputs that Main gets from the operating system.
 type process struct {
 	name   string
 	args   []string
@@ -104,10 +104,10 @@ type process struct {
 func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(context.Context, *Env) error) int {
 	fs := flag.NewFlagSet(p.name, flag.ContinueOnError)
 	fs.SetOutput(p.stderr)
-	root := fs.String("root", p.getenv(RootVariable), "`folder` that all paths of the node are under")
-	level := fs.String("log-level", "info", "lowest `level` that is logged: debug, info, warn, error")
-	metrics := fs.String("metrics", "", "`address` that serves Prometheus metrics, as :9664; none if empty")
-	config := fs.String("metrics-config", "", "web configuration `file` for the metrics, as Prometheus' exporters take it: TLS and passwords")
+	root := fs.String("root", p.getenv(RootVariable), "root `directory` for all paths of this node")
+	level := fs.String("log-level", "info", "minimum log `level`: debug, info, warn or error")
+	metrics := fs.String("metrics", "", "`address` on which to serve Prometheus metrics, such as :9664 (default: disabled)")
+	config := fs.String("metrics-config", "", "Prometheus web configuration `file` with TLS and password settings for the metrics")
 	body := setup(fs)
 	if err := fs.Parse(p.args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
@@ -123,7 +123,7 @@ func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(cont
 	}
 	if *root != "" {
 		if *root, err = filepath.Abs(*root); err != nil {
-			log.Error("root not usable", "error", err)
+			log.Error("invalid root directory", "error", err)
 			return exitUsage
 		}
 	}
@@ -143,18 +143,18 @@ func runBody(ctx context.Context, env *Env, metrics, config string, body Body) i
 	var wg sync.WaitGroup
 	wg.Go(func() { serveMetrics(side, metrics, config, env.Metrics, env.Log) })
 	wg.Go(func() { watchdog(side, env.healthy, env.Log) })
-	// Before anything is torn down systemd learns that this end is meant.
+	// Tell systemd that the stop is intentional before anything is torn down.
 	unhook := context.AfterFunc(ctx, notifyStopping)
 	err := body(ctx, env)
 	unhook()
 	cancel()
 	wg.Wait()
 	if final, ok := errors.AsType[finalError](err); ok {
-		env.Log.Error("daemon ends and is not started again by itself", "error", final.error)
+		env.Log.Error("daemon failed and will not be restarted automatically", "error", final.error)
 		return ExitFinal
 	}
 	if err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)) {
-		env.Log.Error("daemon ends", "error", err)
+		env.Log.Error("daemon failed", "error", err)
 		return exitError
 	}
 	return exitOK

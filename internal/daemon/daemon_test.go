@@ -38,7 +38,7 @@ func run(ctx context.Context, p process, body Body) (code int, stderr string) {
 	return code, buf.String()
 }
 
-func TestFlagsReachTheBody(t *testing.T) {
+func TestFlagsArePassedToDaemon(t *testing.T) {
 	dir := t.TempDir()
 	var env *Env
 	code, _ := run(t.Context(), process{args: []string{"-own", "--root", dir, "operand"}}, func(_ context.Context, e *Env) error {
@@ -85,7 +85,7 @@ func TestExitCodes(t *testing.T) {
 		{"bad flag", t.Context(), []string{"-nonsense"}, nothing, 64, "nonsense"},
 		{"bad level", t.Context(), []string{"-log-level", "loud"}, nothing, 64, `log level "loud"`},
 		{"failure", t.Context(), nil, func(context.Context, *Env) error { return errors.New("no ring") }, 1, "no ring"},
-		{"failure for good", t.Context(), nil, func(context.Context, *Env) error {
+		{"final failure", t.Context(), nil, func(context.Context, *Env) error {
 			return fmt.Errorf("crmd: %w", Final(errors.New("this node was fenced")))
 		}, 100, "this node was fenced"},
 		{"stopped by a signal", cancelled, nil, func(ctx context.Context, _ *Env) error { return ctx.Err() }, 0, ""},
@@ -97,7 +97,7 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-func TestSystemdLearnsWhatAStopWaitsFor(t *testing.T) {
+func TestStoppingSendsStatusToSystemd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
@@ -143,7 +143,7 @@ func TestMetricsAreServed(t *testing.T) {
 	}
 }
 
-func TestMetricsWantThePasswordOfTheirConfiguration(t *testing.T) {
+func TestMetricsRequireConfiguredPassword(t *testing.T) {
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestJournalLinesCarryPriority(t *testing.T) {
 	}
 }
 
-func TestJournalIsTheStreamThatSystemdNames(t *testing.T) {
+func TestJournalIsDetectedByDeviceAndInode(t *testing.T) {
 	f, err := os.CreateTemp(t.TempDir(), "stderr")
 	if err != nil {
 		t.Fatal(err)
@@ -228,6 +228,6 @@ func TestJournalIsTheStreamThatSystemdNames(t *testing.T) {
 		t.Error("the stream is not recognized")
 	}
 	if isJournal(f, "8:1") || isJournal(f, "") || isJournal(io.Discard, stream) {
-		t.Error("something else is taken for the journal")
+		t.Error("another stream was mistaken for the journal")
 	}
 }

@@ -1,14 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package daemon is what the six daemons have in common: where a node's files
-// are, flags, logging, metrics, signals, and what systemd is told.
+// Package daemon provides what all daemons share: file paths, flags, logging, metrics,
+// signal handling and systemd notifications.
 //
-// A daemon's main calls [Main] with a function that declares its flags and
-// returns the daemon's body. The body gets an [Env] and a context that ends
-// with SIGTERM or SIGINT; it calls Ready once it serves, and returns when it has
-// stopped. An error ends the process with exit code 1, so that the supervisor
-// starts it again; one marked by [Final] with 100, so that it does not.
+// A daemon's main function calls [Main] with a function that declares the daemon's flags
+// and returns its [Body]. The body receives an [Env] and a context that is canceled by
+// SIGTERM or SIGINT. It calls Ready once it is serving and returns when it has stopped.
+// If it returns an error, the process exits with code 1 and the supervisor restarts it.
+// An error marked by [Final] causes exit code 100, which prevents the restart.
 //
-// The package knows no layer.
+// The package does not depend on any layer of the stack.
 package daemon

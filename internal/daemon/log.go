@@ -13,11 +13,11 @@ import (
 	"syscall"
 )
 
-// newLogger writes records as key=value lines. Under the journal each line
-// starts with its priority as sd-daemon(3) has it, and without the time, which
-// the journal knows better.
+// newLogger returns a logger that writes key=value lines. If the output is the journal,
+// each line starts with an sd-daemon(3) priority prefix and has no timestamp, because the
+// journal adds one.
 //
-// The level that is returned can be changed while the daemon runs.
+// The returned level can be changed while the daemon runs.
 func newLogger(w io.Writer, name, level string, journal bool) (*slog.Logger, *slog.LevelVar, error) {
 	var lv slog.Level
 	if err := lv.UnmarshalText([]byte(level)); err != nil {
@@ -32,9 +32,9 @@ func newLogger(w io.Writer, name, level string, journal bool) (*slog.Logger, *sl
 	return slog.New(newJournalHandler(w, lowest)), lowest, nil
 }
 
-// isJournal tells whether w is the stream to the journal that systemd names in
-// JOURNAL_STREAM, device and inode. A daemon whose output goes elsewhere, though
-// something above it runs under systemd, inherits the variable all the same.
+// isJournal reports whether w is the journal stream whose device and inode systemd put in
+// JOURNAL_STREAM. The variable alone is not enough, because a daemon whose output is
+// redirected still inherits it.
 func isJournal(w io.Writer, stream string) bool {
 	f, ok := w.(*os.File)
 	if !ok || stream == "" {
@@ -71,8 +71,8 @@ func dropTime(groups []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// LevelNotice is the level of what is worth a look and no fault, which syslog
-// has between info and warning.
+// LevelNotice is the level for events that are noteworthy but not problems. It
+// corresponds to syslog's notice level, between info and warning.
 const LevelNotice = slog.LevelInfo + 2
 
 func nameNotice(groups []string, a slog.Attr) slog.Attr {
@@ -82,7 +82,7 @@ func nameNotice(groups []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// prioLen is the length of a priority before a line.
+// prioLen is the length of a priority prefix such as "<6>".
 const prioLen = 3
 
 func priority(l slog.Level) string {
@@ -125,7 +125,8 @@ func (h *journalHandler) each(f func(slog.Handler) slog.Handler) *journalHandler
 	return n
 }
 
-// lockedWriter keeps the lines of the several handlers apart.
+// A lockedWriter serializes writes, so that lines from different handlers are not
+// interleaved.
 type lockedWriter struct {
 	mu sync.Mutex
 	w  io.Writer // guarded by mu
@@ -137,8 +138,8 @@ func (l *lockedWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-// prefixWriter puts the priority before each line; a text handler writes one
-// whole line at a time.
+// A prefixWriter adds a priority prefix to each line. It relies on the text handler
+// writing one whole line at a time.
 type prefixWriter struct {
 	w    *lockedWriter
 	prio string

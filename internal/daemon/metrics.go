@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 )
 
-// Bounds of the metrics listener, which answers strangers.
+// Limits for the metrics listener, which is open to unauthenticated clients.
 const (
 	metricsTimeout  = 10 * time.Second
 	metricsHeader   = 16 << 10
@@ -25,17 +25,17 @@ const (
 	metricsRetry    = 5 * time.Second
 )
 
-// newRegistry makes the daemon's own registry with the runtime's metrics.
+// newRegistry returns a new registry that contains the Go runtime and process metrics.
 func newRegistry() *prometheus.Registry {
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return reg
 }
 
-// serveMetrics answers GET /metrics on addr until ctx is done, with the TLS and the
-// passwords of a web configuration file of Prometheus' exporters, if one is given.
-// An address that is taken, or a file with a fault, does not stop the daemon: a
-// cluster without metrics beats no cluster; it is tried again.
+// serveMetrics serves GET /metrics on addr until ctx is done. If config is set, it names
+// a Prometheus web configuration file with TLS and password settings. If the address is
+// in use or the file is invalid, serveMetrics logs a warning and retries, because missing
+// metrics must not stop the cluster.
 func serveMetrics(ctx context.Context, addr, config string, reg *prometheus.Registry, log *slog.Logger) {
 	if addr == "" {
 		return
@@ -43,11 +43,11 @@ func serveMetrics(ctx context.Context, addr, config string, reg *prometheus.Regi
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{MaxRequestsInFlight: metricsInFlight, Timeout: metricsTimeout}))
 	for ctx.Err() == nil {
-		err := answerMetrics(ctx, addr, config, mux, log)
+		err := listenAndServeMetrics(ctx, addr, config, mux, log)
 		if ctx.Err() != nil {
 			return
 		}
-		log.Warn("metrics not served", "address", addr, "config", config, "error", err)
+		log.Warn("cannot serve metrics", "address", addr, "config", config, "error", err)
 		select {
 		case <-ctx.Done():
 		case <-time.After(metricsRetry):
@@ -55,7 +55,7 @@ func serveMetrics(ctx context.Context, addr, config string, reg *prometheus.Regi
 	}
 }
 
-func answerMetrics(ctx context.Context, addr, config string, mux http.Handler, log *slog.Logger) error {
+func listenAndServeMetrics(ctx context.Context, addr, config string, mux http.Handler, log *slog.Logger) error {
 	srv := &http.Server{
 		Handler: mux, ReadTimeout: metricsTimeout, WriteTimeout: 2 * metricsTimeout,
 		IdleTimeout: time.Minute, MaxHeaderBytes: metricsHeader,
@@ -69,6 +69,6 @@ func answerMetrics(ctx context.Context, addr, config string, mux http.Handler, l
 	}
 	defer func() { _ = lis.Close() }()
 	log.Debug("serving metrics", "address", lis.Addr().String())
-	quiet := slog.New(slog.DiscardHandler) // it says at each start that it listens
+	quiet := slog.New(slog.DiscardHandler) // the library would log a message at every start
 	return web.Serve(lis, srv, &web.FlagConfig{WebConfigFile: &config}, quiet)
 }

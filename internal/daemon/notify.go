@@ -13,11 +13,10 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// notifyReady tells systemd that the daemon serves. Without systemd it does
-// nothing.
+// notifyReady tells systemd that the daemon is ready. It does nothing without systemd.
 func notifyReady(log *slog.Logger) {
 	if _, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
-		log.Warn("systemd not told of readiness", "error", err)
+		log.Warn("cannot notify systemd that the daemon is ready", "error", err)
 	}
 }
 
@@ -25,19 +24,18 @@ func notifyStopping() {
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 }
 
-// StopExtension is how much longer a daemon may take to stop after each word on
-// what it waits for.
+// StopExtension is how much each call to Env.Stopping extends the daemon's stop timeout.
 const StopExtension = time.Minute
 
-// notifyWaiting sends a status, which systemd takes as one line.
+// notifyWaiting sends a single-line status to systemd and extends the stop timeout.
 func notifyWaiting(waitsFor string) {
 	text := strings.Join(strings.Fields(waitsFor), " ")
 	_, _ = daemon.SdNotify(false, fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
-// watchdog pings systemd while the daemon is healthy, at a third of the interval that
-// the unit asks for. A daemon that hangs or says it is sick is not pinged for,
-// and systemd ends and restarts it.
+// watchdog pings systemd three times per watchdog interval while the daemon is healthy.
+// If the health check hangs or fails, the pings stop, and systemd kills and restarts the
+// daemon.
 func watchdog(ctx context.Context, healthy func(context.Context) error, log *slog.Logger) {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {

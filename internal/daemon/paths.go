@@ -5,8 +5,8 @@ package daemon
 
 import "github.com/quorate/quorate/internal/paths"
 
-// Paths tells where the files of a node are.
+// Paths locates the files of a node.
 type Paths = paths.Tree
 
-// RootVariable is the environment variable that sets the root of [Paths] where no flag does.
+// RootVariable is the environment variable that sets the root of [Paths] if no flag does.
 const RootVariable = paths.RootVariable

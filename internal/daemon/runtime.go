@@ -8,25 +8,25 @@ import (
 	"runtime"
 )
 
-// maxProcessors bounds the processors that a daemon uses at once.
+// maxProcessors is the maximum GOMAXPROCS that LimitProcessors sets.
 const maxProcessors = 4
 
-// LimitProcessors leaves half of the processors to others, unless the environment says
-// how many there are to be. It is for daemons in which one goroutine does most of the
-// work: where there are only two, handing small pieces between them costs a quarter of
-// the daemon's time.
+// LimitProcessors sets GOMAXPROCS to half of the CPUs, unless the environment sets it. It
+// is meant for daemons in which one goroutine does most of the work. On a two-CPU
+// machine, passing small tasks between CPUs costs such a daemon a quarter of its time.
 func LimitProcessors() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(min(max(runtime.GOMAXPROCS(0)/2, 1), maxProcessors))
 	}
 }
 
-// ballast counts as heap in use, and takes no memory because it is never touched.
+// ballast counts toward the live heap, but uses no physical memory because it is never
+// touched.
 var ballast []byte
 
-// CollectRarely lets 8 MiB more of garbage gather between two collections. A daemon with
-// a small heap and many requests would else collect dozens of times a second, and Go has
-// no setting for the smallest heap.
+// CollectRarely lets 8 MiB more garbage accumulate between collections. Otherwise a
+// daemon with a small heap and many requests would collect dozens of times per second,
+// because Go has no setting for a minimum heap size.
 func CollectRarely() {
 	if ballast == nil {
 		ballast = make([]byte, 8<<20)

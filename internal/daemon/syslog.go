@@ -13,22 +13,22 @@ import (
 	"time"
 )
 
-// Silent is a level above all others: an output that has it gets nothing.
+// Silent is a level above all others. Setting it disables an output.
 const Silent = slog.Level(math.MaxInt32)
 
-// A Syslog sends the log to the machine's syslog, besides standard error. It does
-// so once [Syslog.Set] asks for it.
+// A Syslog sends log messages to the local syslog daemon, in addition to standard error.
+// It is disabled until [Syslog.Set] is called.
 type Syslog struct {
 	socket, tag string
 	lowest      slog.LevelVar
 
 	mu       sync.Mutex
 	facility int      // guarded by mu
-	conn     net.Conn // guarded by mu; nil while there is none
+	conn     net.Conn // guarded by mu; nil while disconnected
 }
 
-// syslogPatience bounds how long one line may hold up who logs it.
-const syslogPatience = 20 * time.Millisecond
+// syslogTimeout limits how long writing one line may block the caller.
+const syslogTimeout = 20 * time.Millisecond
 
 func newSyslog(socket, tag string) *Syslog {
 	s := &Syslog{socket: socket, tag: tag}
@@ -36,7 +36,8 @@ func newSyslog(socket, tag string) *Syslog {
 	return s
 }
 
-// Set sends what is at least as severe as lowest, under a facility's number.
+// Set sets the minimum level of the messages that are sent, and their syslog facility
+// number.
 func (s *Syslog) Set(lowest slog.Level, facility int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -47,8 +48,9 @@ func (s *Syslog) Set(lowest slog.Level, facility int) {
 	}
 }
 
-// Write sends one line, which begins with its priority as <N>. A line that the
-// socket does not take is lost: the daemon must not wait for its log.
+// Write sends one line, which must start with a priority prefix <N>. If the socket does
+// not accept the line in time, the line is dropped, because logging must not block the
+// daemon.
 func (s *Syslog) Write(line []byte) (int, error) {
 	if len(line) < prioLen {
 		return len(line), nil
@@ -56,7 +58,7 @@ func (s *Syslog) Write(line []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	text := fmt.Appendf(nil, "<%d>%s %s[%d]: %s", s.facility<<3|int(line[1]-'0'), time.Now().Format(time.Stamp), s.tag, os.Getpid(), line[prioLen:])
-	for range 2 { // the second time if syslog was started anew
+	for range 2 { // retry once in case syslog was restarted
 		if s.conn == nil {
 			conn, err := net.Dial("unixgram", s.socket)
 			if err != nil {
@@ -64,7 +66,7 @@ func (s *Syslog) Write(line []byte) (int, error) {
 			}
 			s.conn = conn
 		}
-		_ = s.conn.SetWriteDeadline(time.Now().Add(syslogPatience))
+		_ = s.conn.SetWriteDeadline(time.Now().Add(syslogTimeout))
 		if _, err := s.conn.Write(text); err == nil {
 			break
 		}

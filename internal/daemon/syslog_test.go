@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-func TestSyslogGetsWhatItIsSetTo(t *testing.T) {
+func TestSyslogHonorsLevelAndFacility(t *testing.T) {
 	root := t.TempDir()
 	if err := os.Mkdir(filepath.Join(root, "dev"), 0o755); err != nil {
 		t.Fatal(err)
@@ -46,11 +46,11 @@ func TestSyslogGetsWhatItIsSetTo(t *testing.T) {
 		first.Close()
 		second := listen()
 		defer second.Close()
-		env.Log.Error("after syslog began anew")
+		env.Log.Error("after syslog restarted")
 		read(second, `^<155>`)
 		env.Syslog.Set(Silent, 19)
 		if env.Syslog.conn != nil || slog.New(newJournalHandler(env.Syslog, &env.Syslog.lowest)).Enabled(t.Context(), slog.LevelError) {
-			t.Error("it still writes")
+			t.Error("syslog output is still enabled")
 		}
 		return nil
 	})

@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command docsite renders the manual and the man pages as one static site, and fails if a
-// link leads nowhere. It is run by make docs and is no part of what is installed.
+// Command docsite renders the manual and the man pages as a static website, and fails if
+// a link is broken. It is run by "make docs" and is not installed.
 //
-//	docsite SOURCE-TREE FOLDER
+//	docsite SOURCE-TREE DIRECTORY
 package main
 
 import (
@@ -15,7 +15,7 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: docsite SOURCE-TREE FOLDER")
+		fmt.Fprintln(os.Stderr, "usage: docsite SOURCE-TREE DIRECTORY")
 		os.Exit(2)
 	}
 	if err := run(os.Args[1], os.Args[2]); err != nil {
@@ -24,13 +24,13 @@ func main() {
 	}
 }
 
-func run(source, folder string) error {
+func run(source, outDir string) error {
 	files, err := build(os.DirFS(source))
 	if err != nil {
 		return err
 	}
 	for name, text := range files {
-		path := filepath.Join(folder, name)
+		path := filepath.Join(outDir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return err
 		}
@@ -38,6 +38,6 @@ func run(source, folder string) error {
 			return err
 		}
 	}
-	fmt.Printf("%d files; open %s\n", len(files), filepath.Join(folder, "index.html"))
+	fmt.Printf("%d files; open %s\n", len(files), filepath.Join(outDir, "index.html"))
 	return nil
 }

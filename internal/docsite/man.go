@@ -19,18 +19,19 @@ var (
 	manLink     = regexp.MustCompile(`<b>([\w.-]+)</b>\((\d)\)`)
 )
 
-// blocks is the markup of the requests that have no text.
+// blocks maps the roff requests that take no text to HTML.
 var blocks = map[string]template.HTML{
 	".PP": "<p>", ".IP": `<p class="item">`, ".TP": `<p class="term">`, ".TQ": `<p class="term">`, ".br": "<br>",
 	".RS": `<div class="item">`, ".RE": "</div>", ".EX": "<pre>", ".EE": "</pre>", ".nf": "<pre>", ".fi": "</pre>",
 }
 
-// manPage renders the part of man(7) that our pages use, and refuses other requests.
+// manPage renders the subset of man(7) that the project's pages use. Any other request is
+// an error.
 func (s *site) manPage(name string, source []byte) (*page, error) {
 	section := path.Ext(name)
 	p := &page{Title: fmt.Sprintf("%s(%s)", strings.TrimSuffix(path.Base(name), section), section[1:]), anchors: map[string]bool{}}
 	body := markup("<h1>%s</h1>\n", p.Title)
-	term := false // the line before has announced one
+	term := false // the previous line was .TP or .TQ, so this line is a term
 	for i, line := range strings.Split(string(source), "\n") {
 		request, rest, _ := strings.Cut(line, " ")
 		switch request {
@@ -44,7 +45,7 @@ func (s *site) manPage(name string, source []byte) (*page, error) {
 			if block, ok := blocks[request]; ok {
 				body += block
 			} else if strings.HasPrefix(line, ".") {
-				return nil, fmt.Errorf("line %d: the request %s is not rendered", i+1, request)
+				return nil, fmt.Errorf("line %d: the request %s is not supported", i+1, request)
 			} else {
 				body += inline(line)
 			}
@@ -57,14 +58,15 @@ func (s *site) manPage(name string, source []byte) (*page, error) {
 	p.Body = template.HTML(manLink.ReplaceAllStringFunc(string(body), func(reference string) string {
 		target := manLink.ReplaceAllString(reference, "docs/man/$1.$2")
 		if _, err := fs.Stat(s.tree, target); err != nil {
-			return reference // a page of another package
+			return reference // the page belongs to another project
 		}
 		return fmt.Sprintf(`<a href="%s">%s</a>`, href(name, target), reference)
 	}))
 	return p, nil
 }
 
-// inFonts writes the arguments of a font request with escapes. Two fonts alternate.
+// inFonts converts the arguments of a font request to inline font escapes. With two
+// fonts, the arguments alternate between them.
 func inFonts(fonts, arguments string) string {
 	list := roffWord.FindAllString(arguments, -1)
 	for i, word := range list {

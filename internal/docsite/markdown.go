@@ -63,7 +63,8 @@ func words(n ast.Node, source []byte) string {
 	return b.String()
 }
 
-// newAnchor names a heading as code forges do, so that a link works there as well.
+// newAnchor returns the anchor for a heading. It uses the same scheme as code hosting
+// sites, so that links work there too.
 func (p *page) newAnchor(heading string) string {
 	base := strings.Map(func(r rune) rune {
 		switch {

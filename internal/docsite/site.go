@@ -23,10 +23,10 @@ var layout string
 //go:embed site.css
 var style []byte
 
-// contents is the page whose headings and links make the menu.
+// contents is the page whose headings and links form the navigation menu.
 const contents = "docs/README.md"
 
-// A page is one file of the site. All paths are from the top of the source tree.
+// A page is one file of the site. All paths are relative to the root of the source tree.
 type page struct {
 	Title   string
 	Body    template.HTML
@@ -34,27 +34,27 @@ type page struct {
 	links   []link
 }
 
-// A link is a reference to a file of the tree.
+// A link is a reference to a file in the source tree.
 type link struct {
-	Section, Text  string // the heading that it stands under, and its own words
+	Section, Text  string // the enclosing heading and the link text
 	Target, anchor string
 }
 
 type site struct {
 	tree  fs.FS
-	pages map[string]*page // by source
+	pages map[string]*page // by source path
 }
 
-// build returns the files of the site by their paths, or all links that lead nowhere.
+// build returns the files of the site by path. The error lists all broken links.
 func build(tree fs.FS) (map[string][]byte, error) {
 	s := &site{tree: tree, pages: map[string]*page{}}
 	if err := fs.WalkDir(tree, ".", s.read); err != nil {
 		return nil, err
 	}
 	if s.pages[contents] == nil {
-		return nil, fmt.Errorf("%s is missing: name the top of the source tree", contents)
+		return nil, fmt.Errorf("%s is missing: pass the root of the source tree", contents)
 	}
-	s.listFolders()
+	s.addIndexPages()
 	files := map[string][]byte{"site.css": style}
 	frame := template.Must(template.New("page").Funcs(template.FuncMap{"href": href}).Parse(layout))
 	var broken []error
@@ -65,7 +65,7 @@ func build(tree fs.FS) (map[string][]byte, error) {
 		}
 		files[published(name)] = b.Bytes()
 		for _, l := range s.pages[name].links {
-			if err := s.follow(l, files); err != nil {
+			if err := s.checkLink(l, files); err != nil {
 				broken = append(broken, fmt.Errorf("%s: link %q: %w", name, l.Text, err))
 			}
 		}
@@ -96,8 +96,8 @@ func (s *site) read(name string, d fs.DirEntry, err error) error {
 	return nil
 }
 
-// listFolders gives each folder without a README a list of its pages.
-func (s *site) listFolders() {
+// addIndexPages generates an index page for each directory that has no README.
+func (s *site) addIndexPages() {
 	lists := map[string]*page{}
 	for _, name := range slices.Sorted(maps.Keys(s.pages)) {
 		index := path.Join(path.Dir(name), "README.md")
@@ -112,8 +112,9 @@ func (s *site) listFolders() {
 	maps.Copy(s.pages, lists)
 }
 
-// follow checks a link, and adds its target to files if that is no page.
-func (s *site) follow(l link, files map[string][]byte) (err error) {
+// checkLink verifies a link. If the target is not a page, such as an image, it is added
+// to files.
+func (s *site) checkLink(l link, files map[string][]byte) (err error) {
 	switch p := s.pages[l.Target]; {
 	case p == nil && published(l.Target) != l.Target:
 		return fmt.Errorf("there is no page %s", l.Target)
@@ -125,7 +126,7 @@ func (s *site) follow(l link, files map[string][]byte) (err error) {
 	return err
 }
 
-// resolve returns the file that a page refers to; ok is false for another site.
+// resolve returns the file that a link refers to. ok is false for an external link.
 func (s *site) resolve(from, reference string) (l link, ok bool) {
 	u, err := url.Parse(reference)
 	switch {
@@ -148,7 +149,7 @@ func isManPage(name string) bool {
 	return ok
 }
 
-// published returns the path that a source has in the site.
+// published returns the path of a source file in the generated site.
 func published(name string) string {
 	switch {
 	case path.Base(name) == "README.md":
@@ -159,7 +160,8 @@ func published(name string) string {
 	return name
 }
 
-// href is relative, so that the site works from a disk and below any path of a server.
+// href returns a relative link, so that the site works from a local disk and under any
+// URL prefix.
 func href(from, to string) string {
 	return strings.Repeat("../", strings.Count(from, "/")) + published(to)
 }

@@ -10,13 +10,13 @@ import (
 	"testing/fstest"
 )
 
-func TestTheManualHasNoBrokenLink(t *testing.T) {
+func TestManualHasNoBrokenLinks(t *testing.T) {
 	if _, err := build(os.DirFS("../..")); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestPagesAreRenderedOrRefused(t *testing.T) {
+func TestPagesAreRenderedOrRejected(t *testing.T) {
 	const guide, man = "docs/guide/a.md", "docs/man/a.8"
 	for _, row := range []struct{ name, source, html, refusal string }{
 		{name: guide, source: "[x](../README.md#crm_mon-again-1)", html: `"../../docs/index.html#crm_mon-again-1"`},

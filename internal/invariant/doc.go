@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package invariant ends the process when something holds that the code has
-// ruled out. It is for broken promises of our own code, in production too:
-// going on with a broken state is how data is lost. It is never for remote or
-// local input, which must be answered with an error.
+// Package invariant panics when an internal invariant is violated. The checks are active
+// in production too, because continuing with corrupt state can lose data. Never use the
+// package to validate local or remote input, which must cause an error instead.
 package invariant

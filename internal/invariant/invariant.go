@@ -5,23 +5,23 @@ package invariant
 
 import "fmt"
 
-// A Violation is the value that a broken invariant panics with.
+// A Violation is the panic value for a violated invariant.
 type Violation struct {
 	Msg string
 }
 
-// Error implements error, so that a recovered value prints well.
+// Error implements error, so that a recovered Violation prints its message.
 func (v Violation) Error() string { return "invariant: " + v.Msg }
 
-// Check panics with a [Violation] where ok is false. The message says what was
-// promised, with the values that break it.
+// Check panics with a [Violation] if ok is false. The message should state the invariant
+// and the values that violate it.
 func Check(ok bool, format string, args ...any) {
 	if !ok {
 		panic(Violation{Msg: fmt.Sprintf(format, args...)})
 	}
 }
 
-// Unreachable panics with a [Violation]; it stands where the code cannot come.
+// Unreachable panics with a [Violation]. It marks code that must never be reached.
 func Unreachable(format string, args ...any) {
 	panic(Violation{Msg: fmt.Sprintf("unreachable: "+format, args...)})
 }

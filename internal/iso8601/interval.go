@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// ParseInterval reads START/END, where one of both may be a duration, or a single
-// duration, which begins now. Times without a zone are in loc. Both ends must be in
-// the years from 1 to 9999.
+// ParseInterval parses START/END, where one of the two may be a duration, or a single
+// duration that starts at now. Times without a zone are in loc. Both ends must be in the
+// years 1 to 9999.
 func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time.Time, err error) {
 	first, second, two := strings.Cut(s, "/")
 	isLength := func(s string) bool { return strings.HasPrefix(s, "P") }
@@ -19,12 +19,12 @@ func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time
 	var err1, err2 error
 	switch {
 	case !two && !isLength(first):
-		err1 = badf(s, "an interval has an end or a length")
+		err1 = badf(s, "an interval needs an end or a duration")
 	case !two:
 		length, err1 = ParseDuration(first)
 		start, end = now, length.AddTo(now)
 	case isLength(first) && isLength(second):
-		err1 = badf(s, "an interval has one length, not two")
+		err1 = badf(s, "an interval cannot consist of two durations")
 	case isLength(first):
 		length, err1 = ParseDuration(first)
 		end, err2 = ParseTime(second, loc, now)
@@ -38,10 +38,10 @@ func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time
 		end, err2 = ParseTime(second, loc, now)
 	}
 	if err = cmp.Or(err1, err2); err == nil && !(writable(start) && writable(end)) {
-		err = badf(s, "an interval is between the years 1 and 9999")
+		err = badf(s, "an interval must be between the years 1 and 9999")
 	}
 	return start, end, err
 }
 
-// writable reports whether a time has a year of four digits.
+// writable reports whether t's year fits in four digits.
 func writable(t time.Time) bool { return t.Year() >= 1 && t.Year() <= 9999 }

@@ -11,44 +11,42 @@ import (
 	"time"
 )
 
-// ErrSyntax is the answer to a text that is no date, time, duration or
-// interval.
+// ErrSyntax means that a text is not a valid date, time, duration or interval.
 var ErrSyntax = errors.New("iso8601: malformed")
 
 func badf(s, why string) error { return fmt.Errorf("%q: %s: %w", s, why, ErrSyntax) }
 
-// A Duration is an ISO 8601 duration by component; months and years have no
-// fixed length.
+// A Duration holds the components of an ISO 8601 duration. They are kept separate because
+// months and years have no fixed length.
 type Duration struct {
 	Years, Months, Weeks, Days, Hours, Minutes, Seconds int
 }
 
-// Milliseconds is the length where a month has 30 days and a year 365, between
-// -1<<60 and 1<<60.
+// Milliseconds returns the length of d, counting a month as 30 days and a year as 365.
+// The result is clamped to ±(1<<60).
 func (d Duration) Milliseconds() int64 {
 	days := float64(d.Years)*365 + float64(d.Months)*30 + float64(d.Weeks)*7 + float64(d.Days)
 	return int64(min(max((days*86400+float64(d.Clock()))*1000, -1<<60), 1<<60))
 }
 
-// Clock is the number of seconds in the hours, minutes and seconds, between -1<<50
-// and 1<<50.
+// Clock returns the hours, minutes and seconds of d in seconds, clamped to ±(1<<50).
 func (d Duration) Clock() int64 {
 	seconds := float64(d.Hours)*3600 + float64(d.Minutes)*60 + float64(d.Seconds)
 	return int64(min(max(seconds, -1<<50), 1<<50))
 }
 
-// Back returns the duration in the other direction.
+// Back returns the negated duration.
 func (d Duration) Back() Duration {
 	return Duration{-d.Years, -d.Months, -d.Weeks, -d.Days, -d.Hours, -d.Minutes, -d.Seconds}
 }
 
-// AddTo gives the time that is d after t. Years keep the day of the year, as
-// Pacemaker counts them: 30 years after 1 July of a common year, in a leap year,
-// is 30 June. A day of the month that does not exist becomes the month's last.
+// AddTo returns t plus d. As in Pacemaker, adding years keeps the day of the year, so 1
+// July of a common year becomes 30 June in a leap year. If adding months yields a day
+// that does not exist, the last day of that month is used.
 func (d Duration) AddTo(t time.Time) time.Time {
 	t = addMonths(addYears(t, d.Years), d.Months)
 	t = t.AddDate(0, 0, d.Weeks*7+d.Days)
-	return time.Unix(t.Unix()+d.Clock(), int64(t.Nanosecond())).In(t.Location()) // a time.Duration ends at 292 years
+	return time.Unix(t.Unix()+d.Clock(), int64(t.Nanosecond())).In(t.Location()) // time.Duration would overflow at 292 years
 }
 
 func addYears(t time.Time, n int) time.Time {
@@ -68,16 +66,15 @@ func addMonths(t time.Time, n int) time.Time {
 	return first.AddDate(0, 0, min(t.Day(), last)-1)
 }
 
-// maxText bounds the text of one date or duration.
+// maxText is the maximum length of a date or duration string.
 const maxText = 128
 
-// ParseDuration reads P[nY][nM][nW][nD][T[nH][nM][nS]], where each number may have
-// a sign. Only months and minutes need the T to be told apart; elsewhere it may be
-// left out.
+// ParseDuration parses P[nY][nM][nW][nD][T[nH][nM][nS]]. Each number may have a sign. The
+// T is required only to distinguish minutes from months.
 func ParseDuration(s string) (Duration, error) {
 	var d Duration
 	if len(s) < 2 || len(s) > maxText || s[0] != 'P' {
-		return d, badf(s, "a duration is P and what follows it")
+		return d, badf(s, "a duration must have the form P1D or PT1H")
 	}
 	rest, inTime, any := s[1:], false, false
 	for rest != "" {
@@ -129,12 +126,12 @@ func (d *Duration) field(unit byte, inTime bool) *int {
 	return nil
 }
 
-// ParseTime reads a date, a time of day (of the day of ref) or both. A time
-// without zone is in loc; a date without time is midnight.
+// ParseTime parses a date, a time of day or both. A time without a date is on the day of
+// ref, a time without a zone is in loc, and a date without a time is at midnight.
 func ParseTime(s string, loc *time.Location, ref time.Time) (time.Time, error) {
 	s = strings.TrimSpace(s)
 	if s == "" || len(s) > maxText {
-		return time.Time{}, badf(s, "no date")
+		return time.Time{}, badf(s, "invalid date")
 	}
 	if strings.EqualFold(s, "epoch") {
 		return time.Unix(0, 0).UTC(), nil
@@ -162,9 +159,9 @@ func ParseTime(s string, loc *time.Location, ref time.Time) (time.Time, error) {
 	return time.Date(y, m, d, 0, 0, sec, 0, zone), nil
 }
 
-// parseDate reads YYYY[-MM[-DD]], YYYYMMDD, YYYY-DDD, YYYYDDD, YYYY-Www[-D].
+// parseDate parses YYYY[-MM[-DD]], YYYYMMDD, YYYY-DDD, YYYYDDD or YYYY-Www[-D].
 func parseDate(s string) (int, time.Month, int, error) {
-	fail := func() (int, time.Month, int, error) { return 0, 0, 0, badf(s, "no date") }
+	fail := func() (int, time.Month, int, error) { return 0, 0, 0, badf(s, "invalid date") }
 	if len(s) < 4 {
 		return fail()
 	}
@@ -175,9 +172,10 @@ func parseDate(s string) (int, time.Month, int, error) {
 	return dayOf(s, int(year), strings.ReplaceAll(strings.TrimSuffix(s[4:], "Z"), "-", ""))
 }
 
-// dayOf reads what follows the year of a date: nothing, MM, DDD, MMDD, Www or WwwD.
+// dayOf parses the part of a date after the year, which is empty, MM, DDD, MMDD, Www or
+// WwwD.
 func dayOf(s string, year int, rest string) (int, time.Month, int, error) {
-	fail := func() (int, time.Month, int, error) { return 0, 0, 0, badf(s, "no date") }
+	fail := func() (int, time.Month, int, error) { return 0, 0, 0, badf(s, "invalid date") }
 	if strings.HasPrefix(rest, "W") {
 		return weekDate(s, year, rest[1:])
 	}
@@ -216,7 +214,7 @@ func weekDate(s string, year int, rest string) (int, time.Month, int, error) {
 	}
 	n, err := strconv.Atoi(rest)
 	if err != nil || len(rest) != 3 || n < 11 || n > 537 || n%10 < 1 || n%10 > 7 {
-		return 0, 0, 0, badf(s, "no week date")
+		return 0, 0, 0, badf(s, "invalid week date")
 	}
 	jan4 := time.Date(year, 1, 4, 0, 0, 0, 0, time.UTC)
 	monday := jan4.AddDate(0, 0, -((int(jan4.Weekday()) + 6) % 7))
@@ -224,7 +222,8 @@ func weekDate(s string, year int, rest string) (int, time.Month, int, error) {
 	return t.Year(), t.Month(), t.Day(), nil
 }
 
-// parseClock reads HH[:MM[:SS]][zone] and gives the seconds of the day.
+// parseClock parses HH[:MM[:SS]][zone] and returns the seconds since midnight and the
+// zone.
 func parseClock(s string, loc *time.Location) (int, *time.Location, error) {
 	if s == "" {
 		return 0, loc, nil
@@ -244,19 +243,19 @@ func parseClock(s string, loc *time.Location) (int, *time.Location, error) {
 		digits = "0" + digits
 	}
 	if len(digits) == 0 || len(digits) > 6 {
-		return 0, nil, badf(s, "no time of day")
+		return 0, nil, badf(s, "invalid time of day")
 	}
 	sec, unit := 0, 3600
 	for i := 0; i < len(digits); i += 2 {
 		n, err := strconv.Atoi(digits[i : i+2])
 		if err != nil || n < 0 || i > 0 && n > 59 {
-			return 0, nil, badf(s, "no time of day")
+			return 0, nil, badf(s, "invalid time of day")
 		}
 		sec += n * unit
 		unit /= 60
 	}
-	if sec > 24*3600 { // 24:00 is the end of the day
-		return 0, nil, badf(s, "no time of day")
+	if sec > 24*3600 { // 24:00 is allowed as the end of the day
+		return 0, nil, badf(s, "invalid time of day")
 	}
 	return sec, zone, nil
 }
@@ -271,7 +270,7 @@ func parseZone(s string) (*time.Location, error) {
 	}
 	n, err := strconv.Atoi(digits)
 	if err != nil || len(digits) != 4 || n%100 > 59 || n >= 2400 || s[0] != '+' && s[0] != '-' {
-		return nil, badf(s, "no time zone")
+		return nil, badf(s, "invalid time zone")
 	}
 	sec := n/100*3600 + n%100*60
 	if s[0] == '-' {

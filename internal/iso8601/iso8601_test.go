@@ -22,7 +22,7 @@ func TestDurations(t *testing.T) {
 	}
 	for _, text := range []string{"", "x", "10", "P", "P1", "PTS", "P1X", "P-D", "P--1D", "P1-D"} {
 		if got, err := iso8601.ParseDuration(text); !errors.Is(err, iso8601.ErrSyntax) {
-			t.Errorf("%q: %v, %v; want a complaint", text, got, err)
+			t.Errorf("%q: %v, %v; want an error", text, got, err)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func TestTimes(t *testing.T) {
 	}
 }
 
-func TestAddingMonthsStaysInTheMonth(t *testing.T) {
+func TestAddingMonthsClampsToEndOfMonth(t *testing.T) {
 	d, err := iso8601.ParseDuration("P1M")
 	if err != nil {
 		t.Fatal(err)

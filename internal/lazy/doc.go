@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package lazy prepares values when they are first used. All tools are one program, so
-// each of them would pay at its start for what a package prepares in its variables.
+// Package lazy initializes values on first use. All tools are linked into one program, so
+// any work done in package-level variables would slow down the startup of every tool.
 package lazy

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// Regexp returns a function that compiles the expression once. A test of internal/arch
-// compiles all of them, so that a wrong one does not wait for its first use to show.
+// Regexp returns a function that compiles expr on its first call. A test in internal/arch
+// compiles all such expressions, so that an invalid one is caught before it is used.
 func Regexp(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

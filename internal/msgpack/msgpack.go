@@ -14,17 +14,18 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 )
 
-// ErrMalformed says that a body is no msgpack, or not of the type asked for.
+// ErrMalformed means that the input is not valid msgpack or does not match the requested
+// type.
 var ErrMalformed = errors.New("msgpack: malformed")
 
-// maxDepth bounds how deep values lie in each other.
+// maxDepth is the maximum nesting depth of values.
 const maxDepth = 32
 
-// Decode reads the value at the beginning of b into v, a pointer. Nothing in v
-// refers to b afterwards.
+// Decode decodes the value at the start of b into v, which must be a pointer. v does not
+// retain any part of b.
 func Decode(b []byte, v any) (err error) {
 	if !complete(b) {
-		return fmt.Errorf("%w: %d bytes do not hold what they announce", ErrMalformed, len(b))
+		return fmt.Errorf("%w: the message of %d bytes is truncated or has an invalid length field", ErrMalformed, len(b))
 	}
 	defer func() { // the codec panics on some malformed input
 		if r := recover(); r != nil {
@@ -44,21 +45,22 @@ func Decode(b []byte, v any) (err error) {
 	return nil
 }
 
-// decoders are used again, by handle: one is larger than most messages.
+// decoders holds one pool of decoders per handle. Decoders are reused because each is
+// larger than most messages.
 var decoders [bits.UintSize]sync.Pool
 
-// handles are kept, one for each power of two, because a handle learns how each type
-// is decoded.
+// handles holds one codec handle per power-of-two input size. Handles are reused because
+// they cache type information.
 var handles [bits.UintSize]atomic.Pointer[codec.MsgpackHandle]
 
-// handleFor returns the handle for a body of a size.
+// handleFor returns the handle for an input of the given size.
 func handleFor(size int) *codec.MsgpackHandle {
 	class := bits.Len(uint(size))
 	h := handles[class].Load()
 	if h == nil {
 		h = &codec.MsgpackHandle{}
-		// The codec takes up to this many bytes or elements at once, and copies what it
-		// has each time that it needs more.
+		// The codec preallocates at most this many bytes or elements. Beyond that, it
+		// would repeatedly grow and copy its buffer.
 		h.MaxInitLen = 1 << class
 		h.MaxDepth = maxDepth
 		handles[class].Store(h)
@@ -66,7 +68,7 @@ func handleFor(size int) *codec.MsgpackHandle {
 	return h
 }
 
-// complete reports whether b begins with a value that is all there.
+// complete reports whether b starts with a complete value.
 func complete(b []byte) bool {
 	for due := uint64(1); due > 0; due-- {
 		head, size, values := shape(b)
@@ -74,22 +76,22 @@ func complete(b []byte) bool {
 			return false
 		}
 		b = b[head+size:]
-		if due += values; due-1 > uint64(len(b)) { // each takes a byte at least
+		if due += values; due-1 > uint64(len(b)) { // each value takes at least one byte
 			return false
 		}
 	}
 	return true
 }
 
-// shape returns the length of the head of the value at the beginning of b, that of
-// the bytes which belong to it, and how many values follow as its elements. The head
-// is 0 where there is none.
+// shape parses the header of the value at the start of b. It returns the length of the
+// header, the length of the payload and the number of nested values that follow. head is
+// 0 if b does not start with a valid header.
 func shape(b []byte) (head, size, values uint64) {
 	if len(b) == 0 {
 		return 0, 0, 0
 	}
 	c := b[0]
-	// number reads the length behind the first byte, which takes 1, 2 or 4 bytes.
+	// number reads the length field of 1, 2 or 4 bytes that follows the first byte.
 	number := func(width int) (head, n uint64) {
 		if len(b) <= width {
 			return 0, 0
@@ -99,7 +101,7 @@ func shape(b []byte) (head, size, values uint64) {
 		return uint64(1 + width), uint64(binary.BigEndian.Uint32(wide[:]))
 	}
 	switch {
-	case c < 0x80, c >= 0xe0, c == 0xc0, c == 0xc2, c == 0xc3: // small numbers, nil, booleans
+	case c < 0x80, c >= 0xe0, c == 0xc0, c == 0xc2, c == 0xc3: // fixints, nil and booleans
 		return 1, 0, 0
 	case c < 0x90:
 		return 1, 0, 2 * uint64(c&0x0f)
@@ -107,22 +109,22 @@ func shape(b []byte) (head, size, values uint64) {
 		return 1, 0, uint64(c & 0x0f)
 	case c < 0xc0:
 		return 1, uint64(c & 0x1f), 0
-	case c >= 0xc4 && c <= 0xc6: // bytes
+	case c >= 0xc4 && c <= 0xc6: // binary data
 		head, size = number(1 << (c - 0xc4))
-	case c >= 0xc7 && c <= 0xc9: // extensions, with a byte for their type
+	case c >= 0xc7 && c <= 0xc9: // extensions, which have an extra type byte
 		head, size = number(1 << (c - 0xc7))
 		size++
-	case c == 0xca: // a float
+	case c == 0xca: // float32
 		return 1, 4, 0
 	case c == 0xcb:
 		return 1, 8, 0
-	case c >= 0xcc && c <= 0xd3: // numbers of 1, 2, 4 and 8 bytes
+	case c >= 0xcc && c <= 0xd3: // integers of 1, 2, 4 and 8 bytes
 		return 1, 1 << (c & 3), 0
-	case c >= 0xd4 && c <= 0xd8: // extensions of a fixed size
+	case c >= 0xd4 && c <= 0xd8: // fixed-size extensions
 		return 1, 1 + 1<<(c-0xd4), 0
 	case c >= 0xd9 && c <= 0xdb: // strings
 		head, size = number(1 << (c - 0xd9))
-	case c == 0xdc, c == 0xdd: // lists
+	case c == 0xdc, c == 0xdd: // arrays
 		head, values = number(2 << (c - 0xdc))
 	case c == 0xde, c == 0xdf: // maps
 		head, values = number(2 << (c - 0xde))

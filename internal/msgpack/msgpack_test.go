@@ -44,9 +44,9 @@ func encode(t testing.TB, typed bool, v any) []byte {
 	return b.Bytes()
 }
 
-// Whatever the codec writes, in either of its formats, is read as it was; and cut
-// anywhere it is refused.
-func TestAllThatIsWrittenIsRead(t *testing.T) {
+// Everything that the codec writes, in either of its formats, must be decoded unchanged,
+// and any truncated prefix must be rejected.
+func TestRoundTripAndTruncation(t *testing.T) {
 	text := rapid.SampledFrom([]string{"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255), strings.Repeat("e", 256), strings.Repeat("f", 70_000)})
 	rapid.Check(t, func(rt *rapid.T) {
 		one := func(most int) body {
@@ -75,16 +75,16 @@ func TestAllThatIsWrittenIsRead(t *testing.T) {
 			rt.Fatal(err)
 		}
 		if !reflect.DeepEqual(got, want) {
-			rt.Fatal("read something else")
+			rt.Fatal("the decoded value differs")
 		}
 		if cut := b[:rapid.IntRange(0, len(b)-1).Draw(rt, "cut")]; !errors.Is(Decode(cut, &got), ErrMalformed) {
-			rt.Fatalf("%d of %d bytes are a body", len(cut), len(b))
+			rt.Fatalf("a prefix of %d out of %d bytes was accepted", len(cut), len(b))
 		}
 	})
 }
 
-// TestMemoryGrowsWithTheBody counts the bytes that are allocated.
-func TestMemoryGrowsWithTheBody(t *testing.T) {
+// Decoding must allocate little more than the size of the input.
+func TestAllocationIsProportionalToInput(t *testing.T) {
 	for _, size := range []int{1 << 20, 16 << 20, 64 << 20} {
 		b := encode(t, true, &body{Data: make([]byte, size)})
 		if got := testkit.Allocated(func() {
@@ -97,9 +97,9 @@ func TestMemoryGrowsWithTheBody(t *testing.T) {
 	}
 }
 
-// A few bytes announce very much.
-func TestNothingIsAllocatedOnALengthsWordAlone(t *testing.T) {
-	lies := map[string]string{
+// Each input is a few bytes long but declares a huge length.
+func TestDeclaredLengthDoesNotCauseAllocation(t *testing.T) {
+	inputs := map[string]string{
 		"bytes":      "\x81\xa4Data\xc6\xff\xff\xff\xff",
 		"text":       "\x81\xa4Text\xdb\x7f\xff\xff\xff",
 		"a list":     "\x81\xa4Rows\xdd\x7f\xff\xff\xff",
@@ -108,9 +108,9 @@ func TestNothingIsAllocatedOnALengthsWordAlone(t *testing.T) {
 		"all":        "\xdf\xff\xff\xff\xff",
 		"lists":      "\x81\xa4Rows" + strings.Repeat("\xdd\x00\x00\x00\x09", 10),
 	}
-	for _, what := range slices.Sorted(maps.Keys(lies)) {
+	for _, what := range slices.Sorted(maps.Keys(inputs)) {
 		var err error
-		if got := testkit.Allocated(func() { err = Decode([]byte(lies[what]), &body{}) }); !errors.Is(err, ErrMalformed) || got > 64<<10 {
+		if got := testkit.Allocated(func() { err = Decode([]byte(inputs[what]), &body{}) }); !errors.Is(err, ErrMalformed) || got > 64<<10 {
 			t.Errorf("%s: %d bytes allocated, %v", what, got, err)
 		}
 	}

@@ -1,14 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package nearest finds the word that somebody meant who misspelled it, for
-// messages such as: did you mean "stonith-enabled"?
+// Package nearest finds the intended word for a misspelling, for messages such as: did
+// you mean "stonith-enabled"?
 package nearest
 
-// maxLength bounds the words that are compared: longer ones are no misspelling.
+// maxLength is the length of the longest word for which a suggestion is made.
 const maxLength = 64
 
-// Word returns the candidate that is most like name, or "" where none is like it.
+// Word returns the candidate that is most similar to name, or "" if none is similar
+// enough.
 func Word(name string, candidates []string) string {
 	if len(name) > maxLength {
 		return ""
@@ -19,7 +20,7 @@ func Word(name string, candidates []string) string {
 	}
 	for _, k := range candidates {
 		if diff := len(name) - len(k); diff > dist || -diff > dist {
-			continue // it takes more edits than that
+			continue // the lengths alone differ by too many edits
 		}
 		d := distance(name, k)
 		if d < dist || d == dist && best != "" && k < best {
@@ -29,8 +30,8 @@ func Word(name string, candidates []string) string {
 	return best
 }
 
-// distance is the number of single edits between two words; two letters that
-// changed places are one.
+// distance returns the edit distance between two words. Swapping two adjacent letters
+// counts as one edit.
 func distance(a, b string) int {
 	rows := make([][]int, len(a)+1)
 	for i := range rows {

@@ -1,16 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package outcome holds the numbers that say how an operation on a resource ended:
-// the exit code of its agent, as OCF numbers it, and the status of its execution,
-// as Pacemaker does. From the agent to the CIB, the policy engine and the tools they
-// are the same, and so are the words for them.
+// Package outcome defines the two codes that describe how a resource operation ended: the
+// agent's OCF exit code and Pacemaker's execution status. The agents, the CIB, the
+// scheduler and the tools all use these values and their names.
 package outcome
 
-// An ExitCode is an agent's answer in OCF's numbers.
+// An ExitCode is an agent's OCF exit code.
 type ExitCode int
 
-// The exit codes of agents. Every other code of a program becomes [GenericError].
+// The exit codes of agents. Any other exit code is treated as [GenericError].
 const (
 	OK               ExitCode = 0
 	GenericError     ExitCode = 1
@@ -27,8 +26,8 @@ const (
 	NoExitCode       ExitCode = 193 // there is no result yet
 )
 
-// exitCodes has for each code the word of lists of operations and the text with
-// which tools explain it.
+// exitCodes holds two descriptions of each code: the short form used in operation lists,
+// and the longer one that tools such as crm_error print.
 var exitCodes = map[ExitCode]struct{ word, text string }{
 	OK:               {"ok", "OK"},
 	GenericError:     {"error", "Error occurred"},
@@ -47,7 +46,7 @@ var exitCodes = map[ExitCode]struct{ word, text string }{
 	255:              {"unknown", "Error occurred"},
 }
 
-// Word returns the word for the code in lists of operations: not running.
+// Word returns the description used in operation lists, such as "not running".
 func (c ExitCode) Word() string {
 	if row, ok := exitCodes[c]; ok {
 		return row.word
@@ -55,7 +54,7 @@ func (c ExitCode) Word() string {
 	return "unknown"
 }
 
-// String returns the text with which tools explain the code: Not running.
+// String returns the description that the tools print, such as "Not running".
 func (c ExitCode) String() string {
 	if row, ok := exitCodes[c]; ok {
 		return row.text
@@ -66,7 +65,7 @@ func (c ExitCode) String() string {
 	return "Unknown exit status"
 }
 
-// Known returns c where it is one that an agent may give, else [GenericError].
+// Known returns c if it is a valid agent exit code, and [GenericError] otherwise.
 func (c ExitCode) Known() ExitCode {
 	if (c >= OK && c <= FailedPromoted) || c == Degraded || c == DegradedPromoted {
 		return c
@@ -74,24 +73,24 @@ func (c ExitCode) Known() ExitCode {
 	return GenericError
 }
 
-// A Status says how the execution of an operation ended, in Pacemaker's numbers.
+// A Status describes how the execution of an operation ended. The values are Pacemaker's.
 type Status int
 
-// The statuses. Whatever the status is but [Done], the exit code is not the
-// agent's own.
+// The execution statuses. The exit code comes from the agent only if the status is
+// [Done].
 const (
-	Undecided     Status = -2 // nothing is known
-	Pending       Status = -1 // it has not ended
+	Undecided     Status = -2 // the status is unknown
+	Pending       Status = -1 // the operation has not finished
 	Done          Status = 0
 	Cancelled     Status = 1
 	TimedOut      Status = 2
 	NotSupported  Status = 3
 	Error         Status = 4
-	ErrorHard     Status = 5 // not to be tried again on this node
-	ErrorFatal    Status = 6 // not to be tried again anywhere
+	ErrorHard     Status = 5 // do not retry on this node
+	ErrorFatal    Status = 6 // do not retry on any node
 	NoAgent       Status = 7 // the agent is not installed
 	NotConnected  Status = 8
-	Invalid       Status = 9 // it could not be executed now
+	Invalid       Status = 9 // the operation cannot be executed now
 	NoFenceDevice Status = 10
 	NoSecrets     Status = 11
 )
@@ -103,7 +102,7 @@ var statuses = map[Status]string{
 	NoSecrets: "CIB secrets unavailable",
 }
 
-// String returns the words with which status displays show the status.
+// String returns the description used in status displays.
 func (s Status) String() string {
 	if w, ok := statuses[s]; ok {
 		return w
@@ -111,8 +110,7 @@ func (s Status) String() string {
 	return "UNKNOWN!"
 }
 
-// Label returns the status as the tools of Pacemaker 3 have it in XML and in lists of
-// operations.
+// Label returns the description that Pacemaker 3 uses in XML output and operation lists.
 func (s Status) Label() string {
 	switch s {
 	case Pending:

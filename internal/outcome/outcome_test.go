@@ -5,7 +5,7 @@ package outcome
 
 import "testing"
 
-func TestCodesThatNoAgentMayGiveAreErrors(t *testing.T) {
+func TestNonStandardExitCodesBecomeGenericError(t *testing.T) {
 	for code, want := range map[ExitCode]ExitCode{
 		OK: OK, NotRunning: NotRunning, FailedPromoted: FailedPromoted, 10: GenericError, 127: GenericError,
 		189: GenericError, Degraded: Degraded, DegradedPromoted: DegradedPromoted, 192: GenericError, NoExitCode: GenericError, -1: GenericError,
@@ -16,7 +16,7 @@ func TestCodesThatNoAgentMayGiveAreErrors(t *testing.T) {
 	}
 }
 
-func TestEveryNumberHasWords(t *testing.T) {
+func TestEveryCodeHasDescription(t *testing.T) {
 	for code, want := range map[ExitCode]string{
 		NotRunning: "not running: Not running", RunningPromoted: "promoted: Promoted", 137: "unknown: Interrupted by signal",
 		NoExitCode: "unknown: No exit status available", 42: "unknown: Unknown exit status",
@@ -27,7 +27,7 @@ func TestEveryNumberHasWords(t *testing.T) {
 	}
 	for s := Pending; s <= NoSecrets; s++ {
 		if s.String() == "UNKNOWN!" {
-			t.Errorf("status %d has no words", int(s))
+			t.Errorf("status %d has no description", int(s))
 		}
 	}
 	if s := Undecided.String(); s != "UNKNOWN!" {

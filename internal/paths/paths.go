@@ -8,16 +8,16 @@ import (
 	"path/filepath"
 )
 
-// A Tree tells where the files of a node are. Root relocates all of them, so
-// that several nodes can run on one machine; "" is the machine itself.
+// A Tree locates the files of a node. All paths are under Root, so that several nodes can
+// run on one machine. An empty Root means the standard locations.
 type Tree struct {
 	Root string
 }
 
-// RootVariable is the environment variable that sets Root where no flag does.
+// RootVariable is the environment variable that sets Root if no flag does.
 const RootVariable = "QUORATE_ROOT"
 
-// Abs puts an absolute path of the machine under the node's root.
+// Abs returns the given absolute path prefixed with the node's root.
 func (p Tree) Abs(path string) string {
 	if p.Root == "" {
 		return path
@@ -25,43 +25,44 @@ func (p Tree) Abs(path string) string {
 	return filepath.Join(p.Root, path)
 }
 
-// CorosyncConf is the configuration of the messaging layer.
+// CorosyncConf returns the path of the messaging layer's configuration file.
 func (p Tree) CorosyncConf() string { return p.Abs("/etc/corosync/corosync.conf") }
 
-// Authkey is the secret of the ring.
+// Authkey returns the path of the ring's secret key.
 func (p Tree) Authkey() string { return p.Abs("/etc/corosync/authkey") }
 
-// StateDir holds what messaging must remember: ring ids, boot counters.
+// StateDir returns the directory for the messaging layer's persistent state, such as ring
+// IDs and boot counters.
 func (p Tree) StateDir() string { return p.Abs("/var/lib/corosync") }
 
-// PacemakerDir is the home of the resource manager's state.
+// PacemakerDir returns the directory for the resource manager's persistent state.
 func (p Tree) PacemakerDir() string { return p.Abs("/var/lib/pacemaker") }
 
-// CIBDir holds the CIB and its older versions.
+// CIBDir returns the directory that holds the CIB and its backups.
 func (p Tree) CIBDir() string { return p.Abs("/var/lib/pacemaker/cib") }
 
-// PengineDir holds the inputs of the policy engine.
+// PengineDir returns the directory that holds the scheduler's saved inputs.
 func (p Tree) PengineDir() string { return p.Abs("/var/lib/pacemaker/pengine") }
 
-// LogDir holds the log files that the configuration asks for.
+// LogDir returns the directory for log files.
 func (p Tree) LogDir() string { return p.Abs("/var/log/pacemaker") }
 
-// RunDir holds the sockets.
+// RunDir returns the directory that holds the daemons' sockets.
 func (p Tree) RunDir() string { return p.Abs("/run/quorate") }
 
-// Socket is the socket of a daemon.
+// Socket returns the path of the named daemon's socket.
 func (p Tree) Socket(name string) string { return filepath.Join(p.RunDir(), name+".sock") }
 
-// RemoteHold is where a remote machine notes its name in the cluster, in the first line,
-// and the node that holds its connection.
+// RemoteHold returns the path of the file in which a remote node stores its own node name
+// (first line) and the cluster node that holds its connection (second line).
 func (p Tree) RemoteHold() string { return filepath.Join(p.RunDir(), "remote.hold") }
 
-// QnetdSocket is where the arbitration server answers its tool. The server may
-// run beside a node of another cluster and has a folder of its own.
+// QnetdSocket returns the path of the arbitration server's control socket. It has its own
+// directory, because the server may run on a machine that is a node of another cluster.
 func (p Tree) QnetdSocket() string { return p.Abs("/run/quorate-qnetd/qnetd.sock") }
 
-// OCFRoot is the root of the OCF agents: the tree under the node's root if
-// there is one, else the machine's, which relocated nodes share.
+// OCFRoot returns the OCF root directory under the node's root if it exists, and the
+// machine's OCF root otherwise.
 func (p Tree) OCFRoot() string {
 	const machine = "/usr/lib/ocf"
 	own := p.Abs(machine)

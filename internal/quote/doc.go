@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package quote keeps text what it is where people read it or a shell does. Names
-// and values in the configuration may hold anything: line ends that make lines of
-// their own, sequences that a terminal obeys, and marks that turn text round.
+// Package quote escapes text for terminals and shells. Names and values in the
+// configuration can contain anything, including newlines that forge extra lines of
+// output, terminal escape sequences and bidirectional control characters.
 package quote

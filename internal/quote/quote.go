@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Line returns text as one line that shows what is in it: control characters, marks of
-// direction and bytes that are no text come out as in \n, \x1b and \u202e. Tabs stay.
+// Line returns s as a single printable line. Control characters, bidirectional marks and
+// invalid UTF-8 are escaped, as in \n, \x1b and \u202e. Tabs are kept.
 func Line(s string) string {
 	if Plain(s) {
 		return s
@@ -38,17 +38,17 @@ func Line(s string) string {
 	return b.String()
 }
 
-// Plain reports whether text is one line that shows as it is.
+// Plain reports whether s is a single line that needs no escaping.
 func Plain(s string) bool {
 	return strings.IndexFunc(s, hidden) < 0 && utf8.ValidString(s)
 }
 
-// hidden reports whether a character does something instead of being seen.
+// hidden reports whether r is a control or formatting character that must be escaped.
 func hidden(r rune) bool {
 	return r != '\t' && unicode.IsControl(r) || r == 0x2028 || r == 0x2029 || r == 0xFFFE || r == 0xFFFF || unicode.Is(unicode.Bidi_Control, r)
 }
 
-// Shell protects an argument from a POSIX shell.
+// Shell quotes s as a single word for a POSIX shell.
 func Shell(s string) string {
 	if s != "" && strings.IndexFunc(s, func(c rune) bool {
 		return !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("-_.:=/@%+,", c))

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestLineShowsWhatIsInIt(t *testing.T) {
+func TestLineEscapesControlCharacters(t *testing.T) {
 	for s, want := range map[string]string{
 		"":                                "",
 		"größe\t:\t日本 \\n":                "größe\t:\t日本 \\n",
@@ -34,7 +34,7 @@ func FuzzShell(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		if strings.Contains(s, "\x00") {
-			return // no argument
+			return // arguments cannot contain NUL
 		}
 		out, err := exec.Command("sh", "-c", "printf %s "+Shell(s)).Output()
 		if err != nil || string(out) != s {

@@ -9,8 +9,8 @@ import (
 	"unicode/utf16"
 )
 
-// Decode returns data as UTF-8 with line feeds. Where programs that read lines of bytes
-// could make nothing of the file, form says how it was saved, as in "as UTF-16".
+// Decode converts data to UTF-8 with LF line endings. If line-oriented programs could not
+// read the original, form describes how it was saved, for example "as UTF-16".
 func Decode(data []byte) (text []byte, form string) {
 	if order := byteOrder(data); order != nil {
 		units := make([]uint16, len(data)/2)
@@ -25,13 +25,14 @@ func Decode(data []byte) (text []byte, form string) {
 			form = "with carriage returns for line ends"
 		}
 	}
-	// Files that were joined by cat have marks in the middle too.
+	// Concatenated files can have byte-order marks in the middle too.
 	data = bytes.ReplaceAll(data, []byte("\uFEFF"), nil)
-	data = bytes.TrimSuffix(data, []byte("\x1a")) // DOS's end of file
+	data = bytes.TrimSuffix(data, []byte("\x1a")) // DOS end-of-file marker
 	return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")), form
 }
 
-// byteOrder recognises UTF-16 by its mark or by a first character from ASCII.
+// byteOrder detects UTF-16 by its byte-order mark or by an initial ASCII character. It
+// returns nil for other encodings.
 func byteOrder(data []byte) binary.ByteOrder {
 	switch {
 	case len(data) < 2:

@@ -5,7 +5,7 @@ package savedtext
 
 import "testing"
 
-func TestEachWayOfSavingGivesTheSameText(t *testing.T) {
+func TestAllEncodingsDecodeToSameText(t *testing.T) {
 	for saved, foreign := range map[string]bool{
 		"a\né":                        false,
 		"\uFEFFa\r\n\uFEFFé\x1a":      false,

@@ -1,15 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package sim runs many nodes in one goroutine from one seed.
+// Package sim simulates many nodes deterministically in one goroutine.
 //
-// A [World] has a virtual clock, a heap of events and a random source; events
-// at the same time run in the order in which they were made. A [Host] is a node
-// that crashes, restarts and is paused: what was scheduled on it is dropped by
-// a crash and late after a pause. A [Network] carries packets between hosts and
-// loses, delays, reorders, duplicates and cuts them.
+// A [World] has a virtual clock, an event queue and a seeded random source. Events with
+// the same time run in the order in which they were scheduled. A [Host] is a node that
+// can crash, restart and pause. A crash drops the host's scheduled events, and a pause
+// delays them. A [Network] carries packets between hosts and can lose, delay, reorder,
+// duplicate and block them.
 //
-// The same seed gives the same run on every machine; World.Mix collects a hash
-// of what happened to prove it. The package knows nothing of the nodes'
-// programs: those are pure cores that the caller drives.
+// The same seed produces the same run on every machine, and World.Mix builds a hash of
+// the run to verify that. The package knows nothing about the programs on the nodes,
+// which are pure cores that the caller drives.
 package sim

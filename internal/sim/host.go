@@ -8,73 +8,73 @@ import (
 	"time"
 )
 
-// maxPaused bounds what waits for a paused host, like a socket's buffer.
+// maxPaused limits the events that are queued for a paused host, as a socket buffer
+// would.
 const maxPaused = 4096
 
-// A Host is where one node runs.
+// A Host is a simulated machine that runs one node.
 type Host struct {
-	world   *World
-	life    int // grows with each crash
-	up      bool
-	paused  bool
-	waiting []waiting
-	clock   Clock
+	world       *World
+	incarnation int // incremented by each crash
+	up          bool
+	paused      bool
+	waiting     []waiting
+	clock       Clock
 }
 
-// waiting is what a paused host has to do.
+// A waiting is an event that is queued for a paused host.
 type waiting struct {
 	timer bool
 	run   func()
 }
 
-// A Clock is what a host reads: it runs fast or slow, and from an origin of its
-// own.
+// A Clock is a host's local clock, which has its own origin and can run fast or slow.
 type Clock struct {
 	Origin time.Duration
-	// Drift is how much it gains in a second, in parts of a million.
+	// Drift is how much the clock runs fast, in parts per million.
 	Drift int64
 }
 
-// read gives what the clock shows at a time of the world.
+// read converts world time to the clock's time.
 func (c Clock) read(now time.Duration) time.Duration {
 	return c.Origin + now + now/1e6*time.Duration(c.Drift)
 }
 
-// wait gives the time of the world in which a timer of the host runs off.
+// wait converts a duration on the clock to world time.
 func (c Clock) wait(d time.Duration) time.Duration { return d - d/1e6*time.Duration(c.Drift) }
 
-// SetClock gives the host a clock; the zero Clock is the world's.
+// SetClock sets the host's clock. The zero Clock shows world time.
 func (h *Host) SetClock(c Clock) { h.clock = c }
 
-// Now gives the time that the host's clock shows.
+// Now returns the time on the host's clock.
 func (h *Host) Now() time.Duration { return h.clock.read(h.world.Now()) }
 
-// NewHost makes a host that is down.
+// NewHost returns a host that is down.
 func NewHost(w *World) *Host { return &Host{world: w} }
 
-// Up tells whether the host runs, be it paused.
+// Up reports whether the host is running or paused.
 func (h *Host) Up() bool { return h.up }
 
-// Paused tells whether the host is frozen.
+// Paused reports whether the host is paused.
 func (h *Host) Paused() bool { return h.paused }
 
-// Start makes the host run.
+// Start boots the host.
 func (h *Host) Start() { h.up = true }
 
-// Crash stops the host: whatever was to happen on it does not.
+// Crash stops the host and drops all its scheduled events.
 func (h *Host) Crash() {
-	h.life++
+	h.incarnation++
 	h.up, h.paused, h.waiting = false, false, nil
 }
 
-// Pause freezes the host; what should happen meanwhile waits.
+// Pause freezes the host. Its events are queued until it resumes.
 func (h *Host) Pause() { h.paused = h.up }
 
-// Resume lets a paused host go on with what waited, in order.
+// Resume unpauses the host and runs its queued events in order.
 func (h *Host) Resume() { h.resume(false) }
 
-// ResumeTimersFirst lets a paused host go on with the timers that ran off
-// meanwhile, then with the rest, as a program may that asks its sockets last.
+// ResumeTimersFirst is like Resume, but runs expired timers before other events, as a
+// program does that polls its sockets last.
 func (h *Host) ResumeTimersFirst() { h.resume(true) }
 
 func (h *Host) resume(timersFirst bool) {
@@ -82,7 +82,7 @@ func (h *Host) resume(timersFirst bool) {
 		return
 	}
 	h.paused = false
-	life, todo := h.life, h.waiting
+	incarnation, todo := h.incarnation, h.waiting
 	h.waiting = nil
 	if timersFirst {
 		slices.SortStableFunc(todo, func(a, b waiting) int {
@@ -96,26 +96,26 @@ func (h *Host) resume(timersFirst bool) {
 		})
 	}
 	for _, w := range todo {
-		if h.life != life {
+		if h.incarnation != incarnation {
 			return
 		}
 		h.do(w.run, w.timer)
 	}
 }
 
-// After runs f on the host when d has passed on its clock, if it has not crashed
-// by then.
+// After runs f on the host when d has passed on the host's clock, unless the host crashes
+// first.
 func (h *Host) After(d time.Duration, f func()) {
-	life := h.life
+	incarnation := h.incarnation
 	h.world.After(h.clock.wait(d), func() {
-		if h.life == life {
+		if h.incarnation == incarnation {
 			h.do(f, true)
 		}
 	})
 }
 
-// Do runs f on the host now, after the pause if it is paused, never if it is
-// down.
+// Do runs f on the host immediately. If the host is paused, f runs when it resumes. If
+// the host is down, f is dropped.
 func (h *Host) Do(f func()) { h.do(f, false) }
 
 func (h *Host) do(f func(), timer bool) {

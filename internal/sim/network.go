@@ -5,43 +5,44 @@ package sim
 
 import "time"
 
-// Faults say how a network treats packets. Probabilities are of each packet.
+// Faults describes how a network mistreats packets. Probabilities are per packet.
 type Faults struct {
 	Loss      float64
 	Duplicate float64
-	// MinDelay and MaxDelay bound the usual delay. Packets overtake each other
-	// as the delays fall.
+	// MinDelay and MaxDelay are the range of the normal delay. Packets with different
+	// delays can overtake each other.
 	MinDelay, MaxDelay time.Duration
-	// Late is the probability of a delay of up to LateBy.
+	// Late is the probability of an additional delay of up to LateBy.
 	Late   float64
 	LateBy time.Duration
-	// Corrupt is the probability of a few bits that change, or of an end that is
-	// cut off or added.
+	// Corrupt is the probability that a packet has bits flipped, is truncated or is
+	// extended.
 	Corrupt float64
-	// MaxSize, if set, is the size beyond which packets get lost.
+	// MaxSize, if set, is the size above which packets are dropped.
 	MaxSize int
-	// Rate, if set, is how many bytes a second each host can receive. What would
-	// wait longer than MaxWait is lost.
+	// Rate, if set, is how many bytes per second each host can receive. A packet that
+	// would be queued for longer than MaxWait is dropped.
 	Rate    int
 	MaxWait time.Duration
 }
 
-// A Network joins hosts 0 … n−1.
+// A Network connects the hosts numbered 0 to n−1.
 type Network struct {
 	world  *World
 	hosts  []*Host
 	cut    [][]bool
 	faults Faults
-	busy   []time.Duration // until when a host's line is
-	// Recv is called on the receiving host.
+	busy   []time.Duration // the time until which each host's link is busy
+	// Recv is called on the receiving host for each packet.
 	Recv func(from, to int, packet []byte)
-	// Drop, if set, is asked first for each packet: a targeted adversary.
+	// Drop, if set, is called for each packet and drops the packet by returning true. It
+	// allows targeted faults.
 	Drop func(from, to int, packet []byte) bool
-	// Sent and Lost count packets.
+	// Sent and Lost count the packets that were sent and dropped.
 	Sent, Lost uint64
 }
 
-// NewNetwork makes a network between the hosts.
+// NewNetwork returns a network that connects the hosts.
 func NewNetwork(w *World, hosts []*Host) *Network {
 	n := &Network{world: w, hosts: hosts, cut: make([][]bool, len(hosts)), busy: make([]time.Duration, len(hosts))}
 	for i := range n.cut {
@@ -50,10 +51,10 @@ func NewNetwork(w *World, hosts []*Host) *Network {
 	return n
 }
 
-// SetFaults says how packets are treated from now on.
+// SetFaults sets the faults that apply to packets sent from now on.
 func (n *Network) SetFaults(f Faults) { n.faults = f }
 
-// Send carries a packet from one host to another.
+// Send sends a packet from one host to another.
 func (n *Network) Send(from, to int, packet []byte) {
 	n.Sent++
 	if n.cut[from][to] || (n.faults.MaxSize > 0 && len(packet) > n.faults.MaxSize) || n.world.Chance(n.faults.Loss) || (n.Drop != nil && n.Drop(from, to, packet)) {
@@ -92,7 +93,7 @@ func (n *Network) carry(from, to int, packet []byte) {
 	})
 }
 
-// corrupt gives a changed copy of a packet.
+// corrupt returns a corrupted copy of a packet.
 func (n *Network) corrupt(packet []byte) []byte {
 	r := n.world.Rand()
 	b := append([]byte(nil), packet...)
@@ -110,16 +111,17 @@ func (n *Network) corrupt(packet []byte) []byte {
 	return b
 }
 
-// Cut closes or opens one direction.
+// Cut blocks or unblocks the packets in one direction.
 func (n *Network) Cut(from, to int, closed bool) { n.cut[from][to] = closed }
 
-// Passes tells whether packets can pass in one direction.
+// Passes reports whether packets can pass in one direction.
 func (n *Network) Passes(from, to int) bool { return !n.cut[from][to] }
 
-// Reachable tells whether packets can pass in both directions.
+// Reachable reports whether packets can pass in both directions.
 func (n *Network) Reachable(a, b int) bool { return !n.cut[a][b] && !n.cut[b][a] }
 
-// Partition lets hosts talk only within their side.
+// Partition splits the network, so that host i can reach only hosts with the same value
+// of side[i].
 func (n *Network) Partition(side []int) {
 	for a := range n.cut {
 		for b := range n.cut {
@@ -128,7 +130,7 @@ func (n *Network) Partition(side []int) {
 	}
 }
 
-// Heal opens all directions.
+// Heal removes all cuts and partitions.
 func (n *Network) Heal() {
 	for a := range n.cut {
 		clear(n.cut[a])

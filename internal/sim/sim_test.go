@@ -12,7 +12,7 @@ import (
 
 const ms = time.Millisecond
 
-func TestEventsRunInOrderOfTimeThenOfMaking(t *testing.T) {
+func TestEventsRunByTimeThenBySchedulingOrder(t *testing.T) {
 	w := New(1)
 	var got []int
 	for i, d := range []time.Duration{3 * ms, ms, 2 * ms, ms, -ms} {
@@ -24,7 +24,7 @@ func TestEventsRunInOrderOfTimeThenOfMaking(t *testing.T) {
 		})
 	}
 	if w.Run(10*ms, nil) {
-		t.Error("nobody asked to stop")
+		t.Error("Run reported a stop without a stop function")
 	}
 	if want := []int{4, 1, 3, 10, 2, 0}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -45,7 +45,7 @@ func TestRunStopsWhenAsked(t *testing.T) {
 	}
 }
 
-// play runs a little traffic and gives a hash of it.
+// play simulates some traffic and returns the hash of the run.
 func play(seed uint64) uint64 {
 	w := New(seed)
 	hosts := []*Host{NewHost(w), NewHost(w), NewHost(w)}
@@ -62,14 +62,14 @@ func play(seed uint64) uint64 {
 	return w.Hash()
 }
 
-func TestOneSeedGivesOneRun(t *testing.T) {
+func TestSameSeedGivesSameRun(t *testing.T) {
 	first, again, other := play(1), play(1), play(2)
 	if first != again || first == other {
-		t.Error("runs do not follow their seeds")
+		t.Error("the seed does not determine the run")
 	}
 }
 
-func TestACrashDropsWhatWasToHappen(t *testing.T) {
+func TestCrashDropsScheduledEvents(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	var got []string
@@ -108,7 +108,7 @@ func TestAPausedHostCatchesUpInOrder(t *testing.T) {
 	}
 }
 
-func TestWhatWaitsForAPausedHostIsBounded(t *testing.T) {
+func TestPausedHostQueueIsBounded(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()
@@ -163,7 +163,7 @@ func TestCutsAndPartitionsStopPackets(t *testing.T) {
 	}
 }
 
-func TestFaultsHappenAboutAsOftenAsAsked(t *testing.T) {
+func TestFaultRatesMatchProbabilities(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w)}
 	hosts[1].Start()
@@ -195,11 +195,11 @@ func TestTimersMayRunFirstAfterAPause(t *testing.T) {
 	}
 }
 
-func TestAClockRunsFastAndFromItsOwnOrigin(t *testing.T) {
+func TestHostClockHasOriginAndDrift(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()
-	h.SetClock(Clock{Origin: time.Hour, Drift: 100_000}) // a tenth fast
+	h.SetClock(Clock{Origin: time.Hour, Drift: 100_000}) // 10% fast
 	var at time.Duration
 	h.After(100*ms, func() { at = w.Now() })
 	w.Run(time.Second, nil)
@@ -208,7 +208,7 @@ func TestAClockRunsFastAndFromItsOwnOrigin(t *testing.T) {
 	}
 }
 
-func TestPacketsAreCorruptedTooLargeOrTooMany(t *testing.T) {
+func TestCorruptionSizeLimitAndRateLimit(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w)}
 	hosts[1].Start()
@@ -235,10 +235,10 @@ func TestPacketsAreCorruptedTooLargeOrTooMany(t *testing.T) {
 	n.SetFaults(Faults{Rate: 100_000, MaxWait: 10 * ms})
 	intact = 0
 	for range 100 {
-		n.Send(0, 1, packet) // each takes a millisecond
+		n.Send(0, 1, packet) // each packet occupies the link for 1 ms
 	}
 	w.Run(2*time.Second, nil)
 	if intact < 10 || intact > 12 {
-		t.Errorf("%d packets passed a line that holds ten", intact)
+		t.Errorf("%d packets passed a link that can queue ten", intact)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// A World is one run: clock, events and random source. It is for one goroutine.
+// A World is one simulation run, with its clock, events and random source. It is not safe
+// for concurrent use.
 type World struct {
 	now    time.Duration
 	events eventHeap
@@ -18,24 +19,24 @@ type World struct {
 	steps  uint64
 }
 
-// New makes a world from a seed.
+// New returns a World with the given seed.
 func New(seed uint64) *World {
 	return &World{rng: rand.New(rand.NewPCG(seed, 0x51_0b_a7_e5)), hash: 14695981039346656037}
 }
 
-// Now gives the virtual time.
+// Now returns the virtual time.
 func (w *World) Now() time.Duration { return w.now }
 
-// Rand gives the world's random source.
+// Rand returns the world's random source.
 func (w *World) Rand() *rand.Rand { return w.rng }
 
-// Steps gives the number of events that ran.
+// Steps returns the number of events that have run.
 func (w *World) Steps() uint64 { return w.steps }
 
-// Pending gives the number of events that are to come.
+// Pending returns the number of scheduled events.
 func (w *World) Pending() int { return len(w.events) }
 
-// Hash gives the hash of everything mixed in so far.
+// Hash returns the hash of all values passed to Mix so far.
 func (w *World) Hash() uint64 { return w.hash }
 
 // Mix adds a value to the hash of the run.
@@ -46,10 +47,10 @@ func (w *World) Mix(v uint64) {
 	}
 }
 
-// Chance is true with the given probability.
+// Chance returns true with probability p.
 func (w *World) Chance(p float64) bool { return p > 0 && w.rng.Float64() < p }
 
-// Between gives a random duration in [low, high].
+// Between returns a random duration in [low, high].
 func (w *World) Between(low, high time.Duration) time.Duration {
 	if high <= low {
 		return low
@@ -63,8 +64,8 @@ func (w *World) After(d time.Duration, f func()) {
 	w.events.push(event{at: w.now + max(d, 0), order: w.made, run: f})
 }
 
-// Run runs events until the given time, or until stop is true after one.
-// It tells whether stop was.
+// Run runs events until the given time, or until stop returns true after an event. It
+// reports whether stop ended the run.
 func (w *World) Run(until time.Duration, stop func() bool) bool {
 	for len(w.events) > 0 && w.events[0].at <= until {
 		e := w.events.pop()
@@ -85,7 +86,7 @@ type event struct {
 	run   func()
 }
 
-// eventHeap is a binary heap, by time and then by order.
+// An eventHeap is a binary heap of events, ordered by time and then by scheduling order.
 type eventHeap []event
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.order < o.order }

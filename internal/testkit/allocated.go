@@ -5,8 +5,8 @@ package testkit
 
 import "runtime"
 
-// Allocated returns how many bytes f allocates, with whatever else the process
-// allocates meanwhile: what a test says of time without a clock.
+// Allocated returns the number of bytes that the whole process allocates while f runs.
+// Tests use it as a measure of cost that does not depend on timing.
 func Allocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

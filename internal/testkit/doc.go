@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package testkit has what tests of several packages need. Nothing else imports it.
+// Package testkit provides helpers for the tests of several packages. Only tests may
+// import it.
 package testkit

@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// Instances returns those of the processes that run a program of that name, without
-// their forks: until its exec, what a daemon starts goes by the daemon's name.
+// Instances returns those of the PIDs that run the named program, excluding its forks. A
+// child process has its parent's name until it calls exec.
 func Instances(pids []int, name string) []int {
 	parents := map[int]int{}
 	for _, pid := range pids {
-		stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended
+		stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // the process may have exited
 		rest, named := strings.CutPrefix(string(stat), strconv.Itoa(pid)+" ("+name+") ")
 		if fields := strings.Fields(rest); named && len(fields) > 1 {
 			parents[pid], _ = strconv.Atoi(fields[1])

@@ -3,12 +3,13 @@
 
 package value
 
-// maxName is the longest name that a file can have, in bytes.
+// maxName is the maximum length of a file name in bytes.
 const maxName = 255
 
-// PlainName reports whether s looks like the name of an agent or a provider: letters, digits and ._-@:+
-// only, not beginning as hidden files and options do. Lists of agents show no other
-// files: those are copies that editors and packages leave.
+// PlainName reports whether s looks like the name of an agent or provider. It may contain
+// only letters, digits and the characters ._-@:+, and may not start with a dot or a
+// hyphen. Agent lists omit other files, which are usually backups left by editors or
+// package managers.
 func PlainName(s string) bool {
 	if s == "" || len(s) > maxName || s[0] == '.' || s[0] == '-' {
 		return false

@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/internal/iso8601"
 )
 
-// Infinity is the largest number; it is written INFINITY.
+// Infinity is the largest score. It is written as INFINITY.
 const Infinity = 1000000
 
-// MaxDuration is the longest time that [Duration] returns, some 49 days; longer
-// ones are cut to it, as Pacemaker counts intervals in 32 bits.
+// MaxDuration is the longest duration that [Duration] returns, about 49 days. Longer
+// values are clamped, because Pacemaker stores intervals as 32-bit milliseconds.
 const MaxDuration = math.MaxUint32 * time.Millisecond
 
-// Bool reads a boolean in any letter case. ok is false for a text that is none.
+// Bool parses a boolean, ignoring case. ok is false if s is not a boolean.
 func Bool(s string) (v, ok bool) {
 	switch strings.ToLower(s) {
 	case "true", "on", "yes", "y", "1":
@@ -29,16 +29,16 @@ func Bool(s string) (v, ok bool) {
 	return false, false
 }
 
-// True reports whether a text says true.
+// True reports whether s is a boolean with the value true.
 func True(s string) bool {
 	v, _ := Bool(s)
 	return v
 }
 
-// Duration reads a length of time: a number with a unit or without (seconds), as
-// in 10, 30s, "2 minutes" or 500ms, or an ISO 8601 duration such as PT2M. Only the
-// beginning of a unit counts, in any letter case, and the digits after a decimal
-// point do not: 1.5s is a second. A negative number is no duration.
+// Duration parses a number with an optional unit, such as 10, 30s, "2 minutes" or 500ms,
+// or an ISO 8601 duration such as PT2M. The default unit is seconds. A unit is matched by
+// its prefix, ignoring case. Fractional digits are ignored, so 1.5s is one second.
+// Negative numbers are rejected.
 func Duration(s string) (d time.Duration, ok bool) {
 	s = strings.Trim(s, space)
 	if strings.HasPrefix(s, "P") {
@@ -59,10 +59,10 @@ func Duration(s string) (d time.Duration, ok bool) {
 	return clip(n, unit), true
 }
 
-// space is what may stand around a number.
+// space lists the white space characters that may surround a number.
 const space = " \t\n\v\f\r"
 
-// unitOf returns the length of a unit, of which only the beginning counts.
+// unitOf returns the length of the unit that s starts with.
 func unitOf(s string) (time.Duration, bool) {
 	s = strings.ToLower(s)
 	for _, u := range []struct {
@@ -76,7 +76,7 @@ func unitOf(s string) (time.Duration, bool) {
 	return time.Second, s == ""
 }
 
-// clip multiplies and cuts the product to whole milliseconds and MaxDuration.
+// clip returns n times unit, truncated to whole milliseconds and limited to MaxDuration.
 func clip(n int64, unit time.Duration) time.Duration {
 	if n > int64(MaxDuration/unit) {
 		return MaxDuration
@@ -84,14 +84,13 @@ func clip(n int64, unit time.Duration) time.Duration {
 	return (time.Duration(n) * unit).Truncate(time.Millisecond)
 }
 
-// Int reads the number at the start of a text; what follows it is ignored: 80% is
-// 80.
+// Int parses the integer at the start of s and ignores the rest, so "80%" is 80.
 func Int(s string) (n int64, ok bool) {
 	n, _, ok = leading(strings.TrimLeft(s, space))
 	return n, ok
 }
 
-// Score reads a number or an infinity and cuts it to ±[Infinity].
+// Score parses a number or INFINITY and clamps the result to ±[Infinity].
 func Score(s string) (n int, ok bool) {
 	switch s {
 	case "INFINITY", "+INFINITY":
@@ -103,8 +102,8 @@ func Score(s string) (n int, ok bool) {
 	return int(min(max(v, -Infinity), Infinity)), ok
 }
 
-// leading splits the whole number at the start of a text from the rest. A number
-// out of range is the nearest that fits.
+// leading parses the integer at the start of s and returns the rest of s. A number that
+// is out of range is clamped.
 func leading(s string) (n int64, rest string, ok bool) {
 	digits, negative := s, false
 	if s != "" && (s[0] == '-' || s[0] == '+') {
@@ -120,5 +119,6 @@ func leading(s string) (n int64, rest string, ok bool) {
 	return n, digits[i:], i > 0
 }
 
-// maxInt bounds the numbers read, so that another digit still fits an int64.
+// maxInt is the largest number that is parsed. It is small enough that appending another
+// digit cannot overflow an int64.
 const maxInt = math.MaxInt64 / 20

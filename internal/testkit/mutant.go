@@ -13,23 +13,23 @@ import (
 	"testing"
 )
 
-// Changed returns the text of a source file with one piece in the place of another, which
-// must stand there once.
-func Changed(tb testing.TB, file, old, planted string) string {
+// Changed returns the text of a source file with old replaced by replacement. old must
+// occur exactly once.
+func Changed(tb testing.TB, file, old, replacement string) string {
 	tb.Helper()
 	src, err := os.ReadFile(file)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	if n := strings.Count(string(src), old); n != 1 {
-		tb.Fatalf("%q stands %d times in %s", old, n, file)
+		tb.Fatalf("%q occurs %d times in %s", old, n, file)
 	}
-	return strings.Replace(string(src), old, planted, 1)
+	return strings.Replace(string(src), old, replacement, 1)
 }
 
-// Plant builds the tests of a package with a fault in a source file, and returns their
-// program. The file itself stays as it is.
-func Plant(tb testing.TB, pkg, file, old, planted string) string {
+// Plant builds a package's tests with a bug injected into one source file, and returns
+// the path of the test binary. The file on disk is not modified.
+func Plant(tb testing.TB, pkg, file, old, replacement string) string {
 	tb.Helper()
 	dir := tb.TempDir()
 	changed, list, bin := filepath.Join(dir, "changed.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, "mutant.test")
@@ -38,7 +38,7 @@ func Plant(tb testing.TB, pkg, file, old, planted string) string {
 		tb.Fatal(err)
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{file: changed}})
-	if err = errors.Join(err, os.WriteFile(list, overlay, 0o600), os.WriteFile(changed, []byte(Changed(tb, file, old, planted)), 0o600)); err != nil {
+	if err = errors.Join(err, os.WriteFile(list, overlay, 0o600), os.WriteFile(changed, []byte(Changed(tb, file, old, replacement)), 0o600)); err != nil {
 		tb.Fatal(err)
 	}
 	build := exec.CommandContext(tb.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", list, "-o", bin, pkg)

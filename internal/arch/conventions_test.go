@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestEachPackageSaysWhatItIsFor(t *testing.T) {
+func TestEachPackageIsDocumented(t *testing.T) {
 	documented, files := map[string]bool{}, map[string]int{}
 	for _, s := range tree(t) {
 		if !s.isTest() && !s.isGenerated() {
@@ -21,14 +21,14 @@ func TestEachPackageSaysWhatItIsFor(t *testing.T) {
 		if s.isTest() || s.isGenerated() {
 			continue
 		}
-		// A command says it where its main is, a package of one file there; every
-		// other package has a doc.go.
+		// A command or a single-file package may have its package comment in any file.
+		// Every other package needs a doc.go.
 		inPlace := path.Base(s.path) == "doc.go" || s.ast.Name.Name == "main" || files[s.dir] == 1
 		documented[s.dir] = documented[s.dir] || inPlace && len(s.ast.Doc.Text()) > 40
 	}
 	for dir, ok := range documented {
 		if !ok {
-			t.Errorf("%s: no doc.go that says what the package is for", dir)
+			t.Errorf("%s: no doc.go with a package comment", dir)
 		}
 	}
 }
@@ -46,8 +46,8 @@ func TestEachExportedNameIsCommented(t *testing.T) {
 	}
 }
 
-// uncommented lists the exported names of a declaration that nothing explains.
-// A comment on a group of constants or variables explains its members.
+// uncommented returns the exported names in a declaration that have no comment. A comment
+// on a group of constants or variables covers all its members.
 func uncommented(d ast.Decl) []string {
 	var bare []string
 	switch d := d.(type) {
@@ -77,8 +77,8 @@ func uncommented(d ast.Decl) []string {
 	return bare
 }
 
-// onExported tells whether a function is no method, or one of an exported type
-// that is not there by an interface everyone knows.
+// onExported reports whether d needs a comment. That is the case for functions, and for
+// methods of exported types that do not implement a well-known interface.
 func onExported(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
 		return true
@@ -98,7 +98,7 @@ func onExported(d *ast.FuncDecl) bool {
 	return ok && id.IsExported()
 }
 
-func TestEachFileCarriesItsLicence(t *testing.T) {
+func TestEachFileHasLicenseHeader(t *testing.T) {
 	const head = "// SPDX-FileCopyrightText: The Quorate authors\n// SPDX-License-Identifier: GPL-2.0-or-later\n"
 	for _, s := range tree(t) {
 		if !s.isGenerated() && !strings.HasPrefix(s.text, head) {
@@ -134,7 +134,7 @@ func TestNoCatchAllPackages(t *testing.T) {
 	for _, s := range tree(t) {
 		switch path.Base(s.dir) {
 		case "util", "utils", "common", "types", "helpers", "misc":
-			t.Errorf("%s: a package is named for one thing", s.dir)
+			t.Errorf("%s: name the package after what it does", s.dir)
 		}
 	}
 }

@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Worked is the processor time of this process so far, in which it does not count
-// how busy the machine is.
+// Worked returns the user CPU time that this process has used so far. Unlike elapsed
+// time, it hardly depends on the machine's load.
 func Worked(tb testing.TB) time.Duration {
 	tb.Helper()
 	return time.Duration(usage(tb).Utime.Nano())
 }
 
-// Used is [Worked] with the time that the kernel worked for the process.
+// Used is like [Worked], but includes system CPU time.
 func Used(tb testing.TB) time.Duration {
 	tb.Helper()
 	u := usage(tb)
