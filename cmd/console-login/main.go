@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command console-login checks one password for consoled and then acts as that user.
-// systemd starts it with the connection as its standard input; see package console/login.
+// Command console-login verifies one password for consoled and then acts as that user.
+// systemd starts it with the connection as its standard input. See package console/login.
 package main
 
 import (
@@ -28,7 +28,7 @@ func run() error {
 	conn, _ := net.FileConn(os.Stdin)
 	socket, ok := conn.(*net.UnixConn)
 	if !ok {
-		return errors.New("standard input is no Unix socket; quorate-console-login.socket starts this program")
+		return errors.New("standard input is not a Unix socket; this program must be started by quorate-console-login.socket")
 	}
 	self, err := os.Executable()
 	if err != nil {

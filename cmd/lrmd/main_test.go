@@ -35,17 +35,18 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A node is a relocated root with a daemon.
+// A node is a daemon running in a temporary root directory.
 type node struct {
 	t      *testing.T
 	root   string
 	cmd    *osexec.Cmd
 	client *client.Client
-	ctx    context.Context //nolint:containedctx // a test's helper
+	ctx    context.Context //nolint:containedctx // lives only as long as one test
 }
 
-// The agent of the tests: start tells its pid, its child's and that of a service
-// in a session of its own through a fifo, and hangs; monitor tells that it ran.
+// agent is the test's resource agent. Its start action writes three PIDs to a FIFO (its
+// own, its child's and that of a service in a separate session) and then hangs. Its
+// monitor action writes a line to the FIFO.
 const agent = `#!/bin/sh
 case "$1" in
 start) sleep 1000 & child=$!
@@ -94,7 +95,7 @@ func (n *node) start() {
 	}
 }
 
-// watch begins a watch, as soon as the daemon answers.
+// watch starts a watch, retrying until the daemon responds.
 func (n *node) watch() lrmd.Watch {
 	n.t.Helper()
 	for {
@@ -142,7 +143,7 @@ func (n *node) fifo() (path string, line func() string) {
 	}
 }
 
-func TestKilledDaemonHeals(t *testing.T) {
+func TestDaemonRecoversAfterSIGKILL(t *testing.T) {
 	n := newNode(t)
 	w := n.watch()
 	beats, beat := n.fifo()
@@ -168,16 +169,16 @@ func TestKilledDaemonHeals(t *testing.T) {
 	}
 	_ = n.cmd.Wait()
 	if _, err := w.Next(n.ctx); err == nil {
-		t.Error("the watch goes on without its daemon")
+		t.Error("the watch survived the death of the daemon")
 	}
 	n.start()
 	snap := n.watch().Snapshot()
 	if snap.Boot == w.Snapshot().Boot {
-		t.Error("the daemon does not tell that it is another")
+		t.Error("the restarted daemon has the same boot ID")
 	}
 	for i, what := range []string{"agent", "agent's child"} {
 		if !died(fds[i], 10_000) {
-			t.Errorf("the %s lives", what)
+			t.Errorf("the %s is still running", what)
 		}
 	}
 	if died(fds[2], 0) {
@@ -195,7 +196,7 @@ func TestKilledDaemonHeals(t *testing.T) {
 	}
 	for range 10 {
 		if beat() != "monitor" {
-			t.Error("the monitor does not go on")
+			t.Error("the monitor did not resume")
 		}
 	}
 }
@@ -209,9 +210,10 @@ func died(fd, ms int) bool {
 	}
 }
 
-// TestStoppedDaemonLeavesNothingToBelieve is a restart of the stack in maintenance
-// mode: what runs may be changed by hand meanwhile, so the next daemon knows nothing.
-func TestStoppedDaemonLeavesNothingToBelieve(t *testing.T) {
+// TestCleanStopLeavesNoHistory simulates a cluster restart in maintenance mode. Resources
+// may be changed manually in the meantime, so the next daemon must start without any
+// history.
+func TestCleanStopLeavesNoHistory(t *testing.T) {
 	n := newNode(t)
 	w := n.watch()
 	n.execute(lrmd.Op{Resource: "web", Action: "monitor", Interval: time.Hour})
@@ -224,7 +226,7 @@ func TestStoppedDaemonLeavesNothingToBelieve(t *testing.T) {
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	// Who watches hears how everything ended.
+	// Watchers receive a final result for every operation.
 	for _, want := range []lrmd.Result{{CallID: 1, Status: lrmd.StatusCancelled}, {CallID: 2, Status: lrmd.StatusError, Lost: true}} {
 		if r, err := w.Next(n.ctx); err != nil || r.CallID != want.CallID || r.Status != want.Status || r.Lost != want.Lost {
 			t.Errorf("%+v, %v", r, err)
@@ -245,7 +247,7 @@ func TestStoppedDaemonLeavesNothingToBelieve(t *testing.T) {
 	}
 }
 
-func TestDaemonEndsOnRequest(t *testing.T) {
+func TestDaemonExitsOnSIGTERM(t *testing.T) {
 	n := newNode(t)
 	n.watch()
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
@@ -295,8 +297,8 @@ func BenchmarkOperation(b *testing.B) {
 	}
 }
 
-// A fence agent ends with its daemon, or with the next one: the controller has it
-// started again.
+// A fence agent is killed when its daemon stops or, after a crash, when the next daemon
+// starts. The controller then runs the agent again.
 func TestFenceAgentsDoNotOutliveTheirDaemon(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
@@ -331,12 +333,12 @@ func TestFenceAgentsDoNotOutliveTheirDaemon(t *testing.T) {
 			}
 		}
 		if dead, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0); dead != 1 {
-			t.Errorf("%v: the fence agent lives", sig)
+			t.Errorf("%v: the fence agent is still running", sig)
 		}
 		_ = unix.Close(fd)
 		cancel()
 		<-ended
-		_ = n.cmd.Process.Signal(syscall.SIGTERM) // ends the last agent
+		_ = n.cmd.Process.Signal(syscall.SIGTERM) // kills the last agent
 		_ = n.cmd.Wait()
 	}
 }

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command quick is the tools that scripts call over and over, each by a link of its
-// name. Called by its own name it lists them, for make install.
+// Command quick is a multi-call program for the tools that scripts call frequently. Each
+// tool is run through a link with its name. Under its own name, quick lists the tools for
+// "make install".
 package main
 
 import (
@@ -35,8 +36,9 @@ func main() {
 	}
 }
 
-// interruptible returns a context that a signal ends. Catching signals takes three threads,
-// so a brief tool does it only once it takes long; until then a signal ends the process.
+// interruptible returns a context that is canceled by SIGTERM or SIGINT. Catching signals
+// costs three threads, so a short-lived tool starts catching them only after it has run
+// for a while. Until then, a signal kills the process.
 func interruptible(brief bool) context.Context {
 	const long = 50 * time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/cli/quick"
 )
 
-// A tool that does not know the question might take it for something to do.
-func TestShellsAskOnlyToolsThatAnswer(t *testing.T) {
+// The completion scripts may query only tools that support completion. Any other tool
+// might treat the query as a command.
+func TestCompletionScriptsListOnlySupportedTools(t *testing.T) {
 	zsh, err := os.ReadFile("../../dist/completions/_quorate")
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +39,7 @@ func TestShellsAskOnlyToolsThatAnswer(t *testing.T) {
 			continue
 		}
 		if name == "crm" || strings.HasPrefix(name, "corosync") {
-			continue // asked in other ways; see completion.txtar
+			continue // these use a different protocol; see completion.txtar
 		}
 		var out, errs bytes.Buffer
 		stdio := &cli.IO{Stdout: &out, Stderr: &errs, Env: func(string) string { return "" }, Tool: name}
@@ -49,7 +50,7 @@ func TestShellsAskOnlyToolsThatAnswer(t *testing.T) {
 	}
 }
 
-func TestObjectsOfTheClusterAreOffered(t *testing.T) {
+func TestCompletionOffersClusterObjects(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "cib.xml")
 	const text = `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/><node id="2" uname="other"/></nodes>` +
 		`<resources><clone id="c"><primitive id="web" class="lsb" type="x"/></clone></resources><constraints/></configuration><status/></cib>`

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cmd/internal/transitiond"
 )
 
-// daemons are what the program is under these names, so that it is all that a machine needs.
-// make installs programs of their own instead, which take less memory.
+// daemons maps program names to the daemons that run under those names, so that this one
+// program is all that a machine needs. "make install" installs separate daemon programs
+// instead, which use less memory.
 func daemons() map[string]func() {
 	return map[string]func(){
 		"cibd":              cibd.Main,

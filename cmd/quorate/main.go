@@ -27,8 +27,8 @@ func main() {
 	os.Exit(code)
 }
 
-// dispatch finds the tool by the name of the program, or by its first argument
-// where the program goes by its own name.
+// dispatch runs the tool named by argv[0] or, if that is not a tool, by the first
+// argument.
 func dispatch(ctx context.Context, argv []string) int {
 	name, args := filepath.Base(argv[0]), argv[1:]
 	if tool, ok := find(name); ok {
@@ -60,7 +60,7 @@ func dispatch(ctx context.Context, argv []string) int {
 	}
 	tool, ok := find(args[0])
 	if !ok {
-		fmt.Fprintf(os.Stderr, "quorate: no tool is named %q; quorate help lists them\n", args[0])
+		fmt.Fprintf(os.Stderr, "quorate: unknown tool %q; run 'quorate help' for a list\n", args[0])
 		suggest(os.Stderr, args[0])
 		return int(exit.Usage)
 	}
@@ -83,7 +83,7 @@ func list(w io.Writer) {
 	}
 }
 
-// links prints each tool with the folder of its link, for make install.
+// links prints the install directory and name of each tool, for "make install".
 func links(w io.Writer) {
 	for _, t := range tools() {
 		dir := t.Dir

@@ -21,10 +21,10 @@ import (
 const manHead = ".\\\" SPDX-FileCopyrightText: The Quorate authors\n.\\\" SPDX-License-Identifier: GPL-2.0-or-later\n" +
 	".\\\" Made by make generate from the tool's own options and docs/man/src; change those.\n"
 
-// manual writes the manual pages of the tools: quorate man SOURCES TARGET OPERATIONS.
-// A page has the tool's own options, what is written by hand in SOURCES/NAME.man, and
-// the sections that all have in common (SOURCES/common.man). The options of the CIB
-// have a manual page and a page in the folder OPERATIONS, made from their table.
+// manual implements "quorate man SOURCES TARGET OPERATIONS", which generates the tools'
+// man pages in TARGET. Each page consists of the tool's options, the hand-written text in
+// SOURCES/NAME.man and the shared sections in SOURCES/common.man. It also generates the
+// reference of CIB options, both as a man page and as a Markdown page in OPERATIONS.
 func manual(ctx context.Context, args []string) int {
 	if len(args) != 3 {
 		fmt.Fprintln(os.Stderr, "quorate: usage: quorate man SOURCES TARGET OPERATIONS")
@@ -45,7 +45,7 @@ func writeManual(ctx context.Context, src, dst string) error {
 	for _, t := range tools() {
 		options := page(ctx, t)
 		if options == nil {
-			continue // its page is written by hand as a whole
+			continue // this tool's page is entirely hand-written
 		}
 		name := t.Name
 		if t.Dir == cli.NoLink {
@@ -63,7 +63,7 @@ func writeManual(ctx context.Context, src, dst string) error {
 	return nil
 }
 
-// writeOptions writes the two pages of all options.
+// writeOptions writes the reference of CIB options as a man page and as Markdown.
 func writeOptions(src, man, operations string) error {
 	head, err := os.ReadFile(filepath.Join(src, "quorate-options.man"))
 	if err != nil {
@@ -79,7 +79,8 @@ func writeOptions(src, man, operations string) error {
 	)
 }
 
-// page asks a tool for its own part; nil where it has none.
+// page returns the part of a man page that a tool generates from its options, or nil if
+// the tool does not support that.
 func page(ctx context.Context, t cli.Tool) []byte {
 	var out bytes.Buffer
 	io := &cli.IO{

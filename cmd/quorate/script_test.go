@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// The tools run in the test's own process image under their own names, on CIB
-// files and without a cluster.
+// TestMain registers each tool as a testscript command that re-executes the test binary.
+// The scripts work on CIB files and need no cluster.
 func TestMain(m *testing.M) {
 	commands := map[string]func(){
 		"quorate": func() { os.Exit(dispatch(context.Background(), append([]string{"quorate"}, os.Args[1:]...))) },
@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	for _, t := range tools() {
 		commands[t.Name] = func() { os.Exit(dispatch(context.Background(), append([]string{t.Name}, os.Args[1:]...))) }
 	}
-	delete(commands, "install") // it would hide install(1)
+	delete(commands, "install") // it would shadow install(1)
 	testscript.Main(m, commands)
 }
 
@@ -41,7 +41,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-func TestEachToolHasOneNameAndAWord(t *testing.T) {
+func TestEachToolHasUniqueNameAndSummary(t *testing.T) {
 	seen := map[string]bool{}
 	for _, tool := range tools() {
 		if seen[tool.Name] {
@@ -49,7 +49,7 @@ func TestEachToolHasOneNameAndAWord(t *testing.T) {
 		}
 		seen[tool.Name] = true
 		if tool.Short == "" || tool.Run == nil {
-			t.Errorf("%s: nothing in the list of tools", tool.Name)
+			t.Errorf("%s: missing summary or Run function", tool.Name)
 		}
 	}
 }
@@ -60,12 +60,12 @@ func TestEachToolHasAManualPage(t *testing.T) {
 			continue
 		}
 		if _, err := os.Stat(filepath.Join("../../docs/man", tool.Name+".8")); err != nil {
-			t.Errorf("%s: %v; make generate writes those of tools with options", tool.Name, err)
+			t.Errorf("%s: %v; run make generate to create the page", tool.Name, err)
 		}
 	}
 }
 
-// TestPagesAreUpToDate makes all pages again, and compares.
+// TestPagesAreUpToDate regenerates all pages and compares them with those in docs.
 func TestPagesAreUpToDate(t *testing.T) {
 	const docs = "../../docs"
 	tmp := t.TempDir()
@@ -79,7 +79,7 @@ func TestPagesAreUpToDate(t *testing.T) {
 	}
 	pages, err := filepath.Glob(filepath.Join(tmp, "*/*"))
 	if err != nil || len(pages) < 10 {
-		t.Fatalf("%d pages were made, %v", len(pages), err)
+		t.Fatalf("%d pages were generated, %v", len(pages), err)
 	}
 	for _, page := range pages {
 		want, err := os.ReadFile(page)

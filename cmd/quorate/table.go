@@ -31,8 +31,8 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// tools lists every tool that the program answers to: one line for each
-// package under cli, but for those that package quick lists.
+// tools returns all tools in the program. There is one line for each package under cli,
+// except those that quick.Tools already includes.
 func tools() []cli.Tool {
 	return slices.Concat(
 		run.Tools(),
@@ -56,7 +56,7 @@ func tools() []cli.Tool {
 	)
 }
 
-// suggest names the tool that a word is most like.
+// suggest prints the name of the tool that is most similar to word, if there is one.
 func suggest(w io.Writer, word string) {
 	names := []string{"help", "status", "version"}
 	for _, t := range tools() {

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cibd is the body of the command cibd, which the program quorate has too.
+// Package cibd implements the cibd command. The quorate multi-call program includes it
+// too.
 package cibd

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() {
 	daemon.LimitProcessors()
 	daemon.CollectRarely()
@@ -25,7 +25,7 @@ func Main() {
 }
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
-	backups := fs.Int("backups", disk.DefaultBackups, "how many older documents are kept")
+	backups := fs.Int("backups", disk.DefaultBackups, "number of CIB backups to keep")
 	return func(ctx context.Context, env *daemon.Env) error {
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
@@ -62,7 +62,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return err
 		}
 		if errors.Is(context.Cause(ctx), engine.ErrRestart) {
-			return engine.ErrRestart // an exit status that has the service started again
+			return engine.ErrRestart // exit with an error, so that systemd restarts the daemon
 		}
 		return nil
 	}

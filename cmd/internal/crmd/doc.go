@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package crmd is the body of the command crmd, which the program quorate has too.
+// Package crmd implements the crmd command. The quorate multi-call program includes it
+// too.
 package crmd

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() {
 	daemon.LimitProcessors()
 	daemon.CollectRarely()

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package lrmd is the body of the command lrmd, which the program quorate has too.
+// Package lrmd implements the lrmd command. The quorate multi-call program includes it
+// too.
 package lrmd

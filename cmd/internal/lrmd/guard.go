@@ -13,11 +13,12 @@ import (
 	"github.com/quorate/quorate/lrmd/reset"
 )
 
-// startGuard returns once this node's SBD disks are watched, if it has any.
+// startGuard starts the watchdog guard. If the node has SBD disks, it returns only once
+// they are being monitored.
 func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func(), err error) {
 	dog := &reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}
 	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End}
-	// What extends the time for a stop extends that for a start as well.
+	// env.Stopping extends systemd's start timeout too, so use it to report progress.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
 	if err != nil && ctx.Err() == nil {
 		env.Stopping(err.Error())

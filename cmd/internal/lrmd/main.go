@@ -23,13 +23,14 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() { daemon.Main("lrmd", setup) }
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
-	grace := fs.Duration("grace", 10*time.Second, "how long operations that run may take when the daemon ends")
+	grace := fs.Duration("grace", 10*time.Second, "how long to wait for running operations at shutdown")
 	return func(ctx context.Context, env *daemon.Env) error {
-		// Before the umask: others go through this folder to their sockets.
+		// Create the directory before setting the umask, because other users need to
+		// reach the sockets in it.
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
@@ -47,7 +48,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		}
 		defer func() { _ = executor.Close() }()
 		power := server.Power{
-			Devices: classes.Fence(programs(env)), Env: executor.FenceEnv(), Reset: func() error { return reset.Machine(env.Paths.Root) },
+			Devices: classes.Fence(agentConfig(env)), Env: executor.FenceEnv(), Reset: func() error { return reset.Machine(env.Paths.Root) },
 			Feed: guard.Feed, Vouch: guard.Vouch,
 			Alert: alert.New(os.Environ(), env.Clock, env.Log).Start,
 		}
@@ -58,8 +59,8 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		}
 		env.SetHealth(executor.Healthy)
 		env.Ready()
-		// What ends within the grace is still reported to the controller, where
-		// that goes on: the socket is closed last.
+		// Close the socket last, so that operations that finish during the grace period
+		// are still reported to the controller.
 		serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 		defer stop()
 		unhook := context.AfterFunc(ctx, func() {
@@ -73,14 +74,14 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 
 func config(env *daemon.Env) runner.Config {
 	return runner.Config{
-		Classes: classes.New(programs(env)),
+		Classes: classes.New(agentConfig(env)),
 		Queue:   queue.DefaultConfig(runtime.NumCPU()),
 		Dir:     filepath.Join(env.Paths.RunDir(), "lrmd"),
 		Clock:   env.Clock, Log: env.Log, Metrics: env.Metrics,
 	}
 }
 
-// programs says where agents are and what they start with.
-func programs(env *daemon.Env) classes.Config {
+// agentConfig returns the configuration of the agent classes.
+func agentConfig(env *daemon.Env) classes.Config {
 	return classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
 }

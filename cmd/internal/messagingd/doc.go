@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package messagingd is the body of the command messagingd, which the program quorate has too.
+// Package messagingd implements the messagingd command. The quorate multi-call program
+// includes it too.
 package messagingd

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/server"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() {
 	daemon.LimitProcessors()
 	daemon.Main("messagingd", setup)
@@ -27,7 +27,7 @@ func Main() {
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	file := fs.String("c", os.Getenv("COROSYNC_MAIN_CONFIG_FILE"), "configuration file (default /etc/corosync/corosync.conf)")
 	test := fs.Bool("t", false, "test the configuration and exit")
-	name := fs.String("node", os.Getenv("QUORATE_NODE"), "name of this node in the nodelist, where addresses do not tell")
+	name := fs.String("node", os.Getenv("QUORATE_NODE"), "name of this node in the nodelist, if its addresses do not identify it")
 	fs.Bool("f", true, "stay in the foreground (always the case)")
 	version := fs.Bool("v", false, "show the version and exit")
 	return func(ctx context.Context, env *daemon.Env) error {
@@ -71,7 +71,7 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		return e.Run(ctx)
 	})
 	g.Go(func() error {
-		tidy(ctx, env.Log, locked)
+		releaseMemory(ctx, env.Log, locked)
 		return nil
 	})
 	g.Go(func() error { return node.KeepSocket(ctx, cfg.Cmap, env.Paths.Socket("messagingd")) })

@@ -16,22 +16,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// gcPercent is how much the heap grows between two collections while the
-// environment does not say. What that takes is given back at rest.
+// gcPercent is the garbage collection target if GOGC is not set. The extra memory is
+// released when the daemon is idle.
 const gcPercent = 200
 
-// What is held beyond what was in use at the last collection is given back after a
-// period without one, if it is worth the trouble.
+// If no garbage collection has run for releaseInterval, and the heap holds at least
+// minRelease bytes more than its live data, the excess is returned to the operating
+// system.
 const (
-	tidyPeriod = 4 * time.Second
-	tidyWorth  = 8 << 20
+	releaseInterval = 4 * time.Second
+	minRelease      = 8 << 20
 )
 
-// lockMemory keeps the pages of the daemon in memory once they were used: what
-// is swapped out has to be read from a disk that may hang. Pages are not fetched
-// ahead, since most of what the runtime reserves is never used. It is left where
-// there is a limit: reaching that would end the daemon. It tells whether memory is
-// locked.
+// lockMemory locks the daemon's pages in memory, because swapping them in could block on
+// a hung disk. Pages are locked on first use, since the runtime never touches most of
+// what it reserves. If the amount of locked memory is limited, nothing is locked, because
+// reaching the limit would crash the daemon. lockMemory reports whether memory is locked.
 func lockMemory(log *slog.Logger) bool {
 	err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY})
 	if err == nil || mayLock() {
@@ -39,28 +39,27 @@ func lockMemory(log *slog.Logger) bool {
 	}
 	if err != nil {
 		log.Warn("memory not locked: a machine short of memory may delay the ring", "error", fmt.Errorf("mlockall: %w", err),
-			"remedy", "start the daemon by its unit, which may lock memory without limit")
+			"remedy", "start the daemon through its systemd unit, which allows unlimited locked memory")
 	}
 	return err == nil
 }
 
 func lockPages() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }
 
-// mayLock tells whether the limit of locked memory does not count for this
-// process.
+// mayLock reports whether this process is exempt from the limit on locked memory.
 func mayLock() bool {
 	var data [2]unix.CapUserData
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &data[0])
 	return err == nil && data[0].Effective&(1<<unix.CAP_IPC_LOCK) != 0
 }
 
-// tidy gives memory back to the system once a time of many messages is over. The
-// runtime would do so by itself, but not with pages that are locked.
-func tidy(ctx context.Context, log *slog.Logger, locked bool) {
+// releaseMemory returns memory to the operating system after a burst of messages. The
+// runtime cannot do that by itself while the pages are locked.
+func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	t := time.NewTicker(tidyPeriod)
+	t := time.NewTicker(releaseInterval)
 	defer t.Stop()
 	samples := []metrics.Sample{
 		{Name: "/gc/cycles/total:gc-cycles"},
@@ -81,9 +80,9 @@ func tidy(ctx context.Context, log *slog.Logger, locked bool) {
 		for _, s := range samples[2:] {
 			held += s.Value.Uint64()
 		}
-		calm := now == cycles
+		idle := now == cycles
 		cycles = now
-		if !calm || held < live+tidyWorth {
+		if !idle || held < live+minRelease {
 			continue
 		}
 		err := error(nil)
@@ -91,12 +90,12 @@ func tidy(ctx context.Context, log *slog.Logger, locked bool) {
 			err = unix.Munlockall()
 		}
 		debug.FreeOSMemory()
-		cycles++ // this was one
+		cycles++ // FreeOSMemory ran a collection
 		if locked {
 			err = errors.Join(err, lockPages())
 		}
 		if err != nil {
-			log.Warn("memory is not locked any more", "error", err)
+			log.Warn("memory is no longer locked", "error", err)
 			return
 		}
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// prioritize asks for the urgency that the file wants, for all threads: a ring
-// is kept alive by being on time, and the runtime's own threads hold it up as
-// well as those that carry packets. Threads to come inherit it. Where
-// real-time scheduling is refused the greatest priority without has to do.
+// prioritize gives all threads the scheduling priority that corosync.conf requests. The
+// ring depends on timely packets, and the runtime's own threads can delay them just as
+// much as the threads that send them. New threads inherit the priority. If real-time
+// scheduling is denied, prioritize falls back to the nice value.
 func prioritize(log *slog.Logger, u conf.Urgency) {
 	if u.RealTime > 0 {
 		err := eachThread(func(tid int) error {
@@ -29,17 +29,16 @@ func prioritize(log *slog.Logger, u conf.Urgency) {
 			return
 		}
 		log.Warn("no real-time scheduling: a busy machine may delay the ring", "error", err,
-			"remedy", "start the daemon by its unit, or set system.sched_rr: no")
+			"remedy", "start the daemon through its systemd unit, or set system.sched_rr: no")
 	}
 	node.RaisePriority(log, u.Nice)
 }
 
-// maxPasses bounds how often the threads are gone through: some may be made by
-// threads whose turn is yet to come.
+// maxPasses limits how often the thread list is scanned. Several passes are needed
+// because a thread that has not been handled yet can create new threads.
 const maxPasses = 8
 
-// eachThread calls f for all threads, until there are none that it was not
-// called for.
+// eachThread calls f for every thread, rescanning until it finds no new ones.
 func eachThread(f func(tid int) error) error {
 	done := map[string]bool{}
 	for range maxPasses {

@@ -15,23 +15,23 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// A setting turns this machine's files into the engine's configuration, at the
-// start and at each reload.
+// A setting builds the engine's configuration from this machine's files, at startup and
+// on each reload.
 type setting struct {
 	source  node.Source
 	classic *node.ClassicLog
 	env     *daemon.Env
-	started slog.Level // what the command line asked for
+	started slog.Level // log level from the command line
 	urgency conf.Urgency
 }
 
-// logging does what the logging section says.
+// logging applies the logging section of corosync.conf.
 func (s *setting) logging(l conf.Logging) {
 	out := node.OutputsOf(l, s.env.Journal, s.started)
 	s.env.Level.Set(out.Stderr)
 	s.env.Syslog.Set(out.Syslog, l.SyslogFacility)
 	if err := s.classic.Configure(l, s.source.Abs); err != nil {
-		s.env.Log.Warn("log file not written", "error", err)
+		s.env.Log.Warn("cannot write the log file", "error", err)
 	}
 }
 
@@ -67,7 +67,7 @@ func (s *setting) build() (engine.Config, error) {
 	}
 	s.logging(c.Logging)
 	if len(c.Quorum.Device.Heuristics.Execs) > 0 && os.Geteuid() != 0 && s.env.Paths.Root == "" {
-		s.env.Log.Warn("programs of quorum.device.heuristics do not run as root", "remedy", "systemctl daemon-reload, then start the daemon again")
+		s.env.Log.Warn("the commands in quorum.device.heuristics will not run as root", "remedy", "run systemctl daemon-reload, then restart the daemon")
 	}
 	s.classic.Write(engine.Announcement{Level: "notice", Subsys: "MAIN", Text: fmt.Sprintf("Corosync Cluster Engine %s starting up", node.Version)})
 	s.classic.Write(engine.Announcement{Level: "info", Subsys: "MAIN", Text: "Corosync built-in features: successfully read main configuration file '" + c.File + "'."})

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package pengined is the body of the command pengined, which the program quorate has too.
+// Package pengined implements the pengined command. The quorate multi-call program
+// includes it too.
 package pengined

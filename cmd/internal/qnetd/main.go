@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnetd/serve"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() { daemon.Main("qnetd", setup) }
 
 type options struct {
@@ -34,13 +34,13 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	var o options
 	fs.BoolVar(&o.four, "4", false, "listen on IPv4 only")
 	fs.BoolVar(&o.six, "6", false, "listen on IPv6 only")
-	fs.BoolVar(&o.debug, "d", false, "log more (as -log-level debug)")
+	fs.BoolVar(&o.debug, "d", false, "enable debug logging (same as -log-level debug)")
 	fs.Bool("f", true, "stay in the foreground (always the case)")
 	fs.StringVar(&o.listen, "l", "", "`address` to listen on (default: all)")
 	fs.IntVar(&o.port, "p", qnet.DefaultPort, "TCP `port`")
-	fs.StringVar(&o.tls, "s", "on", "TLS: on, off, required")
-	fs.StringVar(&o.cert, "c", "on", "client certificates are required: on, off")
-	fs.IntVar(&o.clients, "m", 0, "most `clients` at a time (default 1024)")
+	fs.StringVar(&o.tls, "s", "on", "TLS mode: on, off or required")
+	fs.StringVar(&o.cert, "c", "on", "require client certificates: on or off")
+	fs.IntVar(&o.clients, "m", 0, "maximum number of `clients` (default 1024)")
 	version := fs.Bool("v", false, "show the version and exit")
 	return func(ctx context.Context, env *daemon.Env) error {
 		if *version {
@@ -91,7 +91,7 @@ func (o *options) config(env *daemon.Env) (serve.Config, error) {
 	modes := map[string]qnet.TLS{"on": qnet.TLSSupported, "off": qnet.TLSUnsupported, "required": qnet.TLSRequired, "req": qnet.TLSRequired}
 	mode, ok := modes[o.tls]
 	if !ok || o.cert != "on" && o.cert != "off" {
-		return serve.Config{}, fmt.Errorf("qnetd: -s takes on, off, required, not %q; -c takes on, off, not %q", o.tls, o.cert)
+		return serve.Config{}, fmt.Errorf("qnetd: -s must be on, off or required (got %q), and -c must be on or off (got %q)", o.tls, o.cert)
 	}
 	cfg := serve.Config{
 		Core:  qnetd.Config{TLS: mode, CertRequired: o.cert == "on" && mode != qnet.TLSUnsupported, MaxClients: o.clients},
@@ -101,10 +101,10 @@ func (o *options) config(env *daemon.Env) (serve.Config, error) {
 		dir := env.Paths.Abs(cert.ServerDir)
 		var err error
 		if cfg.TLS, err = cert.LoadServer(dir, cfg.Core.CertRequired); err != nil {
-			return cfg, fmt.Errorf("%w (make them with: corosync-qnetd-certutil -i)", err)
+			return cfg, fmt.Errorf("%w (create the certificates with: corosync-qnetd-certutil -i)", err)
 		}
 		if soon := cert.Expires(cfg.TLS, env.Clock.Wall()); soon != "" {
-			env.Log.Warn("a certificate ends soon: no node trusts this server after that", "certificate", soon, "dir", dir)
+			env.Log.Warn("a certificate expires soon; after that, nodes will not trust this server", "certificate", soon, "dir", dir)
 		}
 	}
 	if o.debug {

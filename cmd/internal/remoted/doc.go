@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package remoted is the body of the command remoted, which the program quorate has too.
+// Package remoted implements the remoted command. The quorate multi-call program includes
+// it too.
 package remoted

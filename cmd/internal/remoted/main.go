@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/lrmd/remoted"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() {
 	if os.Getpid() == 1 {
 		os.Exit(remoted.AsFirstProcess())

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package transitiond is the body of the command transitiond, which the program quorate has too.
+// Package transitiond implements the transitiond command. The quorate multi-call program
+// includes it too.
 package transitiond

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/transition/server"
 )
 
-// Main runs the daemon as this process, and does not return.
+// Main runs the daemon and exits the process.
 func Main() { daemon.Main("transitiond", setup) }
 
 func setup(*flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
