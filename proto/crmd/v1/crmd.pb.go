@@ -7,7 +7,7 @@
 // 	protoc        (unknown)
 // source: crmd/v1/crmd.proto
 
-// The controller of a node, as the operator tools see it.
+// The API through which the operator tools talk to a node's controller.
 
 package crmdv1
 
@@ -65,19 +65,19 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 	return file_crmd_v1_crmd_proto_rawDescGZIP(), []int{0}
 }
 
-// StatusResponse is what crmadmin -S prints, and more.
+// StatusResponse describes a controller. It includes what crmadmin -S prints.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Id    uint32                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
-	// The DC's name, empty while there is none.
+	// The name of the DC, or empty if there is none.
 	Dc string `protobuf:"bytes,3,opt,name=dc,proto3" json:"dc,omitempty"`
-	// S_IDLE, S_TRANSITION_ENGINE, S_NOT_DC, ...
+	// The controller's state, such as S_IDLE, S_TRANSITION_ENGINE or S_NOT_DC.
 	State   string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
 	Quorate bool   `protobuf:"varint,5,opt,name=quorate,proto3" json:"quorate,omitempty"`
-	// The number of the running or last transition, on the DC.
+	// On the DC, the number of the current or last transition.
 	Transition int64 `protobuf:"varint,6,opt,name=transition,proto3" json:"transition,omitempty"`
-	// Nothing is left to do.
+	// Whether the cluster has no pending actions.
 	Idle          bool   `protobuf:"varint,7,opt,name=idle,proto3" json:"idle,omitempty"`
 	Version       string `protobuf:"bytes,8,opt,name=version,proto3" json:"version,omitempty"`
 	FeatureSet    string `protobuf:"bytes,9,opt,name=feature_set,json=featureSet,proto3" json:"feature_set,omitempty"`
@@ -223,7 +223,7 @@ func (x *NodeStatusRequest) GetNode() string {
 	return ""
 }
 
-// NodeStatusResponse carries that node's status.
+// NodeStatusResponse holds the status of the requested node.
 type NodeStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        *StatusResponse        `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -305,7 +305,7 @@ func (*PeersRequest) Descriptor() ([]byte, []int) {
 	return file_crmd_v1_crmd_proto_rawDescGZIP(), []int{4}
 }
 
-// PeersResponse lists nodes by id.
+// PeersResponse lists the nodes, sorted by ID.
 type PeersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Peers         []*Peer                `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty"`
@@ -350,14 +350,14 @@ func (x *PeersResponse) GetPeers() []*Peer {
 	return nil
 }
 
-// Peer is one node as membership has it.
+// Peer describes the membership of one node.
 type Peer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// member or lost.
+	// Either "member" or "lost".
 	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
-	// Its controller takes part.
+	// Whether the node's controller is in the cluster.
 	Controller    bool `protobuf:"varint,4,opt,name=controller,proto3" json:"controller,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -425,12 +425,13 @@ func (x *Peer) GetController() bool {
 type FenceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// off, reboot or on.
+	// One of "off", "reboot" and "on".
 	Action  string               `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Before the first device; negative leaves the devices' own delays out too.
+	// The delay before the first device is used. A negative value also disables the
+	// devices' own delays.
 	Delay *durationpb.Duration `protobuf:"bytes,4,opt,name=delay,proto3" json:"delay,omitempty"`
-	// Names the caller in the history, after "stonith_admin.".
+	// Identifies the caller in the fencing history, where it follows "stonith_admin.".
 	Tag           string `protobuf:"bytes,5,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -501,7 +502,7 @@ func (x *FenceRequest) GetTag() string {
 	return ""
 }
 
-// FenceResponse tells of success.
+// FenceResponse is empty.
 type FenceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -583,7 +584,7 @@ func (x *ConfirmFencedRequest) GetNode() string {
 	return ""
 }
 
-// ConfirmFencedResponse tells of success.
+// ConfirmFencedResponse is empty.
 type ConfirmFencedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -623,7 +624,7 @@ func (*ConfirmFencedResponse) Descriptor() ([]byte, []int) {
 // FenceHistoryRequest asks for FenceHistory.
 type FenceHistoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty or "*" is all targets.
+	// The target node. Empty or "*" means all nodes.
 	Node          string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -666,7 +667,7 @@ func (x *FenceHistoryRequest) GetNode() string {
 	return ""
 }
 
-// FenceHistoryResponse lists operations.
+// FenceHistoryResponse lists fencing operations.
 type FenceHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Events        []*FenceEvent          `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
@@ -721,10 +722,10 @@ type FenceEvent struct {
 	Client   string                 `protobuf:"bytes,5,opt,name=client,proto3" json:"client,omitempty"`
 	Origin   string                 `protobuf:"bytes,6,opt,name=origin,proto3" json:"origin,omitempty"`
 	Delegate string                 `protobuf:"bytes,7,opt,name=delegate,proto3" json:"delegate,omitempty"`
-	// pending, success or failed.
+	// One of "pending", "success" and "failed".
 	State  string `protobuf:"bytes,8,opt,name=state,proto3" json:"state,omitempty"`
 	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Absent while pending.
+	// Unset while the operation is pending.
 	Completed     *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=completed,proto3" json:"completed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -833,7 +834,7 @@ func (x *FenceEvent) GetCompleted() *timestamppb.Timestamp {
 // ClearFenceHistoryRequest asks for ClearFenceHistory.
 type ClearFenceHistoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The target, empty or "*" for all.
+	// The target node. Empty or "*" means all nodes.
 	Node          string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -876,7 +877,7 @@ func (x *ClearFenceHistoryRequest) GetNode() string {
 	return ""
 }
 
-// ClearFenceHistoryResponse answers when this node has forgotten them.
+// ClearFenceHistoryResponse is sent once this node has cleared its history.
 type ClearFenceHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -916,7 +917,7 @@ func (*ClearFenceHistoryResponse) Descriptor() ([]byte, []int) {
 // FenceDevicesRequest asks for FenceDevices.
 type FenceDevicesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only those that can fence this node, where set.
+	// If set, only the devices that can fence this node are listed.
 	Node          string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -959,7 +960,7 @@ func (x *FenceDevicesRequest) GetNode() string {
 	return ""
 }
 
-// FenceDevicesResponse lists device ids.
+// FenceDevicesResponse lists device IDs.
 type FenceDevicesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Devices       []string               `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
@@ -1007,14 +1008,14 @@ func (x *FenceDevicesResponse) GetDevices() []string {
 // CleanupRequest asks for Cleanup.
 type CleanupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty is all resources.
+	// The resource to clean up. Empty means all resources.
 	Resource string `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
-	// Empty is all nodes.
+	// The node to clean up. Empty means all nodes.
 	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	// Only this operation's failures, where set.
+	// If set, only the failures of this operation are cleared.
 	Operation string               `protobuf:"bytes,3,opt,name=operation,proto3" json:"operation,omitempty"`
 	Interval  *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
-	// Keep the history of what did not fail.
+	// Keeps the history of resources that have not failed.
 	FailuresOnly  bool `protobuf:"varint,5,opt,name=failures_only,json=failuresOnly,proto3" json:"failures_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1085,7 +1086,7 @@ func (x *CleanupRequest) GetFailuresOnly() bool {
 	return false
 }
 
-// CleanupResponse tells of success.
+// CleanupResponse is empty.
 type CleanupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1175,7 +1176,7 @@ func (x *FailRequest) GetNode() string {
 	return ""
 }
 
-// FailResponse tells of success.
+// FailResponse is empty.
 type FailResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1257,7 +1258,7 @@ func (x *RemoveNodeRequest) GetNode() string {
 	return ""
 }
 
-// RemoveNodeResponse tells of success.
+// RemoveNodeResponse is empty.
 type RemoveNodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1331,7 +1332,7 @@ func (*RequestShutdownRequest) Descriptor() ([]byte, []int) {
 	return file_crmd_v1_crmd_proto_rawDescGZIP(), []int{24}
 }
 
-// RequestShutdownResponse tells that the controller has left.
+// RequestShutdownResponse is sent once the controller has left the cluster.
 type RequestShutdownResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1429,7 +1430,7 @@ func (x *AgentMetadataRequest) GetType() string {
 	return ""
 }
 
-// AgentMetadataResponse carries the metadata.
+// AgentMetadataResponse holds the agent's metadata as XML.
 type AgentMetadataResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Metadata      string                 `protobuf:"bytes,1,opt,name=metadata,proto3" json:"metadata,omitempty"`

@@ -7,7 +7,7 @@
 // - protoc             (unknown)
 // source: crmd/v1/crmd.proto
 
-// The controller of a node, as the operator tools see it.
+// The API through which the operator tools talk to a node's controller.
 
 package crmdv1
 
@@ -45,32 +45,33 @@ const (
 //
 // Controller is served by crmd.
 type ControllerClient interface {
-	// Status describes this node's controller.
+	// Status returns the status of this node's controller.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
-	// NodeStatus asks the controller of another node to describe itself.
+	// NodeStatus returns the status of another node's controller.
 	NodeStatus(ctx context.Context, in *NodeStatusRequest, opts ...grpc.CallOption) (*NodeStatusResponse, error)
 	// Peers lists the nodes that the controller knows.
 	Peers(ctx context.Context, in *PeersRequest, opts ...grpc.CallOption) (*PeersResponse, error)
-	// Fence has a node fenced by the cluster. It answers when the fencing is
+	// Fence asks the cluster to fence a node. It returns when the fencing has been
 	// confirmed or has failed.
 	Fence(ctx context.Context, in *FenceRequest, opts ...grpc.CallOption) (*FenceResponse, error)
-	// ConfirmFenced is the operator's word that a node is off.
+	// ConfirmFenced records the operator's confirmation that a node is powered off.
 	ConfirmFenced(ctx context.Context, in *ConfirmFencedRequest, opts ...grpc.CallOption) (*ConfirmFencedResponse, error)
 	// FenceHistory lists fencing operations, newest first.
 	FenceHistory(ctx context.Context, in *FenceHistoryRequest, opts ...grpc.CallOption) (*FenceHistoryResponse, error)
-	// ClearFenceHistory forgets finished fencing operations on all nodes.
+	// ClearFenceHistory deletes finished fencing operations from the history on all nodes.
 	ClearFenceHistory(ctx context.Context, in *ClearFenceHistoryRequest, opts ...grpc.CallOption) (*ClearFenceHistoryResponse, error)
 	// FenceDevices lists the fence devices.
 	FenceDevices(ctx context.Context, in *FenceDevicesRequest, opts ...grpc.CallOption) (*FenceDevicesResponse, error)
-	// Cleanup forgets failures or history, so that resources are probed again.
+	// Cleanup clears failures or operation history, so that resources are probed again.
 	Cleanup(ctx context.Context, in *CleanupRequest, opts ...grpc.CallOption) (*CleanupResponse, error)
-	// Fail reports a made-up failure of a resource.
+	// Fail injects a failure of a resource.
 	Fail(ctx context.Context, in *FailRequest, opts ...grpc.CallOption) (*FailResponse, error)
-	// RemoveNode forgets a node that left for good.
+	// RemoveNode removes a node that has left the cluster permanently.
 	RemoveNode(ctx context.Context, in *RemoveNodeRequest, opts ...grpc.CallOption) (*RemoveNodeResponse, error)
-	// RequestShutdown drains this node and answers when its controller has left.
+	// RequestShutdown drains this node and returns when its controller has left the
+	// cluster.
 	RequestShutdown(ctx context.Context, in *RequestShutdownRequest, opts ...grpc.CallOption) (*RequestShutdownResponse, error)
-	// AgentMetadata gives an agent's metadata from this node's executor.
+	// AgentMetadata returns an agent's metadata from this node's executor.
 	AgentMetadata(ctx context.Context, in *AgentMetadataRequest, opts ...grpc.CallOption) (*AgentMetadataResponse, error)
 }
 
@@ -218,32 +219,33 @@ func (c *controllerClient) AgentMetadata(ctx context.Context, in *AgentMetadataR
 //
 // Controller is served by crmd.
 type ControllerServer interface {
-	// Status describes this node's controller.
+	// Status returns the status of this node's controller.
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
-	// NodeStatus asks the controller of another node to describe itself.
+	// NodeStatus returns the status of another node's controller.
 	NodeStatus(context.Context, *NodeStatusRequest) (*NodeStatusResponse, error)
 	// Peers lists the nodes that the controller knows.
 	Peers(context.Context, *PeersRequest) (*PeersResponse, error)
-	// Fence has a node fenced by the cluster. It answers when the fencing is
+	// Fence asks the cluster to fence a node. It returns when the fencing has been
 	// confirmed or has failed.
 	Fence(context.Context, *FenceRequest) (*FenceResponse, error)
-	// ConfirmFenced is the operator's word that a node is off.
+	// ConfirmFenced records the operator's confirmation that a node is powered off.
 	ConfirmFenced(context.Context, *ConfirmFencedRequest) (*ConfirmFencedResponse, error)
 	// FenceHistory lists fencing operations, newest first.
 	FenceHistory(context.Context, *FenceHistoryRequest) (*FenceHistoryResponse, error)
-	// ClearFenceHistory forgets finished fencing operations on all nodes.
+	// ClearFenceHistory deletes finished fencing operations from the history on all nodes.
 	ClearFenceHistory(context.Context, *ClearFenceHistoryRequest) (*ClearFenceHistoryResponse, error)
 	// FenceDevices lists the fence devices.
 	FenceDevices(context.Context, *FenceDevicesRequest) (*FenceDevicesResponse, error)
-	// Cleanup forgets failures or history, so that resources are probed again.
+	// Cleanup clears failures or operation history, so that resources are probed again.
 	Cleanup(context.Context, *CleanupRequest) (*CleanupResponse, error)
-	// Fail reports a made-up failure of a resource.
+	// Fail injects a failure of a resource.
 	Fail(context.Context, *FailRequest) (*FailResponse, error)
-	// RemoveNode forgets a node that left for good.
+	// RemoveNode removes a node that has left the cluster permanently.
 	RemoveNode(context.Context, *RemoveNodeRequest) (*RemoveNodeResponse, error)
-	// RequestShutdown drains this node and answers when its controller has left.
+	// RequestShutdown drains this node and returns when its controller has left the
+	// cluster.
 	RequestShutdown(context.Context, *RequestShutdownRequest) (*RequestShutdownResponse, error)
-	// AgentMetadata gives an agent's metadata from this node's executor.
+	// AgentMetadata returns an agent's metadata from this node's executor.
 	AgentMetadata(context.Context, *AgentMetadataRequest) (*AgentMetadataResponse, error)
 	mustEmbedUnimplementedControllerServer()
 }

@@ -7,9 +7,9 @@
 // 	protoc        (unknown)
 // source: pengine/v1/pengine.proto
 
-// The policy engine: from the state of the cluster to what is to be done. It is
-// served on the Unix socket /run/quorate/pengined.sock and asked by the
-// controller of the node that is the DC.
+// The API of the policy engine (scheduler), which computes the actions that the cluster
+// must take in a given state. It is served on the Unix socket /run/quorate/pengined.sock,
+// and called by the DC's controller.
 
 package penginev1
 
@@ -30,14 +30,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ComputeRequest is one cluster state to decide on.
+// ComputeRequest holds the cluster state to schedule.
 type ComputeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// XML text of the CIB with its status section; have-quorum and dc-uuid are set.
+	// The CIB as XML, including its status section. have-quorum and dc-uuid must be set.
 	Cib []byte `protobuf:"bytes,1,opt,name=cib,proto3" json:"cib,omitempty"`
-	// The time that rules and expiries are evaluated at.
+	// The time at which rules and expirations are evaluated.
 	Now *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=now,proto3" json:"now,omitempty"`
-	// Names the request in the log.
+	// Identifies the request in the log.
 	Reference     string `protobuf:"bytes,3,opt,name=reference,proto3" json:"reference,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -94,22 +94,24 @@ func (x *ComputeRequest) GetReference() string {
 	return ""
 }
 
-// ComputeResponse is the decision.
+// ComputeResponse holds the scheduler's decision.
 type ComputeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// XML text of the transition graph.
+	// The transition graph as XML.
 	Graph []byte `protobuf:"bytes,1,opt,name=graph,proto3" json:"graph,omitempty"`
-	// Where the input is kept; empty for callers other than root and the daemons' user.
+	// The path of the saved input. It is empty for callers other than root and the daemons'
+	// user.
 	InputFile string `protobuf:"bytes,2,opt,name=input_file,json=inputFile,proto3" json:"input_file,omitempty"`
-	// How many actions the graph has.
+	// The number of actions in the graph.
 	Actions int32 `protobuf:"varint,3,opt,name=actions,proto3" json:"actions,omitempty"`
-	// Problems of the configuration or the cluster, in words.
+	// Warnings about the configuration or the cluster state.
 	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Errors of the configuration, in words.
+	// Errors in the configuration.
 	Errors []string `protobuf:"bytes,5,rep,name=errors,proto3" json:"errors,omitempty"`
-	// When the outcome would change by itself; absent where it would not.
+	// The time at which the result could change even if the CIB does not. It is unset if
+	// there is no such time.
 	RecheckBy *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=recheck_by,json=recheckBy,proto3" json:"recheck_by,omitempty"`
-	// Names of the nodes that the graph fences.
+	// The names of the nodes that the graph fences.
 	FenceNodes []string `protobuf:"bytes,7,rep,name=fence_nodes,json=fenceNodes,proto3" json:"fence_nodes,omitempty"`
 	// How long the computation took.
 	Elapsed       *durationpb.Duration `protobuf:"bytes,8,opt,name=elapsed,proto3" json:"elapsed,omitempty"`

@@ -7,9 +7,9 @@
 // - protoc             (unknown)
 // source: pengine/v1/pengine.proto
 
-// The policy engine: from the state of the cluster to what is to be done. It is
-// served on the Unix socket /run/quorate/pengined.sock and asked by the
-// controller of the node that is the DC.
+// The API of the policy engine (scheduler), which computes the actions that the cluster
+// must take in a given state. It is served on the Unix socket /run/quorate/pengined.sock,
+// and called by the DC's controller.
 
 package penginev1
 
@@ -35,7 +35,7 @@ const (
 //
 // Engine computes transitions.
 type EngineClient interface {
-	// Compute schedules one cluster state and keeps it as an input for replay.
+	// Compute schedules one cluster state and saves the input, so that it can be replayed.
 	Compute(ctx context.Context, in *ComputeRequest, opts ...grpc.CallOption) (*ComputeResponse, error)
 }
 
@@ -63,7 +63,7 @@ func (c *engineClient) Compute(ctx context.Context, in *ComputeRequest, opts ...
 //
 // Engine computes transitions.
 type EngineServer interface {
-	// Compute schedules one cluster state and keeps it as an input for replay.
+	// Compute schedules one cluster state and saves the input, so that it can be replayed.
 	Compute(context.Context, *ComputeRequest) (*ComputeResponse, error)
 	mustEmbedUnimplementedEngineServer()
 }

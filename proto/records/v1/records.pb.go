@@ -7,7 +7,8 @@
 // 	protoc        (unknown)
 // source: records/v1/records.proto
 
-// What the nodes of a cluster have on record, through any one of them.
+// The API for reading the cluster's configuration history and saved scheduler inputs
+// through any node.
 
 package recordsv1
 
@@ -65,17 +66,17 @@ func (*AccessRequest) Descriptor() ([]byte, []int) {
 	return file_records_v1_records_proto_rawDescGZIP(), []int{0}
 }
 
-// AccessResponse is empty for a caller whom no list binds.
+// AccessResponse is empty if no ACL applies to the caller.
 type AccessResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Roles []string               `protobuf:"bytes,1,rep,name=roles,proto3" json:"roles,omitempty"`
-	// Sections of the CIB in which the caller may write nothing.
+	// The CIB sections in which the caller may not write anything.
 	ReadOnly []string `protobuf:"bytes,2,rep,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	// Something is hidden from the caller.
+	// Set if part of the CIB is hidden from the caller.
 	Hides bool `protobuf:"varint,3,opt,name=hides,proto3" json:"hides,omitempty"`
-	// Something that placement depends on is hidden.
+	// Set if the hidden part affects resource placement.
 	Blind bool `protobuf:"varint,4,opt,name=blind,proto3" json:"blind,omitempty"`
-	// Nodes that the caller may not fence.
+	// The nodes that the caller may not fence.
 	Protected     []string `protobuf:"bytes,5,rep,name=protected,proto3" json:"protected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -228,7 +229,7 @@ func (x *ChangesResponse) GetChanges() []*Change {
 	return nil
 }
 
-// Change is one write of the configuration.
+// Change is one update of the configuration.
 type Change struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Epoch  uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
@@ -236,7 +237,7 @@ type Change struct {
 	User   string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	Client string                 `protobuf:"bytes,4,opt,name=client,proto3" json:"client,omitempty"`
 	Node   string                 `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
-	// A line for each thing that it did, without secrets.
+	// One line of description for each modification, without secrets.
 	Words         []string `protobuf:"bytes,6,rep,name=words,proto3" json:"words,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -317,7 +318,7 @@ func (x *Change) GetWords() []string {
 // ReverseRequest asks for Reverse.
 type ReverseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// That the change led to.
+	// The epoch that the change produced.
 	Epoch         uint64 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -360,10 +361,10 @@ func (x *ReverseRequest) GetEpoch() uint64 {
 	return 0
 }
 
-// ReverseResponse carries a change for a three-way merge.
+// ReverseResponse holds a change to be applied by a three-way merge.
 type ReverseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As package cib/merge writes it.
+	// The change in the format of package cib/merge.
 	Change        []byte `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -447,7 +448,7 @@ func (*InputsRequest) Descriptor() ([]byte, []int) {
 type InputsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Inputs []*Input               `protobuf:"bytes,1,rep,name=inputs,proto3" json:"inputs,omitempty"`
-	// The nodes that answered.
+	// The nodes that responded.
 	Nodes         []string `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -497,11 +498,11 @@ func (x *InputsResponse) GetNodes() []string {
 	return nil
 }
 
-// Input names a saved input.
+// Input identifies a saved scheduler input.
 type Input struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// As pe-input-7.
+	// The input's name, such as pe-input-7.
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Saved         *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=saved,proto3" json:"saved,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -612,10 +613,10 @@ func (x *ReadRequest) GetName() string {
 	return ""
 }
 
-// ReadResponse carries a CIB.
+// ReadResponse holds a saved CIB.
 type ReadResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// XML, packed by bzip2 or not.
+	// The XML, which may be compressed with bzip2.
 	Data          []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -703,7 +704,7 @@ func (x *CheckDeviceRequest) GetDevice() string {
 	return ""
 }
 
-// CheckDeviceResponse has a result for each node that tried.
+// CheckDeviceResponse holds one result for each node that tested the device.
 type CheckDeviceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Checks        []*Check               `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
@@ -752,7 +753,7 @@ func (x *CheckDeviceResponse) GetChecks() []*Check {
 type Check struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// Empty where the device answered.
+	// The error, or empty if the device responded.
 	Failure       string               `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
 	Took          *durationpb.Duration `protobuf:"bytes,3,opt,name=took,proto3" json:"took,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -7,7 +7,8 @@
 // - protoc             (unknown)
 // source: records/v1/records.proto
 
-// What the nodes of a cluster have on record, through any one of them.
+// The API for reading the cluster's configuration history and saved scheduler inputs
+// through any node.
 
 package recordsv1
 
@@ -36,19 +37,19 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Records is served by crmd. Access control lists apply to every answer.
+// Records is served by crmd. ACLs apply to every response.
 type RecordsClient interface {
-	// Access describes the rights of the caller.
+	// Access describes the caller's permissions.
 	Access(ctx context.Context, in *AccessRequest, opts ...grpc.CallOption) (*AccessResponse, error)
-	// Changes lists the latest changes of the configuration that this node stored.
+	// Changes lists the latest configuration changes that this node has stored.
 	Changes(ctx context.Context, in *ChangesRequest, opts ...grpc.CallOption) (*ChangesResponse, error)
-	// Reverse returns what undoes one of those changes.
+	// Reverse returns the change that undoes one of the listed changes.
 	Reverse(ctx context.Context, in *ReverseRequest, opts ...grpc.CallOption) (*ReverseResponse, error)
-	// Inputs lists the saved inputs of the policy engine on all nodes.
+	// Inputs lists the saved scheduler inputs on all nodes.
 	Inputs(ctx context.Context, in *InputsRequest, opts ...grpc.CallOption) (*InputsResponse, error)
-	// Read returns one saved input.
+	// Read returns one saved scheduler input.
 	Read(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadResponse, error)
-	// CheckDevice has every node that may use a fence device contact it.
+	// CheckDevice tests a fence device from every node that may use it.
 	CheckDevice(ctx context.Context, in *CheckDeviceRequest, opts ...grpc.CallOption) (*CheckDeviceResponse, error)
 }
 
@@ -124,19 +125,19 @@ func (c *recordsClient) CheckDevice(ctx context.Context, in *CheckDeviceRequest,
 // All implementations must embed UnimplementedRecordsServer
 // for forward compatibility.
 //
-// Records is served by crmd. Access control lists apply to every answer.
+// Records is served by crmd. ACLs apply to every response.
 type RecordsServer interface {
-	// Access describes the rights of the caller.
+	// Access describes the caller's permissions.
 	Access(context.Context, *AccessRequest) (*AccessResponse, error)
-	// Changes lists the latest changes of the configuration that this node stored.
+	// Changes lists the latest configuration changes that this node has stored.
 	Changes(context.Context, *ChangesRequest) (*ChangesResponse, error)
-	// Reverse returns what undoes one of those changes.
+	// Reverse returns the change that undoes one of the listed changes.
 	Reverse(context.Context, *ReverseRequest) (*ReverseResponse, error)
-	// Inputs lists the saved inputs of the policy engine on all nodes.
+	// Inputs lists the saved scheduler inputs on all nodes.
 	Inputs(context.Context, *InputsRequest) (*InputsResponse, error)
-	// Read returns one saved input.
+	// Read returns one saved scheduler input.
 	Read(context.Context, *ReadRequest) (*ReadResponse, error)
-	// CheckDevice has every node that may use a fence device contact it.
+	// CheckDevice tests a fence device from every node that may use it.
 	CheckDevice(context.Context, *CheckDeviceRequest) (*CheckDeviceResponse, error)
 	mustEmbedUnimplementedRecordsServer()
 }

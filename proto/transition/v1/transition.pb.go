@@ -7,9 +7,9 @@
 // 	protoc        (unknown)
 // source: transition/v1/transition.proto
 
-// The transition engine: it carries a transition graph out, one action at a
-// time as inputs, limits and timeouts allow. Who begins a run carries out the
-// actions that it is told to fire, and confirms them.
+// The API of the transition engine, which executes a transition graph. It releases each
+// action when its inputs are complete and the limits allow it, and tracks its timeout.
+// The caller performs the actions that the engine fires, and confirms them.
 
 package transitionv1
 
@@ -28,7 +28,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Completion is what follows a run, in rising order of strength.
+// Completion is what the controller does after a run. Higher values take precedence.
 type Completion int32
 
 const (
@@ -84,7 +84,7 @@ func (Completion) EnumDescriptor() ([]byte, []int) {
 	return file_transition_v1_transition_proto_rawDescGZIP(), []int{0}
 }
 
-// RunRequest is what the caller tells of a run.
+// RunRequest is a message from the caller about a run.
 type RunRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -186,18 +186,18 @@ func (*RunRequest_Abort) isRunRequest_Kind() {}
 // Begin starts a run.
 type Begin struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The transition_graph element, XML text.
+	// The transition_graph element as XML.
 	Graph []byte `protobuf:"bytes,1,opt,name=graph,proto3" json:"graph,omitempty"`
-	// Actions in flight at once, 0 is no limit.
+	// The maximum number of actions in flight, or 0 for no limit.
 	BatchLimit int32 `protobuf:"varint,2,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"`
-	// Actions in flight on one node, 0 is no limit.
+	// The maximum number of actions in flight on one node, or 0 for no limit.
 	NodeLimit int32 `protobuf:"varint,3,opt,name=node_limit,json=nodeLimit,proto3" json:"node_limit,omitempty"`
-	// Migrations in flight on one node, -1 is no limit.
+	// The maximum number of migrations in flight on one node, or -1 for no limit.
 	MigrationLimit int32 `protobuf:"varint,4,opt,name=migration_limit,json=migrationLimit,proto3" json:"migration_limit,omitempty"`
-	// Actions of the graph that an earlier run fired and that are under way. They
-	// are not fired again; their results are confirmed like any other.
+	// Actions in the graph that an earlier run fired and that are still in flight. They are
+	// not fired again, and their results are confirmed like any other.
 	Running []*Running `protobuf:"bytes,5,rep,name=running,proto3" json:"running,omitempty"`
-	// Nodes with a limit of their own, by name.
+	// Per-node overrides of node_limit, by node name.
 	NodeLimits    map[string]int32 `protobuf:"bytes,6,rep,name=node_limits,json=nodeLimits,proto3" json:"node_limits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -275,11 +275,11 @@ func (x *Begin) GetNodeLimits() map[string]int32 {
 	return nil
 }
 
-// Running is an action that is under way as its run begins.
+// Running is an action that is already in flight when a run begins.
 type Running struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	ActionId int32                  `protobuf:"varint,1,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"`
-	// How long it has been under way, in milliseconds.
+	// How long the action has been in flight, in milliseconds.
 	ForMs         int64 `protobuf:"varint,2,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -334,9 +334,9 @@ type Confirm struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	ActionId int32                  `protobuf:"varint,1,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"`
 	Failed   bool                   `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
-	// The graph allows the failure.
+	// Set if the graph allows the action to fail.
 	CanFail bool `protobuf:"varint,3,opt,name=can_fail,json=canFail,proto3" json:"can_fail,omitempty"`
-	// The failure holds back what depends on the action, and no more.
+	// Set if the failure blocks only the dependent actions and does not abort the run.
 	Quiet         bool `protobuf:"varint,4,opt,name=quiet,proto3" json:"quiet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -400,8 +400,8 @@ func (x *Confirm) GetQuiet() bool {
 	return false
 }
 
-// Abort ends a run early: nothing below the priority starts, what is in flight
-// is awaited.
+// Abort ends a run early. Actions with a lower priority are no longer started, and
+// actions in flight are waited for.
 type Abort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Priority      int32                  `protobuf:"varint,1,opt,name=priority,proto3" json:"priority,omitempty"`
@@ -554,22 +554,22 @@ type isRunResponse_Kind interface {
 }
 
 type RunResponse_Fire struct {
-	// An action, by its id in the graph, is to be carried out.
+	// The ID of an action that the caller must now perform.
 	Fire int32 `protobuf:"varint,1,opt,name=fire,proto3,oneof"`
 }
 
 type RunResponse_Timeout struct {
-	// An action did not answer in time; it counts as failed.
+	// The ID of an action that timed out and counts as failed.
 	Timeout int32 `protobuf:"varint,2,opt,name=timeout,proto3,oneof"`
 }
 
 type RunResponse_Done struct {
-	// The run is over.
+	// The run has ended.
 	Done *Done `protobuf:"bytes,3,opt,name=done,proto3,oneof"`
 }
 
 type RunResponse_Begun struct {
-	// The graph was taken; steps follow.
+	// The graph was accepted, and further steps follow.
 	Begun bool `protobuf:"varint,4,opt,name=begun,proto3,oneof"`
 }
 
@@ -581,12 +581,12 @@ func (*RunResponse_Done) isRunResponse_Kind() {}
 
 func (*RunResponse_Begun) isRunResponse_Kind() {}
 
-// Done tells how a run ended.
+// Done describes how a run ended.
 type Done struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Complete bool                   `protobuf:"varint,1,opt,name=complete,proto3" json:"complete,omitempty"`
 	Aborted  bool                   `protobuf:"varint,2,opt,name=aborted,proto3" json:"aborted,omitempty"`
-	// Complete, Stopped or Terminated.
+	// One of "Complete", "Stopped" and "Terminated".
 	Status        string     `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
 	Follow        Completion `protobuf:"varint,4,opt,name=follow,proto3,enum=transition.v1.Completion" json:"follow,omitempty"`
 	Why           string     `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`

@@ -7,9 +7,9 @@
 // - protoc             (unknown)
 // source: transition/v1/transition.proto
 
-// The transition engine: it carries a transition graph out, one action at a
-// time as inputs, limits and timeouts allow. Who begins a run carries out the
-// actions that it is told to fire, and confirms them.
+// The API of the transition engine, which executes a transition graph. It releases each
+// action when its inputs are complete and the limits allow it, and tracks its timeout.
+// The caller performs the actions that the engine fires, and confirms them.
 
 package transitionv1
 
@@ -35,9 +35,9 @@ const (
 //
 // Engine is served by transitiond.
 type EngineClient interface {
-	// Run carries one graph out. The caller sends begin first, then confirmations
-	// and aborts; the engine answers with steps until done. A run ends with its
-	// stream; beginning another one ends the one before.
+	// Run executes one graph. The caller sends Begin, followed by confirmations and aborts.
+	// The engine sends steps until the run is done. A run ends when its stream does, and
+	// starting a new run ends the previous one.
 	Run(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[RunRequest, RunResponse], error)
 }
 
@@ -68,9 +68,9 @@ type Engine_RunClient = grpc.BidiStreamingClient[RunRequest, RunResponse]
 //
 // Engine is served by transitiond.
 type EngineServer interface {
-	// Run carries one graph out. The caller sends begin first, then confirmations
-	// and aborts; the engine answers with steps until done. A run ends with its
-	// stream; beginning another one ends the one before.
+	// Run executes one graph. The caller sends Begin, followed by confirmations and aborts.
+	// The engine sends steps until the run is done. A run ends when its stream does, and
+	// starting a new run ends the previous one.
 	Run(grpc.BidiStreamingServer[RunRequest, RunResponse]) error
 	mustEmbedUnimplementedEngineServer()
 }
