@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Prints the licence and the notices of each module that the programs contain.
+# Prints the license and notices of each module that is linked into the programs.
 set -eu
 cd "$(dirname "$0")/.."
 : "${GO=go}"
@@ -22,5 +22,5 @@ echo "$modules" | sort -u | while read -r module version dir; do
 		printf '\n'
 		cat "$f"
 	done
-	[ -n "$found" ] || { echo "$module has no licence in $dir: it cannot be shipped" >&2; exit 1; }
+	[ -n "$found" ] || { echo "$module has no license file in $dir and cannot be shipped" >&2; exit 1; }
 done
