@@ -1,14 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package messaging is the lowest layer: it agrees with the other nodes who is
-// alive, orders messages totally among them, and counts votes.
+// Package messaging is the lowest layer of the stack. It agrees with the other nodes on
+// the membership, delivers messages to all of them in the same order, and calculates
+// quorum.
 //
-// A local process opens a [Bus] (package messaging/client over the daemon's
-// socket, or in process from messaging/engine) and joins process groups. Each
-// [Group] delivers one sequence of messages and configuration changes, the same
-// at all members. The protocol below is the Totem single-ring protocol
-// (messaging/totem).
+// A local process opens a [Bus], either over the daemon's socket with messaging/client or
+// in process with messaging/engine, and joins process groups. Each [Group] delivers the
+// same sequence of messages and configuration changes to all its members. The underlying
+// protocol is the Totem single-ring protocol, implemented in messaging/totem.
 //
-// The package knows nothing above it: no CIB, no resources.
+// The package knows nothing about the layers above it, such as the CIB or resources.
 package messaging

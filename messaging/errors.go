@@ -5,25 +5,27 @@ package messaging
 
 import "errors"
 
-// Errors of the messaging layer.
+// Errors returned by the messaging layer.
 var (
-	// ErrClosed: the bus or the group was closed, or the daemon went away.
+	// ErrClosed means that the bus or group was closed, or that the daemon has exited.
 	ErrClosed = errors.New("messaging: closed")
-	// ErrCutOff: the reader did not keep up and its queue overflowed; join anew
-	// and fetch the state again.
+	// ErrCutOff means that the reader was too slow and its queue overflowed. The reader
+	// must join again and resynchronize its state.
 	ErrCutOff = errors.New("messaging: cut off as a slow reader")
-	// ErrTooBig: a message exceeds MaxMessage.
+	// ErrTooBig means that a message is larger than MaxMessage.
 	ErrTooBig = errors.New("messaging: message too big")
-	// ErrRefused: a reload was refused by a node, and nothing was changed on any.
+	// ErrRefused means that a node rejected a reload, so no node changed its
+	// configuration.
 	ErrRefused = errors.New("messaging: reload refused, nothing was changed on any node")
-	// ErrAgain: something else is under way; the same call may work later.
+	// ErrAgain means that a conflicting operation is in progress. The call may succeed
+	// later.
 	ErrAgain = errors.New("messaging: try again")
-	// ErrReadOnly: a key cannot be set.
+	// ErrReadOnly means that a cmap key cannot be set.
 	ErrReadOnly = errors.New("messaging: read-only key")
-	// ErrNoKey: there is no such key in the map.
+	// ErrNoKey means that a cmap key does not exist.
 	ErrNoKey = errors.New("messaging: no such key")
-	// ErrNoNode: there is no such node.
+	// ErrNoNode means that a node does not exist.
 	ErrNoNode = errors.New("messaging: no such node")
-	// ErrInvalid: an argument is out of its range.
+	// ErrInvalid means that an argument is out of range.
 	ErrInvalid = errors.New("messaging: invalid argument")
 )

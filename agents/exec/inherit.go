@@ -38,7 +38,7 @@ var oomProtected = sync.OnceValue(func() bool {
 	return err == nil && strings.TrimSpace(string(b)) != "0"
 })
 
-// resetOOMScore gives a new process the default OOM score adjustment. Services that an
+// resetOOMScore restores a new process's default OOM score adjustment. Services that an
 // agent starts must not inherit the daemon's protection from the OOM killer.
 func resetOOMScore(pid int) {
 	if oomProtected() {

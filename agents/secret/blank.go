@@ -16,7 +16,7 @@ const (
 	// blank replaces a secret in an agent's output.
 	blank = "***"
 	// minBlank is the minimum length in bytes of a value that is redacted. A shorter
-	// value is no real secret, and redacting it would garble the text.
+	// value is too weak to hide, and redacting it would garble the text.
 	minBlank = 3
 	// minAnywhere is the minimum length of a value that is redacted even inside a longer
 	// word.

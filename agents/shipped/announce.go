@@ -26,7 +26,7 @@ import (
 // maxAnnounce limits how many times an address is announced.
 const maxAnnounce = 100
 
-// announce tells the network that the address has moved to this node. It sends one
+// announce informs the network that the address has moved to this node. It sends one
 // announcement before the start finishes, so that traffic moves immediately. Because
 // announcements can be lost, it then repeats them, in a background process if arp_bg
 // allows that.

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Remoted runs resources for a cluster on a machine that is no member of its ring.
+// Command remoted runs resources for a cluster on a machine that is not a member of the
+// ring.
 package main
 
 import "github.com/quorate/quorate/cmd/internal/remoted"

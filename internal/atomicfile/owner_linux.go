@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// keepOwner gives f the owner and group of the file that it will replace. If the caller
+// keepOwner copies the owner and group of the file being replaced to f. If the caller
 // lacks permission to do so, f keeps the caller's ownership.
 func keepOwner(f *os.File, old string) {
 	fi, err := os.Stat(old)

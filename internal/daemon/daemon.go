@@ -80,7 +80,7 @@ const (
 	exitOK    = 0
 	exitError = 1
 	exitUsage = 64
-	// ExitFinal tells the supervisor not to restart the daemon.
+	// ExitFinal is the exit code after which the daemon must not be restarted.
 	ExitFinal = 100
 )
 

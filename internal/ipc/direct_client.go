@@ -179,7 +179,7 @@ func (s *DirectStream) Trailer() metadata.MD { return nil }
 // Context returns the stream's context.
 func (s *DirectStream) Context() context.Context { return s.ctx }
 
-// CloseSend tells the server that the client will send no more messages.
+// CloseSend signals to the server that the client will send no more messages.
 func (s *DirectStream) CloseSend() error { return s.w.send(s.ctx, frameDone, nil) }
 
 // SendMsg sends a message. As in gRPC, io.EOF means that the stream has ended and that

@@ -45,20 +45,20 @@ type Run uint64
 // An Output is an action that the caller of the Core must perform.
 type Output interface{ output() }
 
-// Start tells the caller to run an operation now.
+// Start instructs the caller to run an operation now.
 type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
 }
 
-// Kill tells the caller to kill a run. The caller must still report when the run ends.
+// Kill instructs the caller to kill a run. The caller must still report when the run ends.
 type Kill struct{ Run Run }
 
-// Report tells the caller to send a result to the watchers.
+// Report instructs the caller to send a result to the watchers.
 type Report struct{ Result lrmd.Result }
 
-// Save tells the caller to write a change to the journal.
+// Save instructs the caller to write a change to the journal.
 type Save struct{ Change Change }
 
 // A Change is an update to the state that survives a crash of the executor.

@@ -35,7 +35,7 @@ type next struct {
 	pause time.Duration
 }
 
-// Then tells the disk's goroutine to write w, if it is not nil, and to read the disk
+// Then makes the disk's goroutine write w, if it is not nil, and read the disk
 // again after the pause.
 func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- next{w, pause} }
 

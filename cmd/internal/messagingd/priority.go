@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// prioritize gives all threads the scheduling priority that corosync.conf requests. The
+// prioritize sets all threads to the priority that corosync.conf requests. The
 // ring depends on timely packets, and the runtime's own threads can delay them just as
 // much as the threads that send them. New threads inherit the priority. If real-time
 // scheduling is denied, prioritize falls back to the nice value.
