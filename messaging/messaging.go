@@ -9,51 +9,51 @@ import (
 	"time"
 )
 
-// NodeID identifies a node of the ring; 0 is no node. Range 1 to 2³²−1 as in
-// corosync.conf's nodelist.
+// A NodeID identifies a node. As in corosync.conf's nodelist, valid IDs range from 1 to
+// 2³²−1, and 0 means no node.
 type NodeID uint32
 
-// RingID names one configuration of the ring: the representative (lowest
-// member) that created it and a number that only grows.
+// A RingID identifies one configuration of the ring. It consists of the representative
+// that formed the ring, which is its lowest member, and an increasing sequence number.
 type RingID struct {
 	Rep NodeID
 	Seq uint64
 }
 
-// String gives the ring id as corosync's tools print it: rep in decimal, a
-// point, seq in lower-case hexadecimal.
+// String formats the ring ID as corosync's tools do: Rep in decimal, a dot and Seq in
+// lower-case hexadecimal.
 func (r RingID) String() string { return fmt.Sprintf("%d.%x", r.Rep, r.Seq) }
 
-// MemberID identifies one member of a process group: a client connection of a
-// node's messaging daemon. Client is never used twice while that daemon lives.
+// A MemberID identifies a member of a process group, which is a client connection to a
+// node's messaging daemon. A daemon never reuses a Client number while it runs.
 type MemberID struct {
 	Node   NodeID
 	Client uint64
 }
 
-// Reason says why a member entered or left a process group (cpg(8)).
+// A Reason explains why a member joined or left a process group. See cpg(8).
 type Reason uint8
 
-// The reasons, with CPG's numbers.
+// The reasons. Their values are the same as in corosync's CPG API.
 const (
 	ReasonJoin     Reason = 1 // the process joined
-	ReasonLeave    Reason = 2 // the process left on purpose
-	ReasonNodeDown Reason = 3 // its node left the ring
-	ReasonNodeUp   Reason = 4 // its node entered the ring
-	ReasonProcDown Reason = 5 // its connection ended without a leave
+	ReasonLeave    Reason = 2 // the process called Leave
+	ReasonNodeDown Reason = 3 // the member's node left the ring
+	ReasonNodeUp   Reason = 4 // the member's node joined the ring
+	ReasonProcDown Reason = 5 // the member disconnected without calling Leave
 )
 
-// A MemberChange is one entry of a configuration change's joined or left list.
+// A MemberChange is an entry in the Joined or Left list of a [ConfigChange].
 type MemberChange struct {
 	Member MemberID
 	Reason Reason
 }
 
-// An Event is what a group delivers: *Message or *ConfigChange, in one total
-// order that is the same at every member.
+// An Event is a *Message or a *ConfigChange. All members of a group receive events in the
+// same order.
 type Event interface{ groupEvent() }
 
-// A Message is one multicast. The sender receives its own.
+// A Message is a delivered multicast. The sender also receives its own messages.
 type Message struct {
 	From MemberID
 	Body []byte
@@ -63,10 +63,10 @@ type Message struct {
 	Transitional bool
 }
 
-// A ConfigChange tells the members of the group from here on. Every member that
-// survives from one ConfigChange to the next has received the same messages
-// between them (virtual synchrony). Left is to be handled before Joined: a
-// member that was away for long can stand in both.
+// A ConfigChange announces the group's new membership. All members that are in two
+// consecutive configurations have received the same messages between them (virtual
+// synchrony). Process Left before Joined, because a member that was absent for a long
+// time can appear in both.
 type ConfigChange struct {
 	Ring    RingID
 	Members []MemberID // sorted by node, then client
@@ -77,61 +77,63 @@ type ConfigChange struct {
 func (*Message) groupEvent()      {}
 func (*ConfigChange) groupEvent() {}
 
-// MaxMessage bounds the body of one multicast, in bytes.
+// MaxMessage is the maximum size of a multicast body in bytes.
 const MaxMessage = 64 << 20
 
-// The process groups of the cluster itself. Who is in them has a part in every
-// decision: only root and the daemons' user may join.
+// The process groups that the cluster itself uses. Their members take part in cluster
+// decisions, so only root and the daemons' user may join them.
 const (
 	GroupCIB        = "cib"
 	GroupController = "crmd"
 	GroupRecords    = "crmd-records"
 )
 
-// A Bus is a node's messaging daemon as its local clients see it. It is safe
-// for concurrent use.
+// A Bus is the interface of a node's messaging daemon for local clients. It is safe for
+// concurrent use.
 type Bus interface {
-	// Join makes the caller a member of the group. The first event delivered is
-	// the ConfigChange that contains the caller.
+	// Join makes the caller a member of the group. The first event that it receives is
+	// the ConfigChange that adds it.
 	Join(ctx context.Context, group string) (Group, error)
-	// WatchQuorum gives the present view, then each change of it. A reader that
-	// does not keep up sees only the newest view: nothing is queued.
+	// WatchQuorum returns a watch that yields the current view and then each change.
+	// Changes are not queued, so a slow reader sees only the latest view.
 	WatchQuorum(ctx context.Context) (QuorumWatch, error)
-	// Status describes ring, links, nodes and votes as they are now.
+	// Status returns the current state of the ring, links, nodes and votes.
 	Status(ctx context.Context) (Status, error)
-	// Cmap reads configuration and statistics keys by prefix, sorted by key.
+	// Cmap returns the configuration and statistics keys that start with prefix, sorted
+	// by key.
 	Cmap(ctx context.Context, prefix string) ([]CmapEntry, error)
-	// SetExpectedVotes changes the expected votes cluster-wide
-	// (corosync-quorumtool -e).
+	// SetExpectedVotes changes the expected votes on all nodes, as corosync-quorumtool -e
+	// does.
 	SetExpectedVotes(ctx context.Context, votes uint32) error
-	// Close ends the connection; groups joined through it are left.
+	// Close closes the connection and leaves all groups that were joined through it.
 	Close() error
 }
 
-// A Group is one membership of a process group.
+// A Group is the caller's membership in one process group.
 type Group interface {
 	Self() MemberID
-	// Multicast queues body for total order. It blocks while the ring's queue is
-	// full, and returns once the message is accepted, not delivered; body is the
-	// caller's again then. Messages of one membership keep their order; between
-	// those of several on one node only deliveries say what came first.
+	// Multicast queues body for totally ordered delivery. It blocks while the ring's
+	// queue is full, and returns once the message has been accepted, which may be before
+	// it is delivered. The caller may then reuse body. Messages sent through one Group
+	// are delivered in the order sent. No such order is guaranteed between different
+	// Groups on the same node.
 	Multicast(ctx context.Context, body []byte) error
-	// Next blocks for the next event. It is for one goroutine. After
-	// ErrCutOff or ErrClosed the group is gone and must be joined anew.
+	// Next waits for the next event. It must not be called concurrently. After ErrCutOff
+	// or ErrClosed, the membership has ended and the caller must join again.
 	Next(ctx context.Context) (Event, error)
-	// Leave ends the membership; members see ReasonLeave.
+	// Leave leaves the group. The other members see ReasonLeave.
 	Leave(ctx context.Context) error
 }
 
-// A QuorumWatch is a running watch of the quorum view.
+// A QuorumWatch is a subscription to the quorum view.
 type QuorumWatch interface {
-	// Next returns the present view at the first call, then blocks for one that
+	// Next returns the current view on the first call. Later calls wait until the view
 	// differs from the one returned last.
 	Next(ctx context.Context) (QuorumView, error)
 	Close() error
 }
 
-// A QuorumView is one state of membership and votes.
+// A QuorumView is a snapshot of the membership and the votes.
 type QuorumView struct {
 	Ring          RingID
 	Quorate       bool
@@ -139,21 +141,21 @@ type QuorumView struct {
 	TotalVotes    uint32
 	Quorum        uint32
 	Self          NodeID
-	Nodes         []Node // members and configured nodes, sorted by id
-	WaitForAll    bool   // votes suffice but not all nodes were seen yet
+	Nodes         []Node // members and configured nodes, sorted by ID
+	WaitForAll    bool   // there are enough votes, but not all nodes have been seen yet
 	Flags         []string
 }
 
-// A Node is one node that is a member or configured.
+// A Node is a ring member or a node in the configuration.
 type Node struct {
 	ID     NodeID
-	Name   string // nodelist.node.name, or "" where none is configured
-	Addr   string // its first address
+	Name   string // name from the nodelist, or "" if there is none
+	Addr   string // the node's first address
 	Votes  uint32
 	Member bool
 }
 
-// Status is the picture that the status tools print.
+// Status holds the information that the status tools display.
 type Status struct {
 	View        QuorumView
 	Self        NodeID
@@ -163,10 +165,10 @@ type Status struct {
 	Version     string
 	State       string // gather, commit, recovery, operational
 	Links       []Link
-	Rotation    time.Duration // smoothed time of one token rotation
+	Rotation    time.Duration // smoothed duration of one token rotation
 }
 
-// A Link is one network link of this node to one peer.
+// A Link is a network link from this node to one peer.
 type Link struct {
 	Number    int
 	LocalAddr string
@@ -176,75 +178,76 @@ type Link struct {
 	Enabled   bool
 }
 
-// A CmapEntry is one key of the configuration and statistics map, with its
-// type in cmap's words (str, u8, u16, u32, u64, i32, …) and value as text. The
-// text of type bin is hexadecimal.
+// A CmapEntry is one key of the configuration and statistics map (cmap). Type is a cmap
+// type name, such as str, u8, u32 or i32. Value is the value as text, in hexadecimal for
+// the type bin.
 type CmapEntry struct {
 	Key, Type, Value string
 }
 
-// A CmapEvent is what happened to a key.
+// A CmapEvent is the kind of change to a cmap key.
 type CmapEvent uint8
 
-// The events of keys.
+// The kinds of change to a cmap key.
 const (
 	CmapAdded    CmapEvent = 1
 	CmapModified CmapEvent = 2
 	CmapDeleted  CmapEvent = 3
 )
 
-// A CmapChange is one change of one key: its new value, or the last one of a key
-// that was deleted.
+// A CmapChange is a change to one key. Entry holds the new value, or the last value if
+// the key was deleted.
 type CmapChange struct {
 	Event CmapEvent
 	Entry CmapEntry
 }
 
-// A CmapWatch is a running watch of keys.
+// A CmapWatch is a subscription to cmap keys.
 type CmapWatch interface {
-	// Next gives the present keys at the first call, each as one that was added,
-	// then blocks for changes. A reader that is far too slow gets ErrCutOff.
+	// Next returns all existing keys as CmapAdded on the first call. Later calls wait for
+	// changes. A reader that falls too far behind gets ErrCutOff.
 	Next(ctx context.Context) ([]CmapChange, error)
 	Close() error
 }
 
-// Admin is what administration tools need beyond a Bus. Both forms of a Bus
-// have it.
+// Admin holds the administrative operations that are not part of [Bus]. Both the
+// in-process and the socket implementation of Bus provide it.
 type Admin interface {
 	// Groups lists all process groups with their members, sorted by name.
 	Groups(ctx context.Context) ([]GroupInfo, error)
-	// SetVotes changes the votes of one node cluster-wide.
+	// SetVotes changes the votes of one node on all nodes.
 	SetVotes(ctx context.Context, node NodeID, votes uint32) error
-	// SetCmap sets one key of this node's map, or deletes it where the entry has
-	// no type. Some keys have an effect, such as quorum.cancel_wait_for_all; those
-	// that follow corosync.conf or the state of the cluster are read-only.
+	// SetCmap sets a key in this node's cmap, or deletes it if the entry has no type.
+	// Setting some keys triggers an action, as with quorum.cancel_wait_for_all. Keys that
+	// reflect corosync.conf or the cluster state are read-only.
 	SetCmap(ctx context.Context, entry CmapEntry) error
-	// Reload makes all nodes of the ring change to what their files say now, at
-	// one place of the total order, or none: then the error is [ErrRefused], and
-	// its text has the reasons of each node.
+	// Reload makes all nodes in the ring apply their current configuration files, at the
+	// same point in the message order. If any node rejects its file, no node changes, and
+	// the error is [ErrRefused] with each node's reasons in its text.
 	Reload(ctx context.Context) (ReloadReport, error)
-	// WatchCmap gives the keys that begin with prefix, then each change of them.
-	// Statistics are made when they are read and cannot be watched.
+	// WatchCmap returns a watch that yields the keys that start with prefix and then each
+	// change to them. Statistics are computed on demand and cannot be watched.
 	WatchCmap(ctx context.Context, prefix string) (CmapWatch, error)
-	// ClearStats begins counters anew: totem, knet, ipc, schedmiss or all.
+	// ClearStats resets the counters of one part of the statistics: totem, knet, ipc,
+	// schedmiss or all.
 	ClearStats(ctx context.Context, part string) error
-	// KillNode makes another node's daemon end (corosync-cfgtool -k).
+	// KillNode makes another node's daemon exit, as corosync-cfgtool -k does.
 	KillNode(ctx context.Context, node NodeID) error
-	// ReopenLogs opens this node's log files anew, after they were rotated.
+	// ReopenLogs reopens this node's log files after they have been rotated.
 	ReopenLogs(ctx context.Context) error
-	// Dump writes what the daemon recorded of the last minutes into a file of
-	// this node and tells its path.
+	// Dump writes the daemon's recording of the last few minutes to a file on this node
+	// and returns the file's path.
 	Dump(ctx context.Context) (string, error)
-	// Shutdown makes this node leave the ring and its daemon end.
+	// Shutdown makes this node leave the ring and its daemon exit.
 	Shutdown(ctx context.Context) error
 }
 
-// A ReloadReport tells what a reload did, key by key.
+// A ReloadReport lists the keys that a reload affected.
 type ReloadReport struct {
-	// Changed are the keys that have a new value, as "key: old → new".
+	// Changed lists the keys that have a new value, as "key: old → new".
 	Changed []string
-	// Kept are those that the file changes and that count at the start only: the
-	// value before is still in use.
+	// Kept lists the keys that changed in the file but are read only at startup. Their
+	// old values are still in use.
 	Kept []string
 }
 
@@ -254,9 +257,9 @@ type GroupInfo struct {
 	Members []GroupMember
 }
 
-// A GroupMember is one member of a group as status tools show it.
+// A GroupMember describes a member of a group for the status tools.
 type GroupMember struct {
 	ID   MemberID
 	PID  uint32
-	Addr string // first address of its node
+	Addr string // first address of the member's node
 }

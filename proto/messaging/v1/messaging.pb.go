@@ -7,10 +7,10 @@
 // 	protoc        (unknown)
 // source: messaging/v1/messaging.proto
 
-// The messaging API: process groups with totally ordered messages, membership
-// and quorum notices, and the configuration map. It is public: an application
-// that wants to be highly available may use it directly. It is served on the
-// Unix socket /run/quorate/messagingd.sock.
+// The messaging API provides process groups with totally ordered messages, membership and
+// quorum notifications, and the configuration map (cmap). It is a public API that highly
+// available applications may use directly. It is served on the Unix socket
+// /run/quorate/messagingd.sock.
 
 package messagingv1
 
@@ -29,21 +29,22 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Reason is why a member entered or left a group, with CPG's numbers.
+// Reason explains why a member joined or left a group. The values are the same as in
+// corosync's CPG API.
 type Reason int32
 
 const (
-	// Not given.
+	// No reason was given.
 	Reason_REASON_UNSPECIFIED Reason = 0
 	// The process joined.
 	Reason_REASON_JOIN Reason = 1
-	// The process left on purpose.
+	// The process sent Leave.
 	Reason_REASON_LEAVE Reason = 2
-	// Its node left the ring.
+	// The member's node left the ring.
 	Reason_REASON_NODE_DOWN Reason = 3
-	// Its node entered the ring.
+	// The member's node joined the ring.
 	Reason_REASON_NODE_UP Reason = 4
-	// Its connection ended without a leave.
+	// The member disconnected without sending Leave.
 	Reason_REASON_PROC_DOWN Reason = 5
 )
 
@@ -94,17 +95,17 @@ func (Reason) EnumDescriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{0}
 }
 
-// CmapEvent is what happened to a key.
+// CmapEvent is the kind of change to a key.
 type CmapEvent int32
 
 const (
-	// Not given.
+	// No kind was given.
 	CmapEvent_CMAP_EVENT_UNSPECIFIED CmapEvent = 0
-	// The key is new.
+	// The key was added.
 	CmapEvent_CMAP_EVENT_ADDED CmapEvent = 1
-	// The key has another value.
+	// The key's value changed.
 	CmapEvent_CMAP_EVENT_MODIFIED CmapEvent = 2
-	// The key is gone.
+	// The key was deleted.
 	CmapEvent_CMAP_EVENT_DELETED CmapEvent = 3
 )
 
@@ -151,10 +152,10 @@ func (CmapEvent) EnumDescriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{1}
 }
 
-// JoinRequest is one step of a member.
+// JoinRequest is one request from a group member.
 type JoinRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the member does.
+	// The kind of request.
 	//
 	// Types that are valid to be assigned to Step:
 	//
@@ -235,17 +236,17 @@ type isJoinRequest_Step interface {
 }
 
 type JoinRequest_Join struct {
-	// Join must come first and once.
+	// Join must be the first request, and must not be repeated.
 	Join *Join `protobuf:"bytes,1,opt,name=join,proto3,oneof"`
 }
 
 type JoinRequest_Multicast struct {
-	// Multicast orders a message, or a part of one.
+	// Multicast sends a message or a part of one.
 	Multicast *Multicast `protobuf:"bytes,2,opt,name=multicast,proto3,oneof"`
 }
 
 type JoinRequest_Leave struct {
-	// Leave ends the membership on purpose.
+	// Leave leaves the group.
 	Leave *Leave `protobuf:"bytes,3,opt,name=leave,proto3,oneof"`
 }
 
@@ -258,7 +259,7 @@ func (*JoinRequest_Leave) isJoinRequest_Step() {}
 // Join names the group to join.
 type Join struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of 1 to 128 bytes.
+	// The group's name, 1 to 128 bytes long.
 	Group         string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -301,12 +302,12 @@ func (x *Join) GetGroup() string {
 	return ""
 }
 
-// Multicast carries a message to the group, in parts of at most 1 MiB.
+// Multicast sends a message to the group, in parts of at most 1 MiB.
 type Multicast struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The part's bytes.
+	// The data of this part.
 	Body []byte `protobuf:"bytes,1,opt,name=body,proto3" json:"body,omitempty"`
-	// More parts of the same message follow.
+	// Set if more parts of the same message follow.
 	More          bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -393,12 +394,12 @@ func (*Leave) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{3}
 }
 
-// JoinResponse is what a member receives.
+// JoinResponse holds events for a group member.
 type JoinResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The member's own id, in the first response only.
+	// The member's own ID. It is set only in the first response.
 	Self *MemberID `protobuf:"bytes,1,opt,name=self,proto3" json:"self,omitempty"`
-	// Events in total order.
+	// The events, in total order.
 	Events        []*Event `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -448,10 +449,10 @@ func (x *JoinResponse) GetEvents() []*Event {
 	return nil
 }
 
-// Event is one delivery of a group.
+// Event is a message or a membership change in a group.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What is delivered.
+	// The kind of event.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
@@ -527,7 +528,7 @@ type Event_Message struct {
 }
 
 type Event_ConfigChange struct {
-	// A change of the group's members.
+	// A change of the group's membership.
 	ConfigChange *ConfigChange `protobuf:"bytes,2,opt,name=config_change,json=configChange,proto3,oneof"`
 }
 
@@ -535,14 +536,14 @@ func (*Event_Message) isEvent_Kind() {}
 
 func (*Event_ConfigChange) isEvent_Kind() {}
 
-// Message is one multicast as delivered.
+// Message is a delivered multicast.
 type Message struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who sent it.
+	// The sender.
 	From *MemberID `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	// The part's bytes.
+	// The data of this part.
 	Body []byte `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
-	// More parts of the same message follow in the next events.
+	// Set if more parts of the same message follow in the next events.
 	More bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 	// Members have been lost, and the change that reports it is still to come. They may have
 	// received messages that precede this one and that this node will never receive.
@@ -609,17 +610,16 @@ func (x *Message) GetTransitional() bool {
 	return false
 }
 
-// ConfigChange tells the members of the group from here on. Left is to be
-// handled before joined.
+// ConfigChange announces the group's new membership. Process left before joined.
 type ConfigChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ring in which the change happened.
 	Ring *RingID `protobuf:"bytes,1,opt,name=ring,proto3" json:"ring,omitempty"`
 	// All members, sorted by node, then client.
 	Members []*MemberID `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
-	// Who came.
+	// The members that joined.
 	Joined []*MemberChange `protobuf:"bytes,3,rep,name=joined,proto3" json:"joined,omitempty"`
-	// Who went.
+	// The members that left.
 	Left          []*MemberChange `protobuf:"bytes,4,rep,name=left,proto3" json:"left,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -686,9 +686,9 @@ func (x *ConfigChange) GetLeft() []*MemberChange {
 // MemberID identifies one member of a group.
 type MemberID struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node's id.
+	// The node's ID.
 	Node uint32 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
-	// The client on that node, never used twice.
+	// The client's number on that node. It is never reused while the daemon runs.
 	Client        uint64 `protobuf:"varint,2,opt,name=client,proto3" json:"client,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -738,12 +738,12 @@ func (x *MemberID) GetClient() uint64 {
 	return 0
 }
 
-// MemberChange says why a member came or went.
+// MemberChange describes a member that joined or left.
 type MemberChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Which member.
+	// The member.
 	Member *MemberID `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
-	// Why.
+	// Why the member joined or left.
 	Reason        Reason `protobuf:"varint,2,opt,name=reason,proto3,enum=messaging.v1.Reason" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -793,12 +793,12 @@ func (x *MemberChange) GetReason() Reason {
 	return Reason_REASON_UNSPECIFIED
 }
 
-// RingID names one configuration of the ring.
+// RingID identifies one configuration of the ring.
 type RingID struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The representative that formed it.
+	// The representative that formed the ring.
 	Rep uint32 `protobuf:"varint,1,opt,name=rep,proto3" json:"rep,omitempty"`
-	// A number that only grows.
+	// An increasing sequence number.
 	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -885,7 +885,7 @@ func (*WatchQuorumRequest) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{11}
 }
 
-// WatchQuorumResponse is one state of the view.
+// WatchQuorumResponse holds one quorum view.
 type WatchQuorumResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The view.
@@ -931,26 +931,26 @@ func (x *WatchQuorumResponse) GetView() *QuorumView {
 	return nil
 }
 
-// QuorumView is one state of membership and votes.
+// QuorumView is a snapshot of the membership and the votes.
 type QuorumView struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ring.
 	Ring *RingID `protobuf:"bytes,1,opt,name=ring,proto3" json:"ring,omitempty"`
-	// Whether this partition may act.
+	// Whether this partition has quorum.
 	Quorate bool `protobuf:"varint,2,opt,name=quorate,proto3" json:"quorate,omitempty"`
-	// Votes that are expected in all.
+	// The total number of votes expected in the cluster.
 	ExpectedVotes uint32 `protobuf:"varint,3,opt,name=expected_votes,json=expectedVotes,proto3" json:"expected_votes,omitempty"`
-	// Votes present.
+	// The number of votes present.
 	TotalVotes uint32 `protobuf:"varint,4,opt,name=total_votes,json=totalVotes,proto3" json:"total_votes,omitempty"`
-	// Votes needed.
+	// The number of votes needed for quorum.
 	Quorum uint32 `protobuf:"varint,5,opt,name=quorum,proto3" json:"quorum,omitempty"`
-	// This node.
+	// This node's ID.
 	Self uint32 `protobuf:"varint,6,opt,name=self,proto3" json:"self,omitempty"`
-	// Members and configured nodes, sorted by id.
+	// Members and configured nodes, sorted by ID.
 	Nodes []*Node `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// The votes suffice, but not all nodes were seen yet.
+	// Set if there are enough votes, but not all nodes have been seen yet.
 	WaitForAll bool `protobuf:"varint,8,opt,name=wait_for_all,json=waitForAll,proto3" json:"wait_for_all,omitempty"`
-	// corosync-quorumtool's flags.
+	// The flags that corosync-quorumtool prints.
 	Flags         []string `protobuf:"bytes,9,rep,name=flags,proto3" json:"flags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1049,18 +1049,18 @@ func (x *QuorumView) GetFlags() []string {
 	return nil
 }
 
-// Node is one node that is a member or configured.
+// Node is a ring member or a node in the configuration.
 type Node struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its id.
+	// The node's ID.
 	Id uint32 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Its name in the nodelist, or empty.
+	// The node's name in the nodelist, or empty.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// Its first address.
+	// The node's first address.
 	Addr string `protobuf:"bytes,3,opt,name=addr,proto3" json:"addr,omitempty"`
-	// Its votes.
+	// The node's votes.
 	Votes uint32 `protobuf:"varint,4,opt,name=votes,proto3" json:"votes,omitempty"`
-	// Whether it is in the ring now.
+	// Whether the node is currently in the ring.
 	Member        bool `protobuf:"varint,5,opt,name=member,proto3" json:"member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1168,26 +1168,26 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{15}
 }
 
-// StatusResponse is the picture that status tools print.
+// StatusResponse holds the information that the status tools display.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Membership and votes.
 	View *QuorumView `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
-	// This node.
+	// This node's ID.
 	Self uint32 `protobuf:"varint,2,opt,name=self,proto3" json:"self,omitempty"`
 	// This node's name.
 	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	// totem.cluster_name.
+	// The value of totem.cluster_name.
 	ClusterName string `protobuf:"bytes,4,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
-	// totem.transport.
+	// The value of totem.transport.
 	Transport string `protobuf:"bytes,5,opt,name=transport,proto3" json:"transport,omitempty"`
 	// The daemon's version.
 	Version string `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`
-	// State of the ring: gather, commit, recovery, operational.
+	// The state of the ring: gather, commit, recovery or operational.
 	State string `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
 	// Links to the peers.
 	Links []*Link `protobuf:"bytes,8,rep,name=links,proto3" json:"links,omitempty"`
-	// Smoothed time of one token rotation, in nanoseconds.
+	// The smoothed duration of one token rotation, in nanoseconds.
 	RotationNs    int64 `protobuf:"varint,9,opt,name=rotation_ns,json=rotationNs,proto3" json:"rotation_ns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1286,20 +1286,20 @@ func (x *StatusResponse) GetRotationNs() int64 {
 	return 0
 }
 
-// Link is one link of this node to one peer.
+// Link is a network link from this node to one peer.
 type Link struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of the link.
+	// The link number.
 	Number uint32 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	// Own address.
+	// This node's address.
 	LocalAddr string `protobuf:"bytes,2,opt,name=local_addr,json=localAddr,proto3" json:"local_addr,omitempty"`
-	// The peer's node id.
+	// The peer's node ID.
 	Peer uint32 `protobuf:"varint,3,opt,name=peer,proto3" json:"peer,omitempty"`
 	// The peer's address.
 	PeerAddr string `protobuf:"bytes,4,opt,name=peer_addr,json=peerAddr,proto3" json:"peer_addr,omitempty"`
-	// The peer is heard.
+	// Whether packets are arriving from the peer.
 	Connected bool `protobuf:"varint,5,opt,name=connected,proto3" json:"connected,omitempty"`
-	// The link is in use.
+	// Whether the link is in use.
 	Enabled       bool `protobuf:"varint,6,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1380,7 +1380,7 @@ func (x *Link) GetEnabled() bool {
 // CmapRequest asks for keys.
 type CmapRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Beginning of the keys wanted; empty means all.
+	// The prefix of the keys to return. Empty means all keys.
 	Prefix        string `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1469,14 +1469,14 @@ func (x *CmapResponse) GetEntries() []*CmapEntry {
 	return nil
 }
 
-// CmapEntry is one key of the map.
+// CmapEntry is one cmap key and its value.
 type CmapEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The key.
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	// Its type in cmap's words (str, u8, u16, u32 …).
+	// The cmap type name, such as str, u8, u16 or u32.
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	// Its value as text.
+	// The value as text.
 	Value         string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1536,7 +1536,7 @@ func (x *CmapEntry) GetValue() string {
 // SetCmapRequest sets a key.
 type SetCmapRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The key with type and value.
+	// The key, with its type and value.
 	Entry         *CmapEntry `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1616,7 +1616,7 @@ func (*SetCmapResponse) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{22}
 }
 
-// SetExpectedVotesRequest names the number.
+// SetExpectedVotesRequest holds the new number of expected votes.
 type SetExpectedVotesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The expected votes.
@@ -1699,12 +1699,12 @@ func (*SetExpectedVotesResponse) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{24}
 }
 
-// SetVotesRequest names node and number.
+// SetVotesRequest holds a node and its new number of votes.
 type SetVotesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node's id.
+	// The node's ID.
 	Node uint32 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
-	// Its votes.
+	// The node's new number of votes.
 	Votes         uint32 `protobuf:"varint,2,opt,name=votes,proto3" json:"votes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1877,9 +1877,9 @@ func (x *GroupsResponse) GetGroups() []*Group {
 // Group is one process group.
 type Group struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its name.
+	// The group's name.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Its members, sorted.
+	// The group's members, sorted.
 	Members       []*GroupMember `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1929,14 +1929,14 @@ func (x *Group) GetMembers() []*GroupMember {
 	return nil
 }
 
-// GroupMember is one member as status tools show it.
+// GroupMember describes a member of a group for the status tools.
 type GroupMember struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its id.
+	// The member's ID.
 	Id *MemberID `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Its process.
+	// The member's process ID.
 	Pid uint32 `protobuf:"varint,2,opt,name=pid,proto3" json:"pid,omitempty"`
-	// First address of its node.
+	// The first address of the member's node.
 	Addr          string `protobuf:"bytes,3,opt,name=addr,proto3" json:"addr,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2030,12 +2030,12 @@ func (*ReloadRequest) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{31}
 }
 
-// ReloadResponse tells what the reload did.
+// ReloadResponse lists the keys that the reload affected.
 type ReloadResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Keys that have a new value, as "key: old → new".
 	Changed []string `protobuf:"bytes,1,rep,name=changed,proto3" json:"changed,omitempty"`
-	// Keys that the file changes and that count at the start only.
+	// Keys that changed in the file but are read only at startup.
 	Kept          []string `protobuf:"bytes,2,rep,name=kept,proto3" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2088,7 +2088,7 @@ func (x *ReloadResponse) GetKept() []string {
 // WatchCmapRequest asks for keys and their changes.
 type WatchCmapRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Beginning of the keys wanted; empty means all.
+	// The prefix of the keys to watch. Empty means all keys.
 	Prefix        string `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2131,8 +2131,8 @@ func (x *WatchCmapRequest) GetPrefix() string {
 	return ""
 }
 
-// WatchCmapResponse has changes in the order in which they happened. The first
-// response has the keys as they are, each as one that was added.
+// WatchCmapResponse holds changes in the order in which they happened. The first response
+// lists all existing keys as added.
 type WatchCmapResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The changes.
@@ -2178,12 +2178,12 @@ func (x *WatchCmapResponse) GetChanges() []*CmapChange {
 	return nil
 }
 
-// CmapChange is one change of one key.
+// CmapChange is a change to one key.
 type CmapChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What happened.
+	// The kind of change.
 	Event CmapEvent `protobuf:"varint,1,opt,name=event,proto3,enum=messaging.v1.CmapEvent" json:"event,omitempty"`
-	// The key with its new value; of a deleted key with its last one.
+	// The key with its new value, or with its last value if it was deleted.
 	Entry         *CmapEntry `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2233,10 +2233,10 @@ func (x *CmapChange) GetEntry() *CmapEntry {
 	return nil
 }
 
-// ClearStatsRequest names a part.
+// ClearStatsRequest selects the statistics to reset.
 type ClearStatsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of totem, knet, ipc, schedmiss, all.
+	// One of totem, knet, ipc, schedmiss and all.
 	Part          string `protobuf:"bytes,1,opt,name=part,proto3" json:"part,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2319,7 +2319,7 @@ func (*ClearStatsResponse) Descriptor() ([]byte, []int) {
 // KillNodeRequest names a node.
 type KillNodeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its id.
+	// The node's ID.
 	Node          uint32 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2510,10 +2510,10 @@ func (*DumpRequest) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
-// DumpResponse tells where the recording is.
+// DumpResponse holds the location of the recording.
 type DumpResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Path of the file.
+	// The path of the file.
 	Path          string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -7,10 +7,10 @@
 // - protoc             (unknown)
 // source: messaging/v1/messaging.proto
 
-// The messaging API: process groups with totally ordered messages, membership
-// and quorum notices, and the configuration map. It is public: an application
-// that wants to be highly available may use it directly. It is served on the
-// Unix socket /run/quorate/messagingd.sock.
+// The messaging API provides process groups with totally ordered messages, membership and
+// quorum notifications, and the configuration map (cmap). It is a public API that highly
+// available applications may use directly. It is served on the Unix socket
+// /run/quorate/messagingd.sock.
 
 package messagingv1
 
@@ -48,21 +48,21 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Bus is a node's messaging daemon as its local clients see it.
+// Bus is the interface of a node's messaging daemon for local clients.
 type BusClient interface {
-	// Join makes the caller a member of a process group for as long as the stream
-	// lives. The first request names the group; the first answer is the caller's
-	// member id, the first event the configuration that contains it. Ending the
-	// requests without Leave, or losing the stream, leaves with the reason PROC_DOWN.
+	// Join makes the caller a member of a process group for the lifetime of the stream. The
+	// first request names the group. The first response holds the caller's member ID, and
+	// the first event is the configuration change that adds the caller. If the stream is
+	// closed or lost without a Leave request, the caller leaves with REASON_PROC_DOWN.
 	Join(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[JoinRequest, JoinResponse], error)
-	// WatchQuorum sends the present view, then each one that differs. A reader
-	// that is slow sees only the newest.
+	// WatchQuorum sends the current view and then each change. A slow reader sees only the
+	// latest view.
 	WatchQuorum(ctx context.Context, in *WatchQuorumRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchQuorumResponse], error)
-	// Status describes ring, links, nodes and votes.
+	// Status returns the state of the ring, links, nodes and votes.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
-	// Cmap reads keys of the configuration map by prefix.
+	// Cmap returns the cmap keys that start with a prefix.
 	Cmap(ctx context.Context, in *CmapRequest, opts ...grpc.CallOption) (*CmapResponse, error)
-	// SetCmap sets one key of this node's map.
+	// SetCmap sets a key in this node's cmap.
 	SetCmap(ctx context.Context, in *SetCmapRequest, opts ...grpc.CallOption) (*SetCmapResponse, error)
 	// SetExpectedVotes changes the expected votes on all nodes.
 	SetExpectedVotes(ctx context.Context, in *SetExpectedVotesRequest, opts ...grpc.CallOption) (*SetExpectedVotesResponse, error)
@@ -70,20 +70,21 @@ type BusClient interface {
 	SetVotes(ctx context.Context, in *SetVotesRequest, opts ...grpc.CallOption) (*SetVotesResponse, error)
 	// Groups lists all process groups with their members.
 	Groups(ctx context.Context, in *GroupsRequest, opts ...grpc.CallOption) (*GroupsResponse, error)
-	// WatchCmap sends the keys that begin with a prefix as they are, then each
-	// change of them. A reader that is too slow for its queue is cut off.
+	// WatchCmap sends the current keys that start with a prefix and then each change to
+	// them. A reader whose queue overflows is disconnected.
 	WatchCmap(ctx context.Context, in *WatchCmapRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchCmapResponse], error)
-	// ClearStats begins the counters of a part of the statistics anew.
+	// ClearStats resets the counters of one part of the statistics.
 	ClearStats(ctx context.Context, in *ClearStatsRequest, opts ...grpc.CallOption) (*ClearStatsResponse, error)
-	// Reload makes all nodes change to what their files say now, or none.
+	// Reload makes all nodes apply their current configuration files. If any node rejects
+	// its file, no node changes.
 	Reload(ctx context.Context, in *ReloadRequest, opts ...grpc.CallOption) (*ReloadResponse, error)
-	// KillNode makes another node's daemon end, as its administrator would.
+	// KillNode makes another node's daemon exit.
 	KillNode(ctx context.Context, in *KillNodeRequest, opts ...grpc.CallOption) (*KillNodeResponse, error)
-	// ReopenLogs makes this node's daemon open its log files anew.
+	// ReopenLogs makes this node's daemon reopen its log files.
 	ReopenLogs(ctx context.Context, in *ReopenLogsRequest, opts ...grpc.CallOption) (*ReopenLogsResponse, error)
-	// Dump writes what the daemon recorded of the last minutes into a file.
+	// Dump writes the daemon's recording of the last few minutes to a file.
 	Dump(ctx context.Context, in *DumpRequest, opts ...grpc.CallOption) (*DumpResponse, error)
-	// Shutdown makes this node leave the ring and its daemon end.
+	// Shutdown makes this node leave the ring and its daemon exit.
 	Shutdown(ctx context.Context, in *ShutdownRequest, opts ...grpc.CallOption) (*ShutdownResponse, error)
 }
 
@@ -270,21 +271,21 @@ func (c *busClient) Shutdown(ctx context.Context, in *ShutdownRequest, opts ...g
 // All implementations must embed UnimplementedBusServer
 // for forward compatibility.
 //
-// Bus is a node's messaging daemon as its local clients see it.
+// Bus is the interface of a node's messaging daemon for local clients.
 type BusServer interface {
-	// Join makes the caller a member of a process group for as long as the stream
-	// lives. The first request names the group; the first answer is the caller's
-	// member id, the first event the configuration that contains it. Ending the
-	// requests without Leave, or losing the stream, leaves with the reason PROC_DOWN.
+	// Join makes the caller a member of a process group for the lifetime of the stream. The
+	// first request names the group. The first response holds the caller's member ID, and
+	// the first event is the configuration change that adds the caller. If the stream is
+	// closed or lost without a Leave request, the caller leaves with REASON_PROC_DOWN.
 	Join(grpc.BidiStreamingServer[JoinRequest, JoinResponse]) error
-	// WatchQuorum sends the present view, then each one that differs. A reader
-	// that is slow sees only the newest.
+	// WatchQuorum sends the current view and then each change. A slow reader sees only the
+	// latest view.
 	WatchQuorum(*WatchQuorumRequest, grpc.ServerStreamingServer[WatchQuorumResponse]) error
-	// Status describes ring, links, nodes and votes.
+	// Status returns the state of the ring, links, nodes and votes.
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
-	// Cmap reads keys of the configuration map by prefix.
+	// Cmap returns the cmap keys that start with a prefix.
 	Cmap(context.Context, *CmapRequest) (*CmapResponse, error)
-	// SetCmap sets one key of this node's map.
+	// SetCmap sets a key in this node's cmap.
 	SetCmap(context.Context, *SetCmapRequest) (*SetCmapResponse, error)
 	// SetExpectedVotes changes the expected votes on all nodes.
 	SetExpectedVotes(context.Context, *SetExpectedVotesRequest) (*SetExpectedVotesResponse, error)
@@ -292,20 +293,21 @@ type BusServer interface {
 	SetVotes(context.Context, *SetVotesRequest) (*SetVotesResponse, error)
 	// Groups lists all process groups with their members.
 	Groups(context.Context, *GroupsRequest) (*GroupsResponse, error)
-	// WatchCmap sends the keys that begin with a prefix as they are, then each
-	// change of them. A reader that is too slow for its queue is cut off.
+	// WatchCmap sends the current keys that start with a prefix and then each change to
+	// them. A reader whose queue overflows is disconnected.
 	WatchCmap(*WatchCmapRequest, grpc.ServerStreamingServer[WatchCmapResponse]) error
-	// ClearStats begins the counters of a part of the statistics anew.
+	// ClearStats resets the counters of one part of the statistics.
 	ClearStats(context.Context, *ClearStatsRequest) (*ClearStatsResponse, error)
-	// Reload makes all nodes change to what their files say now, or none.
+	// Reload makes all nodes apply their current configuration files. If any node rejects
+	// its file, no node changes.
 	Reload(context.Context, *ReloadRequest) (*ReloadResponse, error)
-	// KillNode makes another node's daemon end, as its administrator would.
+	// KillNode makes another node's daemon exit.
 	KillNode(context.Context, *KillNodeRequest) (*KillNodeResponse, error)
-	// ReopenLogs makes this node's daemon open its log files anew.
+	// ReopenLogs makes this node's daemon reopen its log files.
 	ReopenLogs(context.Context, *ReopenLogsRequest) (*ReopenLogsResponse, error)
-	// Dump writes what the daemon recorded of the last minutes into a file.
+	// Dump writes the daemon's recording of the last few minutes to a file.
 	Dump(context.Context, *DumpRequest) (*DumpResponse, error)
-	// Shutdown makes this node leave the ring and its daemon end.
+	// Shutdown makes this node leave the ring and its daemon exit.
 	Shutdown(context.Context, *ShutdownRequest) (*ShutdownResponse, error)
 	mustEmbedUnimplementedBusServer()
 }
