@@ -4,7 +4,7 @@
 package fence
 
 import (
-	"crypto/md5" //nolint:gosec // the format of cibsecret
+	"crypto/md5" //nolint:gosec // cibsecret's file format uses MD5
 	"encoding/hex"
 	"errors"
 	"os"

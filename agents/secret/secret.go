@@ -4,7 +4,7 @@
 package secret
 
 import (
-	"crypto/md5" //nolint:gosec // the format of cibsecret; it finds copies cut short, not forgeries
+	"crypto/md5" //nolint:gosec // cibsecret's checksum detects truncation, not tampering
 	"encoding/hex"
 	"errors"
 	"fmt"

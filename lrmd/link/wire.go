@@ -25,8 +25,8 @@ const (
 	attach  Verb = "attach"
 )
 
-// A Hold records which cluster node holds a remote node. The zero value means that there
-// is no holder.
+// A Hold records which cluster node holds a remote node. The zero value means that the
+// remote node is not held.
 type Hold struct {
 	Node string // name of the remote node
 	Host string // name of the cluster node that holds it
