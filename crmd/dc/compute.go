@@ -41,7 +41,7 @@ func (t *transitions) maybeCompute() {
 	}
 	if t.deferred > 0 && t.deferred <= t.Now.Mono {
 		t.deferred = 0
-		t.schedule("a failure that repeats itself has waited")
+		t.schedule("the backoff of a repeated failure has ended")
 	}
 	if !t.pending {
 		if t.run == nil && t.computing == 0 && t.State == fsa.TransitionEngine {
@@ -82,19 +82,19 @@ func (t *transitions) blockedBy() string {
 	case t.Root == nil || t.Stale:
 		return "the CIB is not watched"
 	case !t.joins.electionSettled() || !t.joins.allOffered():
-		return "members are being elected with"
+		return "an election is in progress, or a member has not been invited to join"
 	case t.computing != 0:
-		return "a computation is under way"
+		return "a scheduler run is in progress"
 	case t.run != nil && t.Now.Mono < t.since+replanAfter:
-		return "a transition is under way"
+		return "a transition is in progress"
 	case t.Now.Mono < t.notBefore:
-		return "the last attempt failed, or transition-delay"
+		return "waiting for transition-delay, or to retry after a failure"
 	case t.writer.writing() || t.writer.behind():
-		return "own writes are under way"
+		return "the CIB does not show the DC's writes yet"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):
 		return "members are joining"
 	case graceLeft(t.Cluster) > 0:
-		return "a controller is expected back"
+		return "waiting for a controller to restart"
 	case isolationLeft(t.Cluster) > 0:
 		return "a node that is cut off may be stopping its resources"
 	case t.startupWaitLeft() > 0:
@@ -150,7 +150,7 @@ func (t *transitions) onComputed(ev step.Computed) {
 	case ev.Err != nil:
 		t.Log(step.Error, "policy engine failed", "error", ev.Err.Error())
 		t.notBefore = t.Now.Mono + computeRetry
-		t.schedule("the last computation failed")
+		t.schedule("the last scheduler run failed")
 		return
 	}
 	for _, w := range ev.Reply.Errors {

@@ -124,7 +124,7 @@ func (d *Controller) Timer(name string) {
 	case timerRecheck:
 		d.transitions.recheck()
 	case timerRefence:
-		d.transitions.schedule("fencing is to be tried again")
+		d.transitions.schedule("retrying a failed fencing")
 	case timerCompute:
 		d.transitions.computeTimedOut()
 	case timerMissing:

@@ -50,7 +50,7 @@ func (t *transitions) fire(r *run, a *graph.Action) {
 		}
 		t.invoke(a, key)
 	default:
-		t.Log(step.Info, "nothing to do for an event", "operation", a.Operation, "node", a.OnNode)
+		t.Log(step.Info, "confirming a cluster event that needs no work", "operation", a.Operation, "node", a.OnNode)
 		t.confirm(a.ID, false, false, false)
 	}
 }
@@ -121,7 +121,7 @@ func (t *transitions) timedOut(r *run, a *graph.Action) {
 	}
 	delete(r.flights, a.ID)
 	r.ledger.Ended(a.ID, true)
-	t.Log(step.Error, "no result of an action in time", "key", a.OperationKey, "node", a.OnNode)
+	t.Log(step.Error, "timed out waiting for the result of an action", "key", a.OperationKey, "node", a.OnNode)
 	t.schedule("no result of " + a.OperationKey)
 	if f != nil && f.inherited {
 		t.overdue[f.key.String()] = true // the next plan treats it as the pending operation that it is

@@ -73,7 +73,7 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
-		t.schedule("what was under way has ended")
+		t.schedule("the actions that held back resources have ended")
 	}
 	if !r.lost {
 		t.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})

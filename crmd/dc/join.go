@@ -43,9 +43,9 @@ func (j *joins) offerNewcomers() {
 	if len(to) == 0 {
 		return
 	}
-	j.Input(fsa.InNodeJoin, "members are to be integrated")
+	j.Input(fsa.InNodeJoin, "new members have to join")
 	if j.transitions.isComputing() {
-		j.transitions.invalidate("members are to be integrated") // the run's input lacks these members
+		j.transitions.invalidate("new members have to join") // the run's input lacks these members
 	}
 	id := j.round.Offer(to)
 	j.Log(step.Info, "join offered", "join_id", id, "members", len(to))
@@ -128,7 +128,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 // version must match.
 func incompatible(featureSet string) string {
 	if major, _, _ := strings.Cut(featureSet, "."); major != "3" {
-		return "feature set " + featureSet + " does not go together with 3"
+		return "feature set " + featureSet + " is not compatible with major version 3"
 	}
 	return ""
 }
@@ -148,7 +148,7 @@ func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.J
 		return
 	}
 	if !msg.Written && !j.hasHistory(n, msg.LRM) {
-		j.Log(step.Info, "member is to write its history", "node", n.Name, "join_id", msg.JoinID)
+		j.Log(step.Info, "asking a member to write its history", "node", n.Name, "join_id", msg.JoinID)
 		j.Send(&wire.Message{JoinAck: &wire.JoinAck{JoinID: msg.JoinID, To: from, OK: true, Write: true}})
 		j.unwritten[from] = msg
 		return
@@ -234,7 +234,7 @@ func (j *joins) joinTimedOut() {
 			name = n.Name
 			j.Record(n).Missing = nodes.MarkAt(j.Now.Mono)
 		}
-		j.Log(step.Warn, "going on without a member that does not join", "node", name, "phase", j.round.Phase(m).String())
+		j.Log(step.Warn, "continuing without a member that has not joined in time", "node", name, "phase", j.round.Phase(m).String())
 		j.waived[m] = true
 	}
 	j.states.syncNodeStates()

@@ -57,10 +57,10 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 	plan := previous.ledger.Next(t.Root, g)
 	r.ledger = plan.Ledger
 	if plan.Again {
-		t.schedule("a result came in while the plan was made")
+		t.schedule("a result arrived during the scheduler run")
 	}
 	if len(plan.Held) > 0 {
-		t.Log(step.Info, "what is under way is awaited first", "resources", plan.Held)
+		t.Log(step.Info, "holding back resources until their running actions have ended", "resources", plan.Held)
 	}
 	var running []transition.Running
 	for _, m := range plan.Running {
@@ -163,7 +163,7 @@ func (t *transitions) runDone(r *run, done transition.Done) {
 		t.followUp(r)
 	}
 	if r.leaves && !t.pending {
-		t.Log(step.Info, "everything here is stopped, and this node is the dc: it leaves last")
+		t.Log(step.Info, "the transition is complete; the DC now shuts itself down")
 		t.released = true
 		t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
 		return

@@ -153,7 +153,7 @@ func (s *nodeStates) stillMissing() {
 	s.syncNodeStates()
 	for _, n := range s.Peers.All() {
 		if _, missing := s.missingSince(n); missing {
-			s.transitions.schedule("the controller of a node does not come")
+			s.transitions.schedule("the controller of a node has not started in time")
 		}
 	}
 }
@@ -164,5 +164,5 @@ func (s *nodeStates) rewrite() {
 	for _, name := range slices.Sorted(maps.Keys(s.removing)) {
 		s.remove(name)
 	}
-	s.transitions.schedule("a write of the dc was refused")
+	s.transitions.schedule("the CIB refused a write of the DC")
 }

@@ -73,7 +73,7 @@ func (w *writer) requireVersion(v cib.Version) {
 // expireVersionWait stops waiting for the required version after versionTimeout.
 func (w *writer) expireVersionWait() {
 	if w.behind() && w.Now.Mono >= w.requiredSince+versionTimeout {
-		w.Log(step.Warn, "the cib does not reach the version of a write: it was replaced", "version", w.Version.String(), "awaited", w.required.String())
+		w.Log(step.Warn, "the CIB has not reached the version of a write; assuming that it was replaced", "version", w.Version.String(), "awaited", w.required.String())
 		w.required = cib.Version{}
 		w.runCallbacks(true)
 	}
@@ -140,7 +140,7 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 	w.deleteStatus(uuid, view.StatePath(uuid, "lrm"), func(err error) {
 		w.whenSeen(w.required, func() { w.erasing[uuid]-- })
 		if err != nil {
-			w.onEraseFailed("the history of a fenced node is not erased")
+			w.onEraseFailed("the history of a fenced node could not be erased")
 		}
 		if then != nil {
 			then(err)

@@ -10,20 +10,19 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file decides when a node stops its resources without a DC. How it does so is in selfstop.go.
+// This file decides when a node stops its resources without a DC. The file selfstop.go performs the stops.
 
-// Times of a node that shuts down alone.
+// Timeouts of a node that stops its resources without a DC.
 const (
-	alonePatience = 5 * time.Second // for a DC to be found again
-	aloneStop     = time.Minute     // for one stop, where its operation says no more
-	// cutOffAfter is waited for the messaging daemon. The others take a node whose
-	// kernel refuses their packets for lost after 1.1 s (link.RestartGrace), and then
-	// wait for the stops.
+	alonePatience = 5 * time.Second // how long a shutdown waits for a DC
+	aloneStop     = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
+	// cutOffAfter is how long the node waits for its messaging daemon to return. The other nodes consider
+	// a node lost 1.1 s after its kernel begins to refuse their packets (link.RestartGrace), and then wait
+	// for it to stop its resources.
 	cutOffAfter = 950 * time.Millisecond
 )
 
-// GroupLost handles the end of the connection to the other nodes: the messaging
-// daemon went away. Usually it is back at once.
+// GroupLost handles the loss of the connection to the messaging daemon, which usually returns at once.
 func (l *Node) GroupLost() {
 	l.forgetEchoes()
 	if l.draining() {
@@ -32,9 +31,9 @@ func (l *Node) GroupLost() {
 	l.Emit(step.SetTimer{Name: timerCutOff, At: l.Now.Mono + cutOffAfter})
 }
 
-// cutOff stops everything here where the messaging daemon does not come back. The
-// others take this node for lost, and start what ran here unless they have it
-// fenced first or were told not to care.
+// cutOff stops this node's resources if the messaging daemon has not returned in time, because the other
+// nodes will consider this node lost and start them. It does nothing if fencing is enabled, if quorum is
+// ignored, or in maintenance mode.
 func (l *Node) cutOff() {
 	if l.connected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
 		return
@@ -42,7 +41,7 @@ func (l *Node) cutOff() {
 	if policy := l.Options.Text("no-quorum-policy"); l.Options.Bool("stonith-enabled") || policy == "ignore" || l.Options.Bool("maintenance-mode") {
 		return
 	}
-	l.Log(step.Error, "no messaging, so no other node hears of this one: stopping its resources, which the others will start")
+	l.Log(step.Error, "the messaging daemon is down and fencing is disabled; stopping all resources because other nodes will start them")
 	l.alone = true
 	l.stopAll()
 }
@@ -57,33 +56,32 @@ func (l *Node) GroupJoined() {
 	}
 }
 
-// QuorumLost begins to stop what runs here at once where the rest of the cluster
-// will start it without fencing this node first. The DC of this partition plans the
-// same; the time until its plan is what the others would have to wait for.
+// QuorumLost begins to stop this node's resources if the rest of the cluster will start them without
+// fencing this node first. The DC of this partition plans the same stops, but waiting for its plan would
+// make the other nodes wait longer.
 func (l *Node) QuorumLost() {
 	if l.Root == nil || l.leaving || l.alone || l.Options.Bool("stonith-enabled") || l.Options.Bool("maintenance-mode") ||
 		l.Options.Text("no-quorum-policy") != "stop" || !l.anyActive() {
 		return
 	}
-	l.Log(step.Warn, "quorum is lost and nothing is fenced: stopping what runs here before the others start it")
+	l.Log(step.Warn, "quorum is lost and fencing is disabled; stopping all resources before other nodes start them")
 	l.shedding = true
 	l.stopAll()
 }
 
-// shutDownAlone begins to stop this node's resources where no DC is there to do
-// it.
+// shutDownAlone begins to stop this node's resources if the node is shutting down and no DC can drain it.
 func (l *Node) shutDownAlone() {
 	if len(l.shutdown) == 0 || l.alone || l.leaving {
 		return
 	}
 	if !l.ready {
-		l.leave("there is no executor here that could tell what runs")
+		l.leave("the executor has not reported which resources are running")
 		return
 	}
 	if l.DC != (messaging.MemberID{}) && l.joined > 0 && !l.coldStart() {
 		return
 	}
 	l.alone = true
-	l.Log(step.Warn, "no dc can drain this node: stopping its resources alone")
+	l.Log(step.Warn, "no DC can drain this node; stopping its resources without a DC")
 	l.stopAll()
 }

@@ -24,7 +24,7 @@ const shedding = `<cib><configuration><crm_config><cluster_property_set id="o"><
 <clone id="c"><meta_attributes id="cm"><nvpair id="cm1" name="requires" value="nothing"/></meta_attributes><primitive id="dlm" class="ocf" provider="pacemaker" type="controld"/></clone>
 </resources></configuration></cib>`
 
-// running makes a node on which resources were started in this order.
+// running returns a node on which the given resources were started in the given order.
 func running(t *testing.T, cib string, resources ...string) *Node {
 	t.Helper()
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
@@ -45,18 +45,17 @@ func running(t *testing.T, cib string, resources ...string) *Node {
 	return l
 }
 
-// 1. This node loses quorum and begins to stop what runs here.
-// 2. It is the DC too, and its plan stops the same resource.
-// 3. The second result must not begin the stop after next: each is stopped once the
-// ones started after it have ended.
-func TestOneStopAtATimeBesideThoseOfTheDC(t *testing.T) {
+// A node that has lost quorum stops its resources in the reverse order of their starts. If it is also the
+// DC, its plan stops the same resources. The second result for one resource must not start another stop
+// early.
+func TestOwnStopsStaySequentialWhenTheDCStopsToo(t *testing.T) {
 	l := running(t, fmt.Sprintf(shedding, "false", "stop"), "fs", "ip", "web")
 	next := func() (x step.Execute) {
 		t.Helper()
 		for _, a := range l.Take() {
 			if e, ok := a.(step.Execute); ok {
 				if x.Op.Resource != "" {
-					t.Fatalf("%s is stopped beside %s", e.Op.Resource, x.Op.Resource)
+					t.Fatalf("%s is stopped in parallel with %s", e.Op.Resource, x.Op.Resource)
 				}
 				x = e
 			}
@@ -79,11 +78,11 @@ func TestOneStopAtATimeBesideThoseOfTheDC(t *testing.T) {
 	}
 	end(ip.Op, 12)
 	if x := next(); x.Op.Resource != "fs" {
-		t.Errorf("after ip comes %q, not fs", x.Op.Resource)
+		t.Errorf("the stop after ip is of %q, want fs", x.Op.Resource)
 	}
 }
 
-// stops carries out what a node does, and lists the stops with their timeouts.
+// stops acts as the node's executor, and returns the operations with their timeouts.
 func stops(l *Node) []string {
 	var list []string
 	for actions := l.Take(); len(actions) > 0; actions = l.Take() {
@@ -101,13 +100,13 @@ func stops(l *Node) []string {
 	return list
 }
 
-func TestLostQuorumStopsWhatTheOthersWillStart(t *testing.T) {
+func TestQuorumLossStopsResourcesOnlyWithoutFencing(t *testing.T) {
 	for _, tc := range []struct {
 		fencing, policy string
 		want            []string
 	}{
 		{"Off", "stop", []string{"stop ip " + time.Minute.String(), "stop fs " + (5 * time.Minute).String()}},
-		{"true", "stop", nil}, // they wait for the fencing
+		{"true", "stop", nil}, // the other nodes wait for the fencing
 		{"false", "ignore", nil},
 		{"false", "freeze", nil},
 	} {
@@ -119,9 +118,9 @@ func TestLostQuorumStopsWhatTheOthersWillStart(t *testing.T) {
 	}
 }
 
-// A controller that was killed and is told to stop as soon as it is back does not know
-// yet what runs here. It asks the executor before it goes.
-func TestAShutdownWaitsForWhatTheExecutorKnows(t *testing.T) {
+// A controller that is told to shut down right after a restart does not know yet which resources run on
+// its node. It must wait for the executor's snapshot before it leaves.
+func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
 	root, err := document.Parse([]byte(shedding))
 	if err != nil {
@@ -132,20 +131,20 @@ func TestAShutdownWaitsForWhatTheExecutorKnows(t *testing.T) {
 	l.Shutdown(7)
 	for _, a := range v.Take() {
 		if _, leaves := a.(step.LeaveGroup); leaves {
-			t.Fatal("left without knowing what runs here")
+			t.Fatal("the node left before it had the executor's snapshot")
 		}
 	}
 	ip := lrmd.Op{Resource: "ip", Agent: lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, Action: "start", UserData: "1:1:0:0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f"}
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{{Op: ip, CallID: 3}}})
-	l.Timer(timerAlone) // no other node either
+	l.Timer(timerAlone) // no DC appears in time
 	if got, want := stops(l), []string{"stop ip " + time.Minute.String()}; !slices.Equal(got, want) || !l.Left() {
 		t.Errorf("%q, want %q; left %v", got, want, l.Left())
 	}
-	// Where there is no executor nothing can be asked.
+	// If the executor never answers, the node leaves without its snapshot.
 	l = New(view.New(v.Cfg))
 	l.Shutdown(7)
 	l.Timer(timerAlone)
 	if !l.Left() {
-		t.Error("waits for an executor that is not there")
+		t.Error("the node keeps waiting for an executor that does not answer")
 	}
 }

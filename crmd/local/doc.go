@@ -1,14 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package local is the node's half of a controller, the part that every node
-// has: it joins the DC that was elected, runs the operations that the DC asks for,
-// records what comes of them in the CIB, runs fence devices, and leaves when the
-// node is to shut down. It is pure.
+// Package local implements the part of the controller that runs on every node. It joins the elected DC,
+// runs the operations that the DC orders, records their results in the CIB, runs fence devices, and leaves
+// the cluster when the node shuts down. It performs no I/O.
 //
-// It knows the DC only by its messages, also where the DC is this same node.
+// It communicates with the DC only through messages, even if this node is the DC.
 //
-// What this node says of its resources is written by this node alone. A write
-// whose outcome is not known is followed by a comparison of the CIB with what the
-// node knows, until both agree.
+// A node writes its own resource history. If the outcome of a write is unknown, the node compares the CIB
+// with its own history and writes again until they agree.
 package local

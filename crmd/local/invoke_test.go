@@ -15,9 +15,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A recurring operation whose first result is not there yet when the stop comes
-// must not go on after it.
-func TestAStopEndsAMonitorThatHasNoResultYet(t *testing.T) {
+// A stop must cancel a recurring monitor even if the monitor has not reported its first result.
+func TestStopCancelsAMonitorThatHasNoResultYet(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
 	l := New(v)
 	op := func(action string, every time.Duration, id int) lrmd.Op {
@@ -41,6 +40,6 @@ func TestAStopEndsAMonitorThatHasNoResultYet(t *testing.T) {
 	}
 	want := []string{"start", "monitor", "monitor", "cancel monitor 10s", "cancel monitor 7s", "stop"}
 	if !slices.Equal(got, want) {
-		t.Errorf("the executor is asked for %q, not %q", got, want)
+		t.Errorf("the executor got the requests %q, want %q", got, want)
 	}
 }

@@ -15,15 +15,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A join whose step was lost is made again, from both sides: the DC repeats what
-// the member has not answered, and a member that knows a DC and has not joined
-// announces itself. A repetition has the join id of the first time, so that a
-// late answer to either counts.
+// Both sides retry a join after a lost message. The DC repeats a message that the member has not answered,
+// and a member that knows a DC but has not joined announces itself. A retry keeps the original join ID, so
+// that a late answer to either message is accepted.
 
-// Times of joining.
+// Timing of the join protocol.
 const (
-	offerEvery    = time.Second            // between repetitions
-	announceAfter = 500 * time.Millisecond // without an offer
+	offerEvery    = time.Second            // the interval between retries
+	announceAfter = 500 * time.Millisecond // how long a node waits for an offer before it announces itself
 )
 
 // OnOffer answers the DC's invitation.
@@ -44,20 +43,20 @@ func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
 	}
 }
 
-// OnJoinAck takes in whether the DC accepts this node.
+// OnJoinAck handles the DC's answer to this node's join request.
 func (l *Node) OnJoinAck(from messaging.MemberID, a *wire.JoinAck) {
 	if from != l.DC || a.To != l.Member {
 		return
 	}
 	if !a.OK {
-		l.Log(step.Error, "the dc refused this node", "why", a.Why)
+		l.Log(step.Error, "the DC refused to let this node join", "why", a.Why)
 		return
 	}
 	l.ackedBy, l.toWrite = a.JoinID, a.Write
 }
 
-// Proceed sends this node's history once the DC has accepted it and the
-// executor has told what it knows.
+// Proceed sends this node's history once the DC has accepted the node and the executor has sent its
+// snapshot.
 func (l *Node) Proceed() {
 	l.runDelayed()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
@@ -67,10 +66,10 @@ func (l *Node) Proceed() {
 	l.joined, l.ackedBy = id, 0
 	l.compareRemotes()
 	if l.watchdog.ticks {
-		l.showWatchdog() // before any resource can start here
+		l.showWatchdog() // must be written before any resource can start here
 	}
 	if l.writesFor == id {
-		return // the DC has repeated itself, and hears when that is done
+		return // the DC repeated its request; it gets a confirmation when the write is done
 	}
 	if l.toWrite {
 		l.writesFor = id
@@ -79,13 +78,13 @@ func (l *Node) Proceed() {
 				l.writesFor = 0
 			}
 			if l.joined == id && !l.leaving && err == nil {
-				l.sendConfirm(id, true, v) // else the DC asks again after a while
+				l.sendConfirm(id, true, v) // after an error, the DC repeats its request
 			}
 		})
 		return
 	}
 	l.sendConfirm(id, false, cib.Version{})
-	l.Input(fsa.InNotDC, "joined") // a DC's own states have no use for it
+	l.Input(fsa.InNotDC, "joined") // has no effect if this node is the DC
 }
 
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
@@ -94,14 +93,13 @@ func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
 	}})
 }
 
-// AwaitOffer begins to join a DC that was just elected; this node announces
-// itself where no offer comes.
+// AwaitOffer begins to join a newly elected DC. The node announces itself if no offer arrives.
 func (l *Node) AwaitOffer() {
-	l.joined, l.writesFor = 0, 0 // its join ids begin again: one may be that of the last DC
+	l.joined, l.writesFor = 0, 0 // the new DC may reuse a join ID of the previous one
 	l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + announceAfter})
 }
 
-// announce tells the DC that this node has not joined it.
+// announce notifies the DC that this node has not joined.
 func (l *Node) announce() {
 	if l.DC == (messaging.MemberID{}) || l.joined > 0 || l.leaving || l.fenced {
 		return
@@ -112,12 +110,12 @@ func (l *Node) announce() {
 	l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + offerEvery})
 }
 
-// OnShutdown leaves as the DC says, once everything of this node is stopped.
+// OnShutdown leaves the cluster on the order of the DC, which has stopped all of this node's resources.
 func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 	if s.To != l.Cfg.Self || from != l.DC {
 		return
 	}
-	l.leave("the dc has stopped everything here")
+	l.leave("the DC has stopped all resources of this node")
 }
 
 func (l *Node) leave(why string) {

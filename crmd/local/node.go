@@ -14,48 +14,47 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A Node is this node's half of the controller.
+// A Node is the part of the controller that runs on every node, whether or not it is the DC.
 type Node struct {
 	*machine
-	strays  []string           // as the executor told them
-	remotes map[string]*remote // whose connections run here, by name
+	strays  []string           // resources that a former executor left running
+	remotes map[string]*remote // remote nodes whose connections run here, by name
 
 	early    []earlyRun
 	delayed  []delayedRun
-	cutting  map[string]string // targets that devices are cutting off, by run
+	cutting  map[string]string // the targets that devices are cutting off, by device run
 	prover   prover
 	watchdog watchdog
 	lease    lease
 	mailbox  mailbox
 
-	// Joining.
-	joined    int  // the join id under which the DC accepted this node, 0 for none
-	ackedBy   int  // an accepted join whose confirmation waits for the executor
-	toWrite   bool // before it, this node's history is to be written
-	writesFor int  // the join for which that is under way
+	// The state of the join.
+	joined    int  // the ID of the join in which the DC accepted this node, or 0
+	ackedBy   int  // the ID of an accepted join that this node has yet to confirm, or 0
+	toWrite   bool // this node must write its history before it confirms
+	writesFor int  // the ID of the join for which the history is being written, or 0
 
-	// Shutting down.
-	shutdown    []step.Token  // calls that wait for this node to have left
-	drainSince  time.Duration // of the first of them
-	drainTold   time.Duration // when the log was told last what is waited for
+	// The state of a shutdown, and of stops without a DC.
+	shutdown    []step.Token  // API calls that wait for this node to leave
+	drainSince  time.Duration // when the first of those calls arrived
+	drainTold   time.Duration // when the node last logged what the shutdown waits for
 	alone       bool          // this node stops its resources without a DC
-	shedding    bool          // it does so because quorum is lost, beside the DC
-	withdrawing bool          // it does so because its CIB daemon is unusable
+	shedding    bool          // this node stops its resources after losing quorum, in parallel with the DC
+	withdrawing bool          // this node stops its resources because its CIB daemon is unusable
 	selfStop    selfStop
-	stays       map[string]stay // what is left running then, by resource
+	stays       map[string]stay // the resources that those stops leave running, and why
 	fenced      bool            // this node has heard of its own fencing, and stops everything
 }
 
-// New makes the half of a node on which nothing is known to run.
+// New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutting: map[string]string{}}
-	l.speaks = l.Joined // else the confirmation of the join brings the history
+	l.speaks = l.Joined // before the join, its confirmation carries the history
 	l.holdsBack, l.afterRecord = l.awaitsRemote, l.stoppedAlone
 	return l
 }
 
-// LRMSnapshot takes in what the executor knows: at the start, and whenever the
-// watch of it began again.
+// LRMSnapshot handles the executor's snapshot, which arrives whenever a watch of the executor begins.
 func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	first := !l.ready
 	l.strays = snap.Strays
@@ -68,22 +67,21 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	}
 }
 
-// Answered takes in an executor's answer to what it was asked.
+// Answered handles an executor's answer to a request.
 func (l *Node) Answered(t step.Token, callID int, err error) {
 	l.answered(t, callID, err)
-	for _, r := range l.remotes { // one at most knows the token
+	for _, r := range l.remotes { // at most one has the token
 		r.answered(t, callID, err)
 	}
 }
 
-// WriteDone answers a write of this half. What was refused, or may not be in
-// effect, is compared later: the executor reports changes only, so that nobody
-// would hear of a lost result again.
+// WriteDone handles the answer to a CIB write. After a failed write, the node compares its history with
+// the CIB. The executor reports only changes, so a lost result would otherwise never be written.
 func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	then, ours := l.writes[t]
 	delete(l.writes, t)
 	if ours && err != nil && !view.NoSuch(err) {
-		l.Log(step.Error, "this node's own state may not be in the cib: it will be compared", "error", err.Error())
+		l.Log(step.Error, "a write of this node's state failed; the CIB will be checked and corrected", "error", err.Error())
 		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 	}
 	if then != nil {
@@ -91,21 +89,21 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	}
 }
 
-// CIBReplaced has this node's history compared with the new CIB, which may lack its latest writes.
-// The DC asks for that only if its own copy was replaced too.
+// CIBReplaced schedules a comparison of this node's history with the new CIB, which may lack the node's
+// latest writes. The DC asks for a comparison only if its own copy was replaced too.
 func (l *Node) CIBReplaced() {
 	l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 }
 
-// Configured takes in that the configuration may be another one.
+// Configured handles a possible change of the configuration.
 func (l *Node) Configured() {
 	l.runEarly()
 	l.proveLater()
 	l.mailboxConfigured()
 	l.watchdog.exempt = !l.fencedByWatchdog(l.name)
 	if w := &l.watchdog; !w.ticks {
-		// A controller that was killed may have left the watchdog armed. The record may also be
-		// of an earlier boot, so it is not trusted if the first attempt to feed fails.
+		// A controller that was killed may have left the watchdog armed. The record in the CIB may also
+		// date from an earlier boot, so it is not trusted if the first attempt to feed the watchdog fails.
 		w.armed = fencing.Armed(l.NodeState(l.uuid))
 		w.fedAt = l.Now.Mono - w.armed
 		w.inherited = w.armed > 0 && l.joined == 0
@@ -113,23 +111,23 @@ func (l *Node) Configured() {
 	}
 }
 
-// Ready reports whether the executor has told what it knows.
+// Ready reports whether the executor has sent its first snapshot.
 func (l *Node) Ready() bool { return l.ready }
 
 // Joined reports whether the DC has accepted this node.
 func (l *Node) Joined() bool { return l.joined > 0 }
 
-// Left reports whether this node is on its way out of the group.
+// Left reports whether this node has begun to leave the controller group.
 func (l *Node) Left() bool { return l.leaving }
 
-// Leaving reports whether this node takes no part in decisions any more: it
-// leaves, or stops its resources by itself.
+// Leaving reports whether this node no longer takes part in decisions, because it is leaving or is
+// stopping its resources without a DC.
 func (l *Node) Leaving() bool { return l.leaving || l.alone }
 
 // Fenced reports whether this node has heard of its own fencing.
 func (l *Node) Fenced() bool { return l.fenced }
 
-// Timer handles a timer of this half.
+// Timer handles the expiry of one of the node's timers.
 func (l *Node) Timer(name string) {
 	switch name {
 	case timerAlone:
@@ -139,7 +137,7 @@ func (l *Node) Timer(name string) {
 			l.shutDownAlone()
 		}
 	case timerFenced:
-		l.outlive("it takes too long")
+		l.outlive("stopping the resources takes too long")
 	case timerFenceDelay:
 		l.runDelayed()
 	case timerProve:
@@ -162,7 +160,7 @@ func (l *Node) Timer(name string) {
 	}
 }
 
-// The names of this half's timers.
+// The names of the node's timers.
 const (
 	timerAlone    = "alone"
 	timerCutOff   = "cut off"
@@ -172,5 +170,5 @@ const (
 	timerCompare  = "compare"
 )
 
-// History is what this node knows of its resources.
+// History returns this node's operation history.
 func (l *Node) History() *history.Node { return l.history }

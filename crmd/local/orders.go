@@ -18,15 +18,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// OnInvoke carries out what the DC asks of this node.
+// OnInvoke executes an action that the DC has ordered for this node, or for a remote node that it holds.
 func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	if m.To != l.Cfg.Self {
 		return
 	}
 	if from != l.DC || l.joined == 0 || l.leaving || l.alone {
-		l.Log(step.Warn, "refused an action that is not of this node's dc", "key", m.Action.OperationKey, "from", from.Node)
-		// Who asked must not wait for the action's timeout to learn it.
-		l.ack(m.Key, "refused: this node is not joined to who asks", cib.Version{})
+		l.Log(step.Warn, "refused an action because this node does not take orders from its sender", "key", m.Action.OperationKey, "from", from.Node)
+		// Answer at once, so that the sender does not have to wait for the action to time out.
+		l.ack(m.Key, "refused: this node has not joined the sender as its DC, or is leaving", cib.Version{})
 		return
 	}
 	a := &m.Action
@@ -51,8 +51,8 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	}
 }
 
-// machineOf returns this node's machine for "", else that of a remote node. Where that is
-// not connected here, it says so in answer to the message id.
+// machineOf returns the machine of the named remote node, or this node's machine if remote is empty. If
+// the remote node is not connected here, machineOf answers the request id with an error and returns nil.
 func (l *Node) machineOf(remote, id string) *machine {
 	if remote == "" {
 		return l.machine
@@ -64,7 +64,7 @@ func (l *Node) machineOf(remote, id string) *machine {
 	return nil
 }
 
-// OnForget forgets history of this node, or of a remote one behind it.
+// OnForget deletes resource history of this node, or of a remote node that it holds.
 func (l *Node) OnForget(f *wire.Forget) {
 	if f.To != l.Cfg.Self {
 		return
@@ -103,7 +103,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 	}
 }
 
-// OnFail records a made-up failure of a resource.
+// OnFail records a simulated failure of a resource.
 func (l *Node) OnFail(f *wire.Fail) {
 	if f.To != l.Cfg.Self {
 		return
@@ -122,8 +122,9 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// carriesNode reports whether a resource runs well here and is the connection or the
-// container of a node. Without its history that node would count as lost, and be fenced.
+// carriesNode reports whether a resource is running here without a failure and is the connection or the
+// container of a remote or guest node. If its history were deleted, that node would count as lost and be
+// fenced.
 func (l *machine) carriesNode(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {
@@ -143,7 +144,7 @@ func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
 }
 
-// OnExpired keeps a failure that has expired from coming back with the next join.
+// OnExpired forgets an expired failure, so that the next join does not write it to the CIB again.
 func (l *Node) OnExpired(e *wire.Expired) {
 	m := l.machine
 	if r := l.remotes[e.Node]; r != nil {

@@ -16,26 +16,27 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Each node asks each device that it may run for the state of each target, one question at a
-// time, and notes the answers in an attribute for each device.
+// This file checks the fence devices periodically. Each node asks every device that it may run for the
+// status of every target, one request at a time, and stores the answers in one node attribute per device.
 
 const (
 	timerProve = "prove"
-	// proveSoon is waited after a join or a change of the devices, and up to as long again, so
-	// that nodes do not ask at once: many devices take one session.
+	// proveSoon is the minimum delay of a check after a join or a change of the devices. Each node adds an
+	// offset of up to the same length, because many devices accept only one session at a time.
 	proveSoon = time.Minute
 	maxWhy    = 200
 )
 
 type prover struct {
-	due     time.Duration     // of the timer, 0 for none
-	next    time.Duration     // of the next round, if nothing changes
-	subject string            // the devices and targets of the last one
-	round   []step.CheckFence // the first is under way
+	due     time.Duration     // when the timer expires, or 0
+	next    time.Duration     // when the next round is due if nothing changes
+	subject string            // the devices and targets of the last round
+	round   []step.CheckFence // the remaining checks; the first one is running
 	proofs  map[string]fencing.Proof
 }
 
-// proveLater has the devices looked at soon; they are asked if they are others than before.
+// proveLater sets the timer for the next call of prove, which starts a round of checks if one is due or
+// the devices have changed.
 func (l *Node) proveLater() {
 	soon := min(l.Options.Duration("fencing-check-interval"), proveSoon)
 	at := l.Now.Mono + soon + soon*time.Duration(l.Cfg.Self*5%16)/16
@@ -79,7 +80,8 @@ func (l *Node) isGuest(name string) bool {
 	return len(holders) > 0 && document.Get(l.HistoryOf(holders[0].UUID(), name), "container") != ""
 }
 
-// checkNext leaves the devices alone while they are needed.
+// checkNext starts the next check. It abandons the round if a fencing is in progress, because the fencing
+// needs the devices.
 func (l *Node) checkNext() {
 	p := &l.prover
 	if slices.ContainsFunc(l.Fences.History(""), func(e fencing.Event) bool { return e.State == fencing.StatePending }) {
@@ -90,14 +92,14 @@ func (l *Node) checkNext() {
 	}
 }
 
-// FenceChecked takes in how the check of a device ended.
+// FenceChecked handles the result of a device check.
 func (l *Node) FenceChecked(err error) {
 	p := &l.prover
 	done, proof := p.round[0], fencing.Proof{At: l.Now.Wall.Unix()}
 	if err != nil {
 		proof.Why = fmt.Sprintf("%.*s", maxWhy, err.Error())
 		if proof.Foreign = fencing.CauseOf(err) == fencing.NotItsTarget; !proof.Foreign {
-			l.Log(step.Warn, "a fence device fails its check", "device", done.Device.ID, "target", done.Target, "why", proof.Why)
+			l.Log(step.Warn, "the check of a fence device failed", "device", done.Device.ID, "target", done.Target, "why", proof.Why)
 		}
 	}
 	p.round, p.proofs[done.Target] = p.round[1:], proof

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// What the node asks of what it knows. Nothing here changes anything.
+// This file has read-only queries about the node's state.
 
-// draining reports whether this node is to shut down.
+// draining reports whether a shutdown was requested and the node has not begun to leave.
 func (l *Node) draining() bool { return len(l.shutdown) > 0 && !l.leaving }
 
 // connected reports whether this controller is in the group and has a current view of the ring.
@@ -26,19 +26,18 @@ func (l *Node) anyActive() bool {
 	return len(l.mayRun()) > 0 || l.hasStrays()
 }
 
-// coldStart reports whether this node has joined a cluster in which nothing was
-// computed yet: no DC will drain it before all nodes are there or dc-deadtime has
-// passed.
+// coldStart reports whether this node has joined a cluster in which the scheduler has not run yet. The DC
+// cannot drain the node until all nodes have joined or dc-deadtime has passed.
 func (l *Node) coldStart() bool {
 	return !l.Settled && l.joined > 0 && l.DC != (messaging.MemberID{})
 }
 
-// lacksQuorum reports whether nothing may start here for want of quorum.
+// lacksQuorum reports whether quorum is missing and no-quorum-policy forbids starting resources.
 func (l *machine) lacksQuorum() bool {
 	return !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
 }
 
-// hasStrays reports whether resources that a former executor left running are not probed yet.
+// hasStrays reports whether a resource that a former executor left running has not been probed yet.
 func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray) }
 
 // isStray reports whether a resource that a former executor left running is configured and has no result yet.
@@ -47,7 +46,7 @@ func (l *Node) isStray(id string) bool {
 	return l.primitive(id) != nil && (r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active())
 }
 
-// primitive finds the configuration of a resource, nil where it has none.
+// primitive returns the configuration of a resource, or nil if the resource is not configured.
 func (l *Node) primitive(rsc string) *etree.Element {
 	base, _, _ := strings.Cut(rsc, ":")
 	resources := document.Section(l.Root, "resources")
@@ -68,8 +67,9 @@ func (l *Node) unprobed() []string {
 	return slices.Compact(names)
 }
 
-// mayRun lists the resources that are active here, and those that were active when a refresh
-// or a restart of the executor erased their history and that no probe has settled since.
+// mayRun returns the resources that may be running here. These are the active resources, and those that
+// were active when a refresh or a restart of the executor erased their history and that have not been
+// probed since.
 func (l *machine) mayRun() []*history.Resource {
 	var list []*history.Resource
 	for _, r := range l.history.Resources() {

@@ -17,20 +17,20 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file handles operations that an executor did not accept. That is a failure of the resource
-// only if trying again cannot help.
+// This file handles operations that an executor did not accept. A refusal counts as a failure of the
+// resource only if trying again cannot help.
 
-// A refused operation is withdrawn only after refusalDelay. Its withdrawal changes the CIB, which
-// makes the DC order it again at once.
+// A refused operation is withdrawn only after refusalDelay. The delay limits the rate of retries, because
+// the withdrawal changes the CIB and makes the DC order the operation again at once.
 const (
 	refusalDelay = time.Second
-	timerRefused = "refused " // and the name of the machine
+	timerRefused = "refused " // followed by the name of the machine
 )
 
 var errNotSent = errors.New("the operation was not sent")
 
-// notAccepted handles an error of handing an operation to the executor. finished is set if the
-// result of the operation has arrived nevertheless.
+// notAccepted handles an error from submitting an operation to the executor. The argument finished is set
+// if the operation's result has arrived despite the error.
 func (l *machine) notAccepted(op lrmd.Op, err error, finished bool) {
 	switch {
 	case finished:
@@ -50,7 +50,7 @@ func (l *machine) notAccepted(op lrmd.Op, err error, finished bool) {
 	}
 }
 
-// withdrawRefused withdraws the refused operations that nothing else has ended meanwhile.
+// withdrawRefused withdraws the refused operations that are still unfinished.
 func (l *machine) withdrawRefused() {
 	refusals := l.refusals
 	l.refusals = map[string]error{}
@@ -61,8 +61,9 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// settleUnanswered withdraws the operations that did not reach the executor while it was away.
-// A new executor cannot tell that of a one-shot operation, which therefore counts as lost.
+// settleUnanswered withdraws the operations that did not reach the executor while it was unreachable. If
+// the executor has restarted, it is unknown whether a one-shot operation reached the previous one, so such
+// an operation counts as lost instead.
 func (l *machine) settleUnanswered(snap lrmd.Snapshot) {
 	known := slices.Concat(snap.InFlight, snap.Recurring)
 	for _, res := range snap.Results {
@@ -78,8 +79,8 @@ func (l *machine) settleUnanswered(snap lrmd.Snapshot) {
 	clear(l.unanswered)
 }
 
-// withdraw restores the history from before an operation that did not run, and then tells the DC,
-// which plans it again.
+// withdraw removes an operation that did not run from the history. It then notifies the DC, which plans
+// the operation again.
 func (l *machine) withdraw(op lrmd.Op, cause error) {
 	if _, again := l.repeated[op.UserData]; again {
 		l.LRMResult(lostResult(op, l.Now.Wall, cause.Error())) // the first attempt may have run

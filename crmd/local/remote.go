@@ -27,33 +27,34 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The connection to a remote node is a resource of this node's executor, so its history
-// outlasts this controller. Wherever that history says that it runs, this node is attached,
-// runs the DC's actions there, and is the only one to write that machine's history.
+// The connection to a remote node is a resource of this node's executor, so its history survives a restart
+// of the controller. While that history shows the connection as running, this node is attached to the
+// remote node: it runs the DC's actions there, and it is the only writer of that node's history.
 
-// How long a remote node may be silent.
+// Limits on how long a remote node may be silent.
 const (
-	usualSilence = 30 * time.Second // unless its connection has a monitor, whose timeout counts
-	leastSilence = 3 * time.Second  // after its session has ended: this node may be the one that paused
+	usualSilence = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
+	leastSilence = 3 * time.Second  // the minimum after a session ends, in case this node was the one that paused
 )
 
-const timerRemote = "remote " // and its name
+const timerRemote = "remote " // followed by the name of the remote node
 
 var errNotConnected = errors.New("the remote node is not connected")
 
-// A remote is an attachment to a remote node. One that is leaving has failed, and stays
-// until its connection is stopped.
+// A remote is an attachment to a remote node. A failed attachment is marked as leaving, and is kept until
+// its connection is stopped.
 type remote struct {
 	*machine
 	guest     bool
-	shutsDown bool           // its daemon has asked to shut down
-	live      bool           // there is a session
-	shown     bool           // the CIB has its state
-	held      []lrmd.Result  // of its connection; they count once it is shown
-	waiting   []*wire.Invoke // for the first snapshot
+	shutsDown bool           // the remote daemon has asked to shut down
+	live      bool           // a session is open
+	shown     bool           // the node's state has been written to the CIB
+	held      []lrmd.Result  // results of the connection that are recorded once shown is set
+	waiting   []*wire.Invoke // actions that wait for the first snapshot
 }
 
-// reach returns the attachment for a connection that runs here, else nil.
+// reach returns the attachment to a remote node, and creates it if necessary. It returns nil if the node's
+// connection does not run here.
 func (l *Node) reach(name string) *remote {
 	if r := l.remotes[name]; r != nil && !r.leaving {
 		return r
@@ -93,7 +94,8 @@ func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
 	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
 }
 
-// awaitsRemote keeps back that a connection runs until the CIB says what runs behind it.
+// awaitsRemote delays the result that shows a connection as running until the CIB has the remote node's
+// history. It reports whether the caller must skip recording the result.
 func (l *Node) awaitsRemote(res lrmd.Result) bool {
 	op := res.Op
 	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
@@ -106,11 +108,11 @@ func (l *Node) awaitsRemote(res lrmd.Result) bool {
 			l.reach(op.Resource)
 		}
 		return false
-	case asked != "" && asked != op.UserData: // its stop is under way
+	case asked != "" && asked != op.UserData: // a stop of the connection is in progress
 		return false
 	case op.Action == "start" && res.ExitCode == outcome.NotRunning:
-		// The guest stopped meanwhile. That failure is its container's; one of the
-		// connection's start would ban the guest from this node.
+		// The guest has stopped meanwhile, which is a failure of its container. Recording a failed start
+		// of the connection would ban the guest from this node.
 		l.stopConnection(op.Resource)
 		l.ack(op.UserData, "the guest has stopped", cib.Version{})
 		return true
@@ -126,7 +128,7 @@ func (l *Node) awaitsRemote(res lrmd.Result) bool {
 	return true
 }
 
-// OfRemote takes in an event of a remote node. Those of former attachments are dropped.
+// OfRemote handles an event from a remote node. It ignores events from former attachments.
 func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	var r *remote
 	for _, o := range l.remotes {
@@ -145,7 +147,7 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	case step.GotMetadata:
 		r.GotMetadata(ev.Agent, ev.Text, ev.Err)
 	case step.RemoteSilent:
-		l.Log(step.Warn, "a remote node does not answer: connecting again", "node", r.name, "silent", ev.For)
+		l.Log(step.Warn, "a remote node does not answer; reconnecting", "node", r.name, "silent", ev.For)
 		l.awaitWord(r, ev.For)
 	case step.RemoteLost:
 		l.lose(r, ev.Err.Error(), ev.Taken)
@@ -162,7 +164,7 @@ func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results) == 0 {
-			l.erase(r, "transient_attributes") // of a former life
+			l.erase(r, "transient_attributes") // they belong to an earlier boot
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}
@@ -173,10 +175,11 @@ func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// show writes the state of a remote node, and then that its connection runs.
+// show writes the state of a remote node to the CIB, and then records that its connection is running.
 func (l *Node) show(r *remote) {
 	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
-		// It outlives the status section, and says that something may run there.
+		// The node entry survives a loss of the status section, and tells the scheduler that resources may
+		// run on the remote node.
 		nodes := document.New("nodes")
 		document.Add(nodes, "node", "id", r.name, "uname", r.name, "type", "remote")
 		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
@@ -193,14 +196,15 @@ func (l *Node) show(r *remote) {
 		for _, res := range held {
 			l.record(res)
 		}
-		// Last: while the start is pending the failure before it counts, and would be fenced again.
+		// Clear node_fenced last. While the connection's start is pending, the scheduler still sees the
+		// earlier failure and would fence the node again.
 		if !r.leaving {
 			l.ownWrite(update(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
 	})
 }
 
-// compareRemotes writes again what the CIB has lost of the remote nodes.
+// compareRemotes rewrites the state of each remote node that is out of date in the CIB.
 func (l *Node) compareRemotes() {
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		r, state := l.remotes[name], l.NodeState(name)
@@ -209,7 +213,8 @@ func (l *Node) compareRemotes() {
 		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
 			history.Same(document.Child(state, "lrm"), r.history.LRM()):
 		case len(r.held) == 0 && l.heldElsewhere(r):
-			// After a partition one of the two has yet to learn that it was displaced.
+			// After a partition, two nodes may both claim the connection until one of them notices that it
+			// has lost it.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		default:
 			l.show(r)
@@ -225,8 +230,8 @@ func (l *Node) erase(r *remote, part string) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
-// beforeConnection ends an attachment before its connection stops or moves, so that all
-// that this node writes of the machine comes before what the next holder does.
+// beforeConnection ends an attachment before its connection stops or moves. This orders all of this node's
+// writes about the remote node before those of the next holder.
 func (l *Node) beforeConnection(name, action string) {
 	r := l.remotes[name]
 	switch {
@@ -251,11 +256,10 @@ func (l *Node) beforeConnection(name, action string) {
 	}
 }
 
-// replicaEnds fails the container of a bundle whose daemon has shut down: the container ends
-// with it. Otherwise:
-//
-//  1. the container's monitor is a minute away; 2. one node after the other fails to
-//     connect, and is banned; 3. the container is recovered, and nobody may connect it.
+// replicaEnds records a failure of a bundle's container when the remote daemon in it shuts down, because
+// the container exits with the daemon. The container's monitor might notice that only a minute later.
+// Meanwhile, one node after another would fail to connect and be banned, so that no node could connect to
+// the recovered container.
 func (l *Node) replicaEnds(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
@@ -278,7 +282,7 @@ func (l *Node) replicaEnds(r *remote) {
 	}
 }
 
-// letGo leaves a remote node as it is, for another node to take.
+// letGo ends an attachment without changing the remote node's state, so that another node can take over.
 func (l *Node) letGo(name, why string) {
 	if r := l.remotes[name]; r != nil {
 		delete(l.remotes, name)
@@ -287,7 +291,7 @@ func (l *Node) letGo(name, why string) {
 	}
 }
 
-// detach ends the session and all that waits for it.
+// detach ends the session, and fails all operations and actions that depend on it.
 func (l *Node) detach(r *remote, why string) {
 	if r.leaving {
 		return
@@ -320,7 +324,7 @@ func (l *Node) detach(r *remote, why string) {
 	}
 }
 
-// remoteTimer handles the timers that are named after a machine.
+// remoteTimer handles the timers whose names end with the name of a machine.
 func (l *Node) remoteTimer(timer string) {
 	if name, ok := strings.CutPrefix(timer, timerRefused); ok {
 		if name == l.name {
@@ -336,8 +340,9 @@ func (l *Node) remoteTimer(timer string) {
 	}
 }
 
-// lose reports at once that a connection has failed; its monitor may be a minute away. A
-// machine that another node holds has not failed, and must not be fenced.
+// lose handles a lost connection. It records the failure at once, because the next monitor may be a minute
+// away. If another node holds the remote node, no failure is recorded, so that the remote node is not
+// fenced.
 func (l *Node) lose(r *remote, why string, taken bool) {
 	l.Log(step.Warn, "remote node lost", "node", r.name, "why", why)
 	switch {
@@ -357,12 +362,13 @@ func (l *Node) failConnection(name, why string) {
 	if conn == nil {
 		return
 	}
-	// Records of one call are ordered by their seconds, and this one has to be the later.
+	// Records with the same call ID are ordered by their time in seconds, and this record must be the
+	// later one.
 	res := history.MadeUpFailure(name, conn.Agent, conn.Given, l.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
 	res.ExitReason = why
 	if op, ok := l.monitorOf(name); ok {
 		if document.Get(conn.Records[name+"_last_failure_0"], "transition-key") == op.UserData {
-			return // the monitor was first
+			return // the monitor has reported the failure already
 		}
 		if call, _ := strconv.Atoi(document.Get(conn.Records[history.OpKey(name, op.Action, op.Interval)], "call-id")); call > 0 {
 			res.Op, res.CallID = op, call
@@ -371,7 +377,7 @@ func (l *Node) failConnection(name, why string) {
 	l.record(res)
 }
 
-// stopConnection stops a connection without an order of the DC.
+// stopConnection stops a connection without an order from the DC.
 func (l *Node) stopConnection(name string) {
 	if conn := l.history.Resource(name); conn != nil {
 		params := history.InstanceParams(conn.Given)
@@ -381,8 +387,8 @@ func (l *Node) stopConnection(name string) {
 	}
 }
 
-// remoteFenced drops a remote node that was fenced, and what was written of it after the
-// DC has erased its history.
+// remoteFenced detaches a remote node that was fenced. It deletes the node's history again, because this
+// node may have written to it after the DC erased it.
 func (l *Node) remoteFenced(e fencing.Event) {
 	r := l.remotes[l.Remote(e.Target)]
 	if r == nil || e.State != fencing.StateSuccess || e.Action == "on" {
@@ -394,8 +400,8 @@ func (l *Node) remoteFenced(e fencing.Event) {
 	l.erase(r, "lrm")
 }
 
-// drainRemote has the DC empty a remote node that wants to shut down. Where the DC may not
-// stop the connection, the node goes as it is.
+// drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the
+// connection is unmanaged, the remote node is disconnected and its resources keep running.
 func (l *Node) drainRemote(r *remote) {
 	r.shutsDown = true
 	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
@@ -403,7 +409,7 @@ func (l *Node) drainRemote(r *remote) {
 	}
 	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {
 		if n := c.FindNode(r.name); n != nil && n.Connection != nil && !n.Connection.Is(status.Managed) {
-			l.Log(step.Info, "a remote node leaves while it is not managed", "node", r.name)
+			l.Log(step.Info, "an unmanaged remote node is shutting down; its resources are not stopped", "node", r.name)
 			l.beforeConnection(r.name, "stop")
 			l.stopConnection(r.name)
 			return

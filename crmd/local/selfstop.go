@@ -19,11 +19,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A selfStop is the progress of a node that stops its resources on its own. It runs the
-// scheduler's graph, and then stops whatever that has left, the last started first. After a
-// failed stop it asks the scheduler again, which leaves out what a mandatory order forbids.
+// A selfStop tracks a node that stops its resources on its own. The node first executes the scheduler's
+// graph, and then stops any remaining resources in the reverse order of their starts. After a failed stop
+// it runs the scheduler again, which omits the stops that a mandatory order forbids.
 type selfStop struct {
-	waiting      []*graph.Synapse       // not fired yet
+	waiting      []*graph.Synapse       // synapses that have not been fired
 	open         map[int]bool           // IDs of the actions that have not ended, or are failed stops
 	running      map[string]runningStep // by transition key
 	tried        map[string]bool        // resources whose stop was ordered
@@ -34,14 +34,14 @@ type selfStop struct {
 }
 
 type runningStep struct {
-	id       int // 0 outside the graph
+	id       int // the action ID, or 0 if the operation is not in the graph
 	node     string
 	resource string
 	action   string
 	until    time.Duration
 }
 
-// stopAll begins to stop what runs here.
+// stopAll begins to stop this node's resources.
 func (l *Node) stopAll() {
 	l.readStays()
 	s := &l.selfStop
@@ -82,13 +82,13 @@ func (l *Node) replanStops() {
 	l.planStops()
 }
 
-// stopNext fires what has become possible. When nothing is left, a node that is to shut down
-// leaves; one that is only cut off waits for the others.
+// stopNext starts the stops that have become possible. When all are done, a node that is shutting down
+// leaves. A node that is only cut off waits to reach the other nodes again.
 func (l *Node) stopNext() {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
 		if r := s.running[key]; l.Now.Mono >= r.until {
-			l.Log(step.Error, "no result of an action in time", "resource", r.resource, "key", key)
+			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
 			l.endStep(key, false)
 		}
 	}
@@ -115,7 +115,7 @@ func (l *Node) stopNext() {
 	case failed:
 		l.giveUpDrain("a resource cannot be stopped")
 	default:
-		l.leave("everything here was stopped without a dc")
+		l.leave("this node has stopped all its resources without a DC")
 	}
 }
 
@@ -144,8 +144,8 @@ func (l *Node) fireReady() bool {
 	return len(ready) > 0
 }
 
-// runsOn returns the machine that has to run an action of the graph, or nil if the action is not
-// needed. A DC may have been faster.
+// runsOn returns the machine that has to run an action of the graph. It returns nil if the action is not
+// needed, for example because a DC has already stopped the resource.
 func (l *Node) runsOn(a *graph.Action) *machine {
 	if a.Kind != graph.RscOp || a.Primitive == nil || !slices.Contains([]string{"stop", "demote", "notify"}, a.Operation) {
 		return nil
@@ -169,15 +169,15 @@ func (l *Node) runsOn(a *graph.Action) *machine {
 	return m
 }
 
-// stopRemaining stops the newest resource that the graph did not stop. It reports whether a
-// resource is left that cannot be stopped.
+// stopRemaining stops the most recently started resource that the graph did not stop. It reports whether a
+// resource remains that cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
 	failed = slices.ContainsFunc(l.unprobed(), l.isLeft) // only the scheduler knows their parameters
 	var last *history.Resource
 	newest := -1
 	for _, r := range l.mayRun() {
 		call, _ := strconv.Atoi(document.Get(r.Last(), "call-id"))
-		if call < 0 { // pending, so the latest
+		if call < 0 { // a pending operation is the most recent one
 			call = math.MaxInt
 		}
 		switch {
@@ -214,7 +214,7 @@ func (l *Node) runOwn(m *machine, id int, op lrmd.Op) {
 		}
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
-	// At worst the operation is queued behind everything else that the executor has.
+	// At worst, the operation is queued behind all other operations of the executor.
 	wait := op.Timeout + time.Second
 	for _, other := range m.ahead {
 		wait += other.Timeout
@@ -223,7 +223,8 @@ func (l *Node) runOwn(m *machine, id int, op lrmd.Op) {
 	m.invokeOp(op)
 }
 
-// watchStops sets the timer for the first result that may be late. Beside a DC, that one does.
+// watchStops sets the timer for the earliest deadline of the running operations. It does nothing if the
+// node has a DC, which watches the timeouts itself.
 func (l *Node) watchStops() {
 	if l.alone {
 		first := slices.MinFunc(slices.Collect(maps.Values(l.selfStop.running)), func(a, b runningStep) int {
@@ -233,7 +234,7 @@ func (l *Node) watchStops() {
 	}
 }
 
-// stopTimeout is how long the stop of a resource may take if the scheduler did not say.
+// stopTimeout returns the timeout of a stop that the scheduler did not plan.
 func (l *Node) stopTimeout(rsc string) time.Duration {
 	timeout := aloneStop
 	for op := range document.Children(document.Child(l.primitive(rsc), "operations"), "op") {
@@ -244,7 +245,7 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 	return timeout
 }
 
-// stoppedAlone goes on after a result.
+// stoppedAlone continues the node's own stops after a result was recorded.
 func (l *Node) stoppedAlone(res lrmd.Result) {
 	s := &l.selfStop
 	_, own := s.running[res.Op.UserData]

@@ -26,8 +26,8 @@ const ordered = `<cib><configuration><crm_config><cluster_property_set id="o">
 <rsc_order id="mandatory" first="fs" then="app"/><rsc_order id="optional" first="log" then="app" kind="Optional"/>
 </constraints></configuration></cib>`
 
-// runOperations plays the executor of a node, and returns what it ran. The operations of the
-// resource failing fail.
+// runOperations acts as the node's executor, and returns the operations that it ran. All operations of the
+// resource named by failing fail.
 func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	for actions := l.Take(); len(actions) > 0; actions = l.Take() {
 		for _, a := range actions {

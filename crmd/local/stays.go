@@ -10,21 +10,21 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A stay is why a node that stops its resources by itself leaves one running.
+// A stay is the reason why a node that stops its resources on its own leaves one of them running.
 type stay int
 
 const (
-	// goes: it is stopped.
+	// goes means that the resource is stopped.
 	goes stay = iota
-	// untilShutdown is for what may run without quorum: fence devices, and resources
-	// with requires=nothing.
+	// untilShutdown marks the resources that may run without quorum: fence devices, and resources with
+	// requires=nothing.
 	untilShutdown
-	// unmanaged is what the administrator has taken out of the cluster's hands.
+	// unmanaged marks the resources that are unmanaged or in maintenance mode.
 	unmanaged
 )
 
-// readStays finds out what stays, by the policy engine's reading of the
-// configuration. What is not configured any more goes.
+// readStays determines which resources keep running, using the scheduler's interpretation of the
+// configuration. A resource that is no longer configured is stopped.
 func (l *Node) readStays() {
 	l.stays = map[string]stay{}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file finds what a node has to stop on its own, and has the scheduler plan it.
+// This file finds the resources that a node has to stop on its own, and asks the scheduler for a plan.
 
 // planStops asks the scheduler how to stop the resources that may be active.
 func (l *Node) planStops() {
@@ -57,8 +57,8 @@ func (l *Node) toStop(m *machine) selfstop.Node {
 	return n
 }
 
-// unprobedToStop describes the resources of which only the names are known. Their agents come
-// from the configuration, and those that can be promoted may be.
+// unprobedToStop describes the unprobed resources for the scheduler. Only their names are known, so their
+// agents come from the configuration, and promotable instances are assumed to be promoted.
 func (l *Node) unprobedToStop() []selfstop.Resource {
 	names := l.unprobed()
 	if len(names) == 0 {
@@ -78,8 +78,9 @@ func (l *Node) unprobedToStop() []selfstop.Resource {
 	return list
 }
 
-// guest returns the machine of a guest node that has to be emptied before this node stops its
-// container, or nil. A guest that is unreachable or failed a stop ends with its container.
+// guest returns the machine of a guest node whose resources must be stopped before its container, or nil.
+// It returns nil for a guest that is unreachable or in which a stop failed, because stopping the container
+// ends those resources.
 func (l *Node) guest(name string) *machine {
 	r, connection := l.remotes[name], l.history.Resource(name)
 	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package remote is a controller's end of the link to a remote node: a client of the
-// executor there, and the CIB and the controller as the tools there have them.
+// Package remote implements the controller's end of the link to a remote node. It provides a client for
+// the remote executor, and serves the CIB and controller APIs to the tools on the remote node.
 //
-// Those tools act as the user "node:NAME" whoever runs them and whatever they say, never as
-// root.
+// Those tools always act as the user "node:NAME", never as root, no matter who runs them or which user
+// they claim to be.
 package remote

@@ -23,17 +23,18 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// A Host is a cluster node that holds remote ones.
+// A Host is a cluster node that holds connections to remote nodes.
 type Host struct {
 	Name   string
 	Dialer link.Dialer
-	// Store and Controller return this node's daemons as a user has them.
+	// Store and Controller return clients of this node's daemons that act as the given user.
 	Store      func(user string) cib.Store
 	Controller func(acl.User) crmd.Controller
 	Log        *slog.Logger
 }
 
-// Prepare is an [engine.Remotes].
+// Prepare creates the client for a remote node without connecting to it. It is an [engine.Remotes]
+// function.
 func (h Host) Prepare(name string, params map[string]string) (engine.Remote, error) {
 	target, err := link.TargetOf(link.Hold{Node: name, Host: h.Name}, params)
 	if err != nil {
@@ -50,7 +51,7 @@ type node struct {
 	*lrmdclient.Client
 	host    Host
 	target  link.Target
-	session atomic.Pointer[link.Session] // the last one
+	session atomic.Pointer[link.Session] // the most recent session
 }
 
 func (n *node) open(context.Context) (net.Conn, error) {
@@ -87,7 +88,7 @@ func (n *node) serveTools(s *link.Session, leaves func()) {
 			return crmdserver.New(controller{n.host.Controller(acl.User{Name: user}), name}, n.host.Log)
 		},
 	}
-	tunnels := map[link.Service]*ipc.Tunnel{} // on most machines no tool ever runs
+	tunnels := map[link.Service]*ipc.Tunnel{} // created on demand, because most remote nodes never run a tool
 	s.Serve(func(to link.Service, stream net.Conn) {
 		if servers[to] == nil {
 			if stream.Close(); to == link.Leaving {

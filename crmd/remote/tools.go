@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// store is the CIB of a remote node.
+// store is the CIB API as it is served to a remote node.
 type store struct {
 	cib.Store
 	node string
@@ -31,7 +31,7 @@ func (s store) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	return s.Store.SetAttr(ctx, up)
 }
 
-// controller is the controller of a remote node.
+// controller is the controller API as it is served to a remote node.
 type controller struct {
 	crmd.Controller
 	node string

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// BenchmarkNext replaces a transition of a start and a monitor for each of 1000
-// resources on 16 nodes, of which 16 starts are running.
+// BenchmarkNext replaces a transition that starts and monitors 1000 clones on 16 nodes, while 16 of the
+// starts are running.
 func BenchmarkNext(b *testing.B) {
 	const nodes, resources = 16, 1000
 	g := &graph.Graph{}

@@ -1,30 +1,30 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package replan lets a new transition begin while actions of the one before are
-// still running on nodes. It is pure, and belongs to the DC.
+// Package replan lets a new transition begin while actions of the previous one are
+// still running. The DC uses it, and it performs no I/O.
 //
-// A [Ledger] follows one transition. The DC tells it what it fires ([Ledger.Fired])
-// and what has a result ([Ledger.Ended]). When something happens that needs a new
-// plan, the DC does not wait for what is running:
+// A [Ledger] tracks one transition. The DC reports each action that it fires
+// ([Ledger.Fired]) and each result ([Ledger.Ended]). When an event requires a new
+// plan, the DC does not wait for the running actions:
 //
-//	root := ledger.Show(cib)        // what the policy engine is to see
-//	graph := compute(root)          // meanwhile, results may come in
-//	plan, err := ledger.Next(cib, graph)
+//	root := ledger.Show(cib)        // the scheduler's input
+//	graph := compute(root)          // results may arrive meanwhile
+//	plan := ledger.Next(cib, graph)
 //	engine.Begin(plan.Graph, transition.Options{Running: plan.Running…})
 //	ledger = plan.Ledger
 //
-// The policy engine sees the cluster as it was before each running action, except
-// that a start shows as a pending start. So its graph has the same action again
-// wherever it still wants it. For each set of resources that constraints tie
-// together, Next decides:
+// The scheduler sees the cluster as it was before each running action, except that
+// a running start appears as pending. The new graph therefore contains each running
+// action that is still wanted. Next handles each set of related resources in one of
+// two ways:
 //
-//   - The graph has all that is running there, and nothing that it wants done
-//     before. Then the state is one that this graph could have reached by itself:
-//     the running actions stay where they are in it, and it goes on from there.
-//   - Otherwise the set keeps what the former transition had left for it: the
-//     running actions and the notifications that follow them. Nothing new touches
-//     the set until they have ended; then [Ledger.Ended] asks for another plan.
+//   - The new graph contains all running actions of the set, and orders nothing
+//     unfinished before them. The graph could then have reached the current state by
+//     itself, so it takes those actions over and continues from there.
+//   - Otherwise, the set only finishes its running actions and the notifications that
+//     follow them. It gets no new actions until those have ended, and [Ledger.Ended]
+//     then asks for another plan.
 //
-// docs/adr/0012-plan-again-while-actions-run.md has the argument why this is safe.
+// See docs/adr/0012-plan-again-while-actions-run.md for the safety argument.
 package replan

@@ -14,24 +14,24 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A State is what became of an action.
+// A State is the progress of an action.
 type State uint8
 
 // The states of an action.
 const (
 	Waiting State = iota // not fired
-	Running              // fired, and without a result
-	Done                 // carried out
+	Running              // fired, with no result yet
+	Done                 // completed successfully
 	Failed
 )
 
-// A Ledger is what is known of one transition while it is carried out.
+// A Ledger tracks the actions of one transition while it executes.
 type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*act
-	keys  map[graph.Key]int // of what was fired
-	// kept are the sets of related resources that still carry out what a former
-	// transition began, with how many actions each has left.
+	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
+	// kept has one entry for each set of related resources that is still finishing actions of a former
+	// transition. The entry is the number of actions that remain.
 	kept []int
 }
 
@@ -39,16 +39,15 @@ type act struct {
 	src   *graph.Action
 	syn   *graph.Synapse
 	state State
-	key   graph.Key // that it was fired with
-	// before is the record that the action replaces in the history of its
-	// resource, nil where there was none.
+	key   graph.Key // the transition key with which the action was fired
+	// before is the history record that the action replaces, or nil if there was none.
 	before *etree.Element
-	// unseen marks an action whose outcome the last call of Show did not know.
+	// unseen is set if the action's outcome was not known at the last call of Show.
 	unseen bool
-	set    int // 1 + index in kept, 0 where it belongs to the plan itself
+	set    int // 1 + the index in kept, or 0 if the action belongs to the current plan
 }
 
-// NewLedger begins to follow a graph of which nothing was carried out yet.
+// NewLedger returns a ledger for a graph in which no action has been fired.
 func NewLedger(g *graph.Graph) *Ledger {
 	l := &Ledger{graph: g, acts: make(map[int]*act, len(g.Synapses)), keys: map[graph.Key]int{}}
 	for _, s := range g.Synapses {
@@ -59,8 +58,8 @@ func NewLedger(g *graph.Graph) *Ledger {
 	return l
 }
 
-// Fired notes that an action is being carried out under a transition key. The
-// document is the CIB as the DC knows it at this moment.
+// Fired records that an action was fired with a transition key. The argument cib is the DC's current copy
+// of the CIB.
 func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	a := l.acts[id]
 	if a == nil || a.state != Waiting {
@@ -69,7 +68,7 @@ func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	a.state, a.key, a.unseen = Running, key, true
 	l.keys[key] = id
 	if a.src.StartsLater() {
-		a.state = Done // nobody waits for its first run
+		a.state = Done // the transition does not wait for a monitor with a start delay
 		return
 	}
 	if a.src.Kind == graph.RscOp {
@@ -79,16 +78,16 @@ func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	}
 }
 
-// Find returns the action that was fired under a transition key, also where an
-// earlier transition fired it.
+// Find returns the ID of the action that was fired with a transition key, even if an earlier transition
+// fired it.
 func (l *Ledger) Find(key graph.Key) (id int, ok bool) {
 	id, ok = l.keys[key]
 	return id, ok
 }
 
-// Ended notes the result of an action. It reports whether that makes room for
-// what the plan had to leave out: then the DC is to compute again. An action that was
-// never fired can only have failed.
+// Ended records the result of an action. It reports whether actions that the plan had to omit are now
+// possible, in which case the DC must run the scheduler again. An action that was never fired is recorded
+// as failed.
 func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	a := l.acts[id]
 	if a == nil || a.state >= Done {
@@ -106,7 +105,7 @@ func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	return l.kept[a.set-1] == 0
 }
 
-// State returns what is known of an action, by its id in the graph.
+// State returns the state of the action with the given ID.
 func (l *Ledger) State(id int) State {
 	if a := l.acts[id]; a != nil {
 		return a.state
@@ -114,9 +113,9 @@ func (l *Ledger) State(id int) State {
 	return Waiting
 }
 
-// Show returns the CIB that the policy engine is to plan from: no running action has
-// begun yet in it, except that a start is pending. It shares what is the same with the
-// document, and is only to be written out or cloned.
+// Show returns the CIB to use as the scheduler's input. In it, running starts are pending and all other
+// running actions have not begun. The result shares elements with cib, so the caller may only serialize or
+// clone it.
 func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	var running []*act
 	for _, s := range l.graph.Synapses {
@@ -142,8 +141,8 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	return cib
 }
 
-// withOwnStates returns a document that has its own copy of the state of each node
-// where something is running.
+// withOwnStates returns a shallow copy of the CIB with a deep copy of the state of each node that has a
+// running action.
 func withOwnStates(cib *etree.Element, running []*act) *etree.Element {
 	busy := map[string]bool{}
 	for _, a := range running {
@@ -175,7 +174,7 @@ func (a *act) restore(cib *etree.Element) {
 	h := historyOf(cib, a.src)
 	e := document.ChildWith(h, "lrm_rsc_op", "id", recordID(a.src))
 	if e == nil || document.Get(e, "op-status") != "-1" || keyOf(e) != a.key {
-		return // the node has not written yet that it began
+		return // the node has not written the pending record yet
 	}
 	at := e.Index()
 	h.RemoveChildAt(at)
@@ -186,8 +185,7 @@ func (a *act) restore(cib *etree.Element) {
 	}
 }
 
-// showPending writes that a start is under way, where the node has not written it
-// yet or does not (record-pending=false).
+// showPending adds the pending record of a start if the node has not written it.
 func (a *act) showPending(cib *etree.Element) {
 	state := document.ChildWith(document.Child(cib, "status"), "node_state", "uname", a.src.OnNode)
 	if state == nil {
@@ -235,8 +233,7 @@ func child(e *etree.Element, tag string, attrs ...string) *etree.Element {
 	return document.Add(e, tag, attrs...)
 }
 
-// historyOf finds the history of an action's resource on its node, nil where
-// there is none.
+// historyOf returns the history of an action's resource on the action's node, or nil.
 func historyOf(cib *etree.Element, a *graph.Action) *etree.Element {
 	if a.Primitive == nil {
 		return nil
@@ -250,7 +247,7 @@ func keyOf(record *etree.Element) graph.Key {
 	return k
 }
 
-// recordID is the id of the record that an operation writes when it begins.
+// recordID returns the ID of the pending record that an operation writes when it begins.
 func recordID(a *graph.Action) string {
 	if a.Primitive == nil {
 		return ""

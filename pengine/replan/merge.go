@@ -10,12 +10,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// infinity is the priority that no abort holds back.
+// infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// leftover lists the synapses that a transition which is broken off still carries
-// out: what is running, and the points in the order and the notifications of infinite
-// priority that follow from what is running or done.
+// leftover returns the synapses that an aborted transition still executes. These are the running actions,
+// and the pseudo events and infinite-priority notifications that follow running or completed actions.
 func (l *Ledger) leftover() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
@@ -58,7 +57,7 @@ func (l *Ledger) leftover() map[*graph.Synapse]bool {
 	return left
 }
 
-// merge puts the graph of the plan together.
+// merge builds the plan from the new graph and the remaining actions of the former transition.
 func (n *next) merge() *Plan {
 	p := &Plan{Again: n.again, Held: slices.Sorted(maps.Keys(n.blocked))}
 	out := &graph.Graph{Attributes: n.g.Attributes}
@@ -94,7 +93,8 @@ func (n *next) merge() *Plan {
 	return p
 }
 
-// keep counts what sets have to finish before they get a new plan.
+// keep counts, for each set of related resources, the actions that must finish before the set gets a new
+// plan.
 func (l *Ledger) keep(ids []int, rel *relations) {
 	index := map[string]int{}
 	for _, id := range ids {
@@ -115,18 +115,17 @@ func (l *Ledger) keep(ids []int, rel *relations) {
 	}
 }
 
-// merger writes the graph of a plan.
+// A merger builds the graph of a plan.
 type merger struct {
 	n        *next
 	out      *graph.Graph
-	ids      map[int]int // of former actions that go on: their new ids
-	next     int         // free id of an action
-	synapses int         // free id of a synapse
+	ids      map[int]int // the new IDs of the actions that are taken over, by their former IDs
+	next     int         // the next unused action ID
+	synapses int         // the next unused synapse ID
 	carried  []int
 }
 
-// carry takes over a synapse of the former transition, and the points in the order
-// before it.
+// carry copies a synapse of the former transition into the plan, together with its unfinished inputs.
 func (m *merger) carry(s *graph.Synapse) {
 	c := &graph.Synapse{ID: m.synapses, Priority: s.Priority}
 	m.synapses++
@@ -155,11 +154,11 @@ func (m *merger) carry(s *graph.Synapse) {
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// plan adds the new graph: without what has to wait and whatever comes after that,
-// and without what was done meanwhile.
+// plan adds the new graph to the plan. It omits the actions that have to wait, everything that depends on
+// them, and the actions that have completed since the graph was computed.
 func (m *merger) plan() {
 	n := m.n
-	out := map[int]bool{} // actions that wait
+	out := map[int]bool{} // the actions that have to wait
 	after := make(map[int][]*graph.Synapse, len(n.g.Synapses))
 	var ids []int
 	drop := func(s *graph.Synapse) {

@@ -13,32 +13,32 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A Plan is what to carry out instead of the former transition.
+// A Plan replaces the former transition.
 type Plan struct {
-	// Graph is the new graph, without what has to wait and with what is left of
-	// the former transition.
+	// Graph is the new graph, minus the actions that have to wait, plus the remaining actions of the
+	// former transition.
 	Graph *graph.Graph
-	// Running are the actions of Graph that are under way.
+	// Running lists the actions of Graph that are already running.
 	Running []Moved
-	// Ledger follows Graph from here on.
+	// Ledger tracks the execution of Graph.
 	Ledger *Ledger
-	// Again reports that a result which came in after [Ledger.Show] contradicts the
-	// plan: what it concerns was left out, and the DC is to compute again at once.
+	// Again is set if a result that arrived after [Ledger.Show] contradicts the new graph. The affected
+	// actions were omitted, and the DC must run the scheduler again at once.
 	Again bool
-	// Held names the sets of resources that have to wait for what is running, each
-	// by one of its members.
+	// Held lists the sets of related resources that have to wait for running actions. Each set is
+	// represented by the name of one member.
 	Held []string
 }
 
-// Moved is a running action that has another id now.
+// Moved maps the ID of a running action in the former graph to its ID in the new one.
 type Moved struct {
-	ID     int // in the new graph
-	Former int // in the one before
+	ID     int // the ID in the new graph
+	Former int // the ID in the former graph
 }
 
-// Next makes the plan that replaces the ledger's transition. The graph was computed
-// from what the last [Ledger.Show] returned; the document is the CIB, of which only
-// the configuration is read. The ledger is of no use afterwards.
+// Next returns the plan that replaces the ledger's transition. The graph g must have been computed from
+// the result of the last [Ledger.Show]. Only the configuration section of cib is read. The ledger must not
+// be used afterward.
 func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	n := &next{
 		l: l, g: g, rel: relate(cib), left: l.leftover(), does: make(map[ident]*graph.Action, len(g.Synapses)), synapse: make(map[int]*graph.Synapse, len(g.Synapses)),
@@ -57,26 +57,25 @@ func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	return n.merge()
 }
 
-// next is one call of Next.
+// next holds the state of one call of Next.
 type next struct {
 	l       *Ledger
 	g       *graph.Graph
 	rel     *relations
-	left    map[*graph.Synapse]bool // what the former transition would still do
-	does    map[ident]*graph.Action // what the new graph does
-	synapse map[int]*graph.Synapse  // of the new graph, by action
-	twins   map[int]*act            // what the former transition has begun of the new graph
-	has     map[*act]bool           // that these are in the new graph
-	blocked map[string]bool         // sets that keep what they have
-	nodes   map[string]bool         // nodes that are being fenced or shut down against the plan
+	left    map[*graph.Synapse]bool // the synapses that the former transition would still execute
+	does    map[ident]*graph.Action // the actions of the new graph, by identity
+	synapse map[int]*graph.Synapse  // the synapses of the new graph, by action ID
+	twins   map[int]*act            // fired actions of the former transition, by their ID in the new graph
+	has     map[*act]bool           // the former actions that are in twins
+	blocked map[string]bool         // the sets of related resources that get no new actions
+	nodes   map[string]bool         // nodes whose running fencing or shutdown contradicts the new graph
 	again   bool
-	// migrating has both nodes of each migration that the new graph does not continue.
+	// migrating holds the source and the target of each migration that the new graph does not continue.
 	migrating map[string]bool
 }
 
-// ident is what makes an action of one graph the same as one of another. The
-// operation key is not enough: an instance of a clone has another one as soon as it
-// has a history.
+// An ident identifies an action across graphs. The operation key cannot do that, because the key of a
+// clone instance changes once the instance has a history.
 type ident struct {
 	kind                          graph.Kind
 	operation, resource, node     string
@@ -94,7 +93,7 @@ func identOf(a *graph.Action) ident {
 	return id
 }
 
-// decide finds the sets in which the new graph cannot go on from what is running.
+// decide blocks the sets of related resources whose running actions do not fit into the new graph.
 func (n *next) decide() {
 	var begun []*graph.Action
 	for _, s := range n.l.graph.Synapses {
@@ -113,12 +112,12 @@ func (n *next) decide() {
 		}
 	}
 	for _, a := range begun {
-		// A node that is dead too early does no harm.
+		// A fencing does no harm if it runs earlier than the new graph would run it.
 		if !fencing(a) && !n.reached(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.twins[a.ID])
 		}
 	}
-	for _, a := range n.l.acts { // any order: each action on its own
+	for _, a := range n.l.acts { // the order is irrelevant
 		target := a.src.Attr("CRM_meta_migrate_target")
 		if target != "" && a.unseen && n.isBlocked(a.src) {
 			n.migrating[target] = true
@@ -127,7 +126,7 @@ func (n *next) decide() {
 	}
 }
 
-// block lets the sets that an action touches keep what they have.
+// block keeps new actions away from the sets of related resources that an action affects.
 func (n *next) block(a *act) {
 	n.again = n.again || a.state >= Done
 	for _, s := range n.rel.sets(a.src) {
@@ -138,21 +137,20 @@ func (n *next) block(a *act) {
 	}
 }
 
-// isBlocked reports whether an action touches a set that keeps what it has.
+// isBlocked reports whether an action affects a blocked set or node.
 func (n *next) isBlocked(a *graph.Action) bool {
 	return a.Primitive == nil && n.nodes[a.OnNode] || slices.ContainsFunc(n.rel.sets(a), func(s string) bool { return n.blocked[s] })
 }
 
-// adopts reports whether the new graph goes on from a running action of the former
-// one.
+// adopts reports whether the new graph takes over a running action of the former graph.
 func (n *next) adopts(a *act) bool {
 	return a.state == Running && n.has[a] && (fencing(a.src) || !n.isBlocked(a.src))
 }
 
-// goesOn reports whether an action of the new graph is under way.
+// goesOn reports whether an action of the new graph is already running.
 func (n *next) goesOn(a *graph.Action) bool { return n.twins[a.ID] != nil && n.adopts(n.twins[a.ID]) }
 
-// keeps reports whether an action of the former transition goes on as it was begun.
+// keeps reports whether an action of the former transition continues outside the new graph.
 func (n *next) keeps(a *act) bool {
 	switch {
 	case a.src.Kind == graph.PseudoEvent || !n.left[a.syn] || a.state >= Done || n.adopts(a):
@@ -163,9 +161,9 @@ func (n *next) keeps(a *act) bool {
 	return n.isBlocked(a.src)
 }
 
-// sameWork reports whether two actions have the same parameters. What is notified of
-// an operation does not matter to the operation itself, nor does the number of an
-// instance that has no identity of its own: the next plan may count them otherwise.
+// sameWork reports whether two actions have the same parameters. It ignores notification data, except in a
+// notify action. It also ignores the instance number, because the next plan may number the instances of an
+// anonymous clone differently.
 func sameWork(a, b *graph.Action) bool { return maps.Equal(params(a), params(b)) }
 
 func params(a *graph.Action) map[string]string {
@@ -179,9 +177,9 @@ func params(a *graph.Action) map[string]string {
 
 func fencing(a *graph.Action) bool { return a.Operation == "stonith" }
 
-// reached reports whether all inputs of a synapse of the new graph are done: by
-// actions that ended meanwhile, or as mere points in the order. Seen has the points
-// that are being looked at.
+// reached reports whether all inputs of a synapse of the new graph are satisfied. An input is satisfied if
+// its action has completed meanwhile, or if it is a pseudo event whose own inputs are satisfied. The map
+// seen holds the pseudo events on the current path.
 func (n *next) reached(s *graph.Synapse, seen map[int]bool) bool {
 	for _, in := range s.Inputs {
 		if a := n.twins[in.ActionID]; a != nil && a.state == Done {
@@ -206,7 +204,7 @@ func (n *next) waits(a *graph.Action) bool {
 	case a.Kind == graph.PseudoEvent || n.goesOn(a):
 		return false
 	case fencing(a):
-		// Whatever else happens to the node, fencing need not wait for it.
+		// A fencing waits only for another fencing of the same node.
 		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
 	case isProbe(a) && n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) }):
 		// The node has returned while it is being fenced. The DC has to learn what it runs, or it must fence
@@ -215,12 +213,12 @@ func (n *next) waits(a *graph.Action) bool {
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)
 	case a.Operation == "stop" && a.Primitive != nil && n.migrating[a.Primitive.ID]:
-		return true // the connection of a remote node is to that node what a shutdown is to others
+		return true // stopping the connection is the equivalent of a shutdown for a remote node
 	}
 	return n.nodes[a.OnNode] || n.isBlocked(a)
 }
 
-// runs reports whether an action like this is running on a node.
+// runs reports whether a running action on the node satisfies like.
 func (n *next) runs(node string, like func(*act) bool) bool {
 	for _, a := range n.l.acts {
 		if a.state == Running && a.src.OnNode == node && like(a) {

@@ -12,24 +12,24 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// relations are the sets of resources whose decisions depend on each other, as a
-// forest: each name leads to another one of its set. Names are those of resources
-// and of the nodes that resources make (remote and guest nodes, containers).
+// relations holds the sets of resources whose placement or order depends on each other, as a union-find
+// forest. The members are resources, and the remote nodes, guest nodes and containers that resources
+// create.
 type relations struct {
 	above map[string]string
-	// bundles make resources whose names begin with theirs.
+	// bundles holds the IDs of all bundles. The names of a bundle's implicit resources begin with its ID.
 	bundles []string
-	// stands has what else a constraint can name: templates, with the resources
-	// made from them, and tags.
+	// stands maps each template and tag to the resources that it represents in a constraint.
 	stands map[string][]string
 }
 
-// capacity relates all resources that take room on nodes, where room counts.
+// capacity is a pseudo member that joins all resources with utilization, if the placement strategy uses
+// utilization.
 const capacity = "\x00capacity"
 
-// relate reads which resources depend on each other: the parts of a group, clone
-// or bundle, whatever a constraint names together, what a guest node runs in, and,
-// where capacity counts, all that has utilization.
+// relate computes the sets of related resources. It joins the members of a group, clone or bundle, the
+// resources in one order or colocation constraint, and each guest node with its container. If the
+// placement strategy uses utilization, it also joins all resources that have utilization.
 func relate(cib *etree.Element) *relations {
 	r := &relations{above: map[string]string{}, stands: map[string][]string{}}
 	conf := document.Child(cib, "configuration")
@@ -87,7 +87,7 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	}
 }
 
-// readConstraint joins all that one constraint names.
+// readConstraint joins all resources that a constraint refers to.
 func (r *relations) readConstraint(c *etree.Element) {
 	var names []string
 	for _, at := range []string{"rsc", "with-rsc", "first", "then"} {
@@ -128,7 +128,7 @@ func (r *relations) root(name string) string {
 	}
 }
 
-// set names the set that a resource, or a node that a resource makes, is in.
+// set returns the name of the set that contains a resource, or a remote or guest node.
 func (r *relations) set(name string) string {
 	name, _, _ = strings.Cut(name, ":")
 	if _, has := r.above[name]; !has {
@@ -141,8 +141,8 @@ func (r *relations) set(name string) string {
 	return r.root(name)
 }
 
-// sets names the sets that an action touches: that of its resource, and that of
-// the remote or guest node on which it happens.
+// sets returns the sets that an action affects: the set of its resource, and the set of the remote or
+// guest node on which it runs.
 func (r *relations) sets(a *graph.Action) []string {
 	var list []string
 	if a.Primitive != nil {

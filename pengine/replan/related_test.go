@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestWhatDependsOnEachOtherIsOneSet(t *testing.T) {
+func TestRelatedResourcesShareASet(t *testing.T) {
 	const resources = `<template id="heavy"><utilization id="u3"/></template><primitive id="h" template="heavy"/><template id="tpl" class="ocf" type="T"/><primitive id="a" template="tpl"/><primitive id="b" template="tpl"/><primitive id="c"/><primitive id="d"/>` +
 		`<group id="g"><primitive id="g1"/><primitive id="g2"/></group><clone id="cl"><primitive id="i"/></clone><bundle id="web"><primitive id="inner"/></bundle>` +
 		`<primitive id="vm"><meta_attributes id="m"><nvpair id="m1" name="remote-node" value="guest"/></meta_attributes><utilization id="u"/></primitive><primitive id="big"><utilization id="u2"/></primitive>`
@@ -19,24 +19,24 @@ func TestWhatDependsOnEachOtherIsOneSet(t *testing.T) {
 		same                            bool
 	}{
 		{"two primitives", "", "", "", "a", "c", false},
-		{"two of a template", "", "", "", "a", "b", false},
+		{"two resources with the same template", "", "", "", "a", "b", false},
 		{"members of a group", "", "", "", "g1", "g2", true},
 		{"an instance and its clone", "", "", "", "i:1", "cl", true},
-		{"a container and what it holds", "", "", "", "web-docker-0", "inner", true},
-		{"a guest node and what it runs in", "", "", "", "guest", "vm", true},
+		{"a bundle's container and primitive", "", "", "", "web-docker-0", "inner", true},
+		{"a guest node and its container", "", "", "", "guest", "vm", true},
 		{"an order", "", `<rsc_order id="o" first="a" then="g"/>`, "", "a", "g2", true},
 		{"a colocation", "", `<rsc_colocation id="o" rsc="c" with-rsc="cl" score="-5"/>`, "", "c", "i", true},
-		{"constraints in a row", "", `<rsc_order id="o" first="a" then="b"/><rsc_order id="p" first="b" then="c"/>`, "", "a", "c", true},
+		{"a chain of constraints", "", `<rsc_order id="o" first="a" then="b"/><rsc_order id="p" first="b" then="c"/>`, "", "a", "c", true},
 		{"a set", "", `<rsc_order id="o"><resource_set id="s"><resource_ref id="a"/><resource_ref id="d"/></resource_set></rsc_order>`, "", "a", "d", true},
 		{"a constraint on a template", "", `<rsc_order id="o" first="tpl" then="c"/>`, "", "b", "c", true},
-		{"a tag that nothing names", "", "", `<tag id="t"><obj_ref id="a"/><obj_ref id="c"/></tag>`, "a", "c", false},
+		{"a tag that no constraint uses", "", "", `<tag id="t"><obj_ref id="a"/><obj_ref id="c"/></tag>`, "a", "c", false},
 		{"a constraint on a tag", "", `<rsc_order id="o" first="t" then="d"/>`, `<tag id="t"><obj_ref id="a"/><obj_ref id="c"/></tag>`, "c", "d", true},
 		{"a location", "", `<rsc_location id="l" rsc="a" node="c" score="1"/>`, "", "a", "c", false},
-		{"capacity that does not count", "", "", "", "vm", "big", false},
+		{"utilization with the default strategy", "", "", "", "vm", "big", false},
 		{"capacity", `<nvpair id="o1" name="placement-strategy" value="balanced"/>`, "", "", "vm", "big", true},
-		{"capacity and what takes none", `<nvpair id="o1" name="placement-strategy" value="balanced"/>`, "", "", "a", "big", false},
-		{"capacity by a template", `<nvpair id="o1" name="placement-strategy" value="balanced"/>`, "", "", "h", "big", true},
-		{"what is not configured", "", "", "", "gone", "a", false},
+		{"a resource without utilization", `<nvpair id="o1" name="placement-strategy" value="balanced"/>`, "", "", "a", "big", false},
+		{"utilization from a template", `<nvpair id="o1" name="placement-strategy" value="balanced"/>`, "", "", "h", "big", true},
+		{"a resource that is not configured", "", "", "", "gone", "a", false},
 	} {
 		cib, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="p">` + tc.options + `</cluster_property_set></crm_config><resources>` + resources +
 			`</resources><constraints>` + tc.constraints + `</constraints><tags>` + tc.tags + `</tags></configuration></cib>`))

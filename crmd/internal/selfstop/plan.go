@@ -19,12 +19,13 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A Resource may be active on the node.
+// A Resource is a resource that may be active on the node.
 type Resource struct {
 	ID       string
 	Agent    lrmd.Agent
 	Promoted bool
-	// StopFailed is set if its stop has just failed. What must stop after it is then left alone.
+	// StopFailed is set if the resource's stop has just failed. Resources that must stop after it keep
+	// running.
 	StopFailed bool
 }
 
@@ -34,7 +35,8 @@ type Node struct {
 	Active     []Resource
 }
 
-// overrides are the cluster options under which the scheduler stops everything and waits for nobody.
+// overrides are the cluster options that make the scheduler stop everything without waiting for fencing,
+// quorum or probes.
 var overrides = [][2]string{
 	{"stonith-enabled", "false"},
 	{"fencing-enabled", "false"},
@@ -108,7 +110,7 @@ func (n Node) lrm() *etree.Element {
 	return records.LRM()
 }
 
-// override makes value the only value of a name in the sets below parent.
+// override sets an option in a new set below parent, and removes all other values of that option there.
 func override(parent *etree.Element, setTag, name, value string) {
 	for _, pair := range slices.Collect(document.All(parent, "nvpair")) {
 		if strings.EqualFold(document.Get(pair, "name"), name) {

@@ -28,19 +28,19 @@ const killGrace = 5 * time.Second
 // A service is what really runs on a machine for one resource instance. It exists from the
 // beginning of a start to the end of a successful stop.
 type service struct {
-	name     string // of the instance
+	name     string // the name of the instance
 	spec     *resource
-	size     string // the parameter that it was started with
-	started  bool   // its start is complete
-	promoted bool   // from the beginning of a promotion to the end of a demotion
-	sick     bool   // it runs, but its monitor fails
-	dead     bool   // it has crashed, and nobody has cleaned up yet
+	size     string // the value of "size" that the service was started with
+	started  bool   // the start has completed
+	promoted bool   // set from the beginning of a promotion to the end of a demotion
+	sick     bool   // the service runs, but its monitor fails
+	dead     bool   // the service has crashed and has not been stopped or probed since
 
 	stopping  bool // a stop has begun at some time
 	demoting  bool // a demotion has begun since the last promotion
 	forgotten bool // the administrator has erased the record of its parameters
-	leaked    bool // a stop with the wrong parameters has missed it
-	waived    bool // the cluster was allowed to overlook it
+	leaked    bool // a stop with the wrong parameters has left the service running
+	waived    bool // the cluster was allowed to assume that the service had stopped
 }
 
 func (s *service) active() bool  { return s != nil && !s.dead }
@@ -61,7 +61,7 @@ type agentRun struct {
 	op         lrmd.Op
 	spec       *resource // nil for fence devices and connections
 	over       bool
-	unkillable bool // it sleeps in the kernel
+	unkillable bool // the agent is in an uninterruptible sleep
 	began      time.Duration
 	done       func(lrmd.Result)
 }
@@ -109,7 +109,7 @@ func (r *agentRun) begin() {
 	}
 }
 
-// outlive models an agent that sleeps in the kernel: the executor gives it up, and the agent
+// outlive models an agent that sleeps in the kernel: the executor abandons it, and the agent
 // does its work later.
 func (r *agentRun) outlive(lasts time.Duration) {
 	r.unkillable = true
@@ -174,7 +174,7 @@ func actionName(op lrmd.Op) string {
 	return op.Action
 }
 
-// prepare does what an action does as soon as it begins.
+// prepare applies the effects that an action has as soon as it begins.
 func (r *agentRun) prepare() {
 	w, op := r.w, r.op
 	s := r.m.services[op.Resource]

@@ -77,7 +77,7 @@ func (w *writer) next() {
 	}
 }
 
-// batch adds the operation records that wait right behind a write to it.
+// batch merges the operation records at the head of the queue into a write.
 func (w *writer) batch(all *step.Write) []step.Token {
 	tokens := []step.Token{all.Token}
 	hasResult := map[string]bool{all.History: !all.Pending}

@@ -30,7 +30,7 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkRivals(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
-// checkLeak checks that a service which a stop has missed does not run elsewhere already.
+// checkLeak checks that a service that a stop has left running is not also active elsewhere.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
 		if o != m && s.spec.limit() == 1 && o.services[s.name].active() {
@@ -99,7 +99,7 @@ func (m *machine) inGroup() bool {
 	return m.procs[messagingDaemon].alive() && m.procs[controllerDaemon].alive() && m.bus.groups[controllerGroup] != nil
 }
 
-// undisturbed reports whether every machine that is up has its place in the cluster. Only
+// undisturbed reports whether every running machine is a working member of the cluster. Only
 // then can the cluster keep an order between resources on different machines.
 func (w *world) undisturbed() bool {
 	for _, m := range w.machines {

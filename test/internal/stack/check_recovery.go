@@ -15,15 +15,15 @@ import (
 
 // This file checks G4, and decides when a healthy service has no cause to be stopped.
 
-// recoveryTime is how long the cluster may owe a recovery while nothing new happens. The time
+// recoveryTime is how long a recovery may be outstanding while nothing new happens. The time
 // in which agents and fence devices are at work is left out, and the ring's timeouts and
 // the attempts to reach remote nodes are added.
 const recoveryTime = 3 * time.Minute
 
 // recovery is the state of the checker of G4.
 type recovery struct {
-	since    time.Duration // since when the cluster has owed something; 0 if it owes nothing
-	waited   time.Duration // how much of that time counts
+	since    time.Duration // when a recovery became outstanding; 0 if none is
+	waited   time.Duration // the time since then that counts toward recoveryTime
 	settled  bool          // at the last tick, everything ran as configured
 	failures map[placement]int
 	anyFault bool // some operation has failed
@@ -75,7 +75,7 @@ func (w *world) beforeStep(l Line) {
 	w.faultsUntil = max(w.faultsUntil, w.now)
 }
 
-// checkRecovery reports whether the cluster owes something that it is able to do.
+// checkRecovery reports whether a recovery is outstanding that the cluster is able to perform.
 func (w *world) checkRecovery() bool {
 	rc := &w.recovery
 	rc.stopping = slices.DeleteFunc(rc.stopping, func(m *machine) bool { return !m.stopping })
@@ -120,7 +120,7 @@ func (w *world) ableNodes() []*machine {
 	return able
 }
 
-// blocked reports whether something beyond the cluster's power keeps it from recovering.
+// blocked reports whether something beyond the cluster's control keeps it from recovering.
 func (w *world) blocked(able []*machine) bool {
 	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil {
 		w.recovery.settled = false
@@ -162,7 +162,7 @@ func (rc *recovery) setting(id string) string { return document.Get(rc.settings[
 func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
 	if slices.ContainsFunc(w.cfg.resources, w.leftAlone) {
-		return "", "" // what is blocked can hold up anything that is ordered with it
+		return "", "" // a blocked resource can hold up all resources that are ordered with it
 	}
 	for _, r := range w.cfg.resources {
 		if kind := w.owedFor(r, root, able); kind != "" {
@@ -219,7 +219,7 @@ func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) strin
 	return ""
 }
 
-// runs reports whether the resource serves, in the promoted role if it has one. If on is not
+// runs reports whether the resource is running, in the promoted role if it has one. If on is not
 // nil, only that machine counts.
 func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
@@ -235,7 +235,7 @@ func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// eligible reports whether nothing keeps the resource off a node. A failure counts for good,
+// eligible reports whether nothing keeps the resource off a node. A failure counts permanently,
 // because the checker does not follow what cleanups and failure timeouts erase.
 func (w *world) eligible(m *machine, r *resource) bool {
 	rc := &w.recovery

@@ -57,7 +57,7 @@ func (w *world) hasQuorum(m *machine) bool {
 
 func (w *world) acknowledged(m *machine, id string) {
 	if w.hasQuorum(m) {
-		// Whoever configures an empty document creates a rival of the real one.
+		// Configuring an empty document creates a second configuration that competes with the real one.
 		w.ledger.notes = append(w.ledger.notes, &note{id: id, weak: !isConfigured(m.cib.core.Root())})
 	}
 	if !isConfigured(m.cib.core.Root()) {

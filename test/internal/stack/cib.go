@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Times of the CIB daemon.
+// Timing of the CIB daemon.
 const (
 	writeTimeout  = 30 * time.Second
 	snapshotEvery = 250 * time.Millisecond
@@ -31,7 +31,7 @@ type cibDisk struct {
 	fullUntil time.Duration
 }
 
-// A cibSnapshot is what a CIB daemon leaves to the next one of the same boot.
+// A cibSnapshot is the state that a CIB daemon saves for its successor in the same boot.
 type cibSnapshot struct {
 	state *replica.Snapshot
 	at    time.Duration
@@ -46,7 +46,7 @@ type cibServer struct {
 	lastID  uint64
 	timers  map[string]bool
 	ticking bool
-	changes uint64 // of the replica, when the last snapshot was taken
+	changes uint64 // the replica's change count at the last snapshot
 	unsaved *replica.Persist
 	saving  bool
 	failing bool // the last attempt to store the document failed
@@ -61,7 +61,7 @@ func startCIB(p *process) *cibServer {
 	return s
 }
 
-// load returns what the daemon finds on its node.
+// load returns the document and the snapshot that the daemon finds at startup.
 func (s *cibServer) load() replica.Config {
 	found := replica.Config{Mark: s.m.disk.mark, Seed: s.w.newID(), Now: s.m.wall()}
 	if stored := s.m.disk.stored; stored != nil {

@@ -17,7 +17,7 @@ type config struct {
 	fencing     string        // "device", "watchdog" or "none"
 	fenceTime   time.Duration // how long the fence device takes
 	bootTime    time.Duration // the time from a reset to the next boot
-	startSpread time.Duration // within which the daemons of a node start
+	startSpread time.Duration // the daemons of a node start within this time
 	computeTime time.Duration // the longest that the scheduler takes
 	latency     time.Duration // the longest that a message takes
 	resources   []*resource
@@ -31,11 +31,11 @@ type resource struct {
 	kind   string // "primitive", "vm", "clone", "unique" or "promotable"
 	group  string
 	guest  string    // the guest node that runs inside the resource
-	first  *resource // what must be started or promoted before it
-	beside bool      // it must run on the same node as first
+	first  *resource // the resource that must be started or promoted first
+	beside bool      // the resource must run on the same node as first
 
-	// vanished is set when an instance ended without the cluster's doing, which what depends
-	// on the resource cannot know at once.
+	// vanished is set when an instance ended without being stopped. The cluster cannot notice
+	// that at once, so dependent resources may keep running for a while.
 	vanished bool
 }
 
@@ -116,7 +116,7 @@ func (r *resource) limit() int {
 // duration returns how long an action of the resource takes in addition to the usual time.
 func (r *resource) duration(action string) time.Duration { return r.line.duration(action, 0) }
 
-// A xmlText collects XML.
+// An xmlText builds an XML string.
 type xmlText struct{ strings.Builder }
 
 func (x *xmlText) add(format string, args ...any) { fmt.Fprintf(x, format, args...) }

@@ -21,11 +21,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Times of the controller's shell.
+// Timing of the controller's shell.
 const (
 	pingEvery    = 2 * time.Second
 	pingTimeout  = 4 * time.Second
-	flushTimeout = 5 * time.Second // for the queued writes of a controller that leaves
+	flushTimeout = 5 * time.Second // how long a leaving controller waits for its queued writes
 )
 
 // A controller is the real controller core in a model of crmd/engine.
@@ -78,7 +78,7 @@ func startController(p *process) *controller {
 
 func (c *controller) time() step.Time { return step.Time{Mono: c.w.now, Wall: c.m.wall()} }
 
-// connect runs then as soon as a daemon of this node answers.
+// connect calls the function then as soon as a daemon of this node answers.
 func (c *controller) connect(d daemon, attempt int, then func()) {
 	if !c.m.procs[d].running() {
 		c.retry(attempt, func() { c.connect(d, attempt+1, then) })

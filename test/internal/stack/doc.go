@@ -13,14 +13,14 @@
 //
 // # What is modeled
 //
-// The ring is modeled by what it promises: one order of messages and virtual synchrony. Each
+// The ring is modeled by its guarantees: one order of messages and virtual synchrony. Each
 // side of a partition notices it at its own time, and each daemon joins its group at its own
 // time. The shells around the cores, the service manager, clocks, disks, resource agents, the
 // link to remote nodes, watchdogs and the fence device are models too.
 //
 // The simulation does not cover the Totem protocol itself, quorum devices, SBD, fabric
 // fencing, fencing levels, bundles, utilization, access control or torn writes. An older
-// release is imitated only by its lack of a watchdog.
+// release is imitated only by its protocol version and its lack of a watchdog and a boot ID.
 //
 // # Scenarios
 //
@@ -85,7 +85,7 @@
 //
 // # Running
 //
-//	go test ./test/internal/stack                                    # the quick share of seeds
+//	go test ./test/internal/stack                                    # the first 450 seeds
 //	go test ./test/internal/stack -run Random -timeout 0 -seeds 50000 -first 1
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0

@@ -94,7 +94,7 @@ func startExecutor(p *process) *executor {
 	return e
 }
 
-// rewrite replaces the journal. The executor goes on if that fails.
+// rewrite replaces the journal. The executor continues if that fails.
 func (e *executor) rewrite() { _ = e.journal.Rewrite(e.state(e.core.Saved())) }
 
 func (e *executor) save(out []queue.Output) {

@@ -10,7 +10,7 @@ import (
 )
 
 // A generator draws one scenario. It uses swarm testing: each scenario has only a few
-// features and a few kinds of steps, so that these meet each other often.
+// features and a few kinds of steps, so that they interact often.
 type generator struct {
 	rng       *rand.Rand
 	nodes     int
@@ -34,7 +34,7 @@ func Generate(seed uint64) Scenario {
 	return g.scenario
 }
 
-// features are what a configuration can have. A feature that is listed twice is drawn twice
+// features are the properties that a configuration can have. A feature that is listed twice is drawn twice
 // as often.
 var features = []string{
 	"slow", "slow", "slow", "promotable", "promotable", "vm", "vm", "remote", "remote", "guest", "clone", "unique",

@@ -24,7 +24,7 @@ type member struct {
 	bus     *bus
 	group   group
 	id      messaging.MemberID
-	known   []*member // the members that it was last told of
+	known   []*member // the membership that was last reported to the client
 	ended   bool
 	changed func(*messaging.ConfigChange)
 	deliver func(from messaging.MemberID, body []byte)

@@ -37,9 +37,9 @@ type machine struct {
 	on         bool
 	boots      int
 	bootedAt   time.Duration
-	skew       time.Duration // how far its wall clock is off
-	side       int           // its side of a partition; 0 is the main network
-	hears      bool          // it is cut off but still hears the others
+	skew       time.Duration // the offset of the machine's wall clock
+	side       int           // the side of a partition that the machine is on; 0 is the main network
+	hears      bool          // the machine is cut off but still receives packets
 	frozen     int
 	oldRelease bool
 
@@ -47,7 +47,7 @@ type machine struct {
 	stopping bool
 	stopped  func()                 // runs when an orderly stop of the stack is complete
 	plans    int                    // counts the steps that decided when the machine comes back
-	absent   [daemons]time.Duration // until when a daemon cannot start
+	absent   [daemons]time.Duration // the earliest time at which each daemon can start
 	looping  [daemons]crashLoop
 	procs    [daemons]*process
 
@@ -61,7 +61,7 @@ type machine struct {
 	snapshot cibSnapshot
 	journal  journalFile
 	watchdog int         // counts the times that the watchdog was fed or disarmed
-	agents   []*agentRun // those that are running, also after the death of their executor
+	agents   []*agentRun // the running agents, including those whose executor has died
 	services map[string]*service
 	holds    map[string]bool // the connections to remote nodes that were started here
 	standing standing
@@ -74,7 +74,7 @@ var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
 
-// bootID is what the kernel calls the present boot.
+// bootID returns the kernel's ID of the current boot.
 func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
 
 // during returns a function that runs f only if the machine has not lost power meanwhile.

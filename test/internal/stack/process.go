@@ -26,7 +26,7 @@ var daemonNames = []string{"messagingd", "cibd", "lrmd", "pengined", "transition
 func (d daemon) String() string { return daemonNames[d] }
 
 // A stream is a connection into a process. The events of one stream keep their order, and
-// those of different streams overtake each other.
+// those of different streams may be reordered.
 type stream int
 
 const (
@@ -46,7 +46,7 @@ type process struct {
 	w       *world
 	m       *machine
 	dead    bool
-	paused  int      // how many faults keep it from running
+	paused  int      // the number of faults that keep the process from running
 	backlog []func() // the events that became due while it was paused
 	last    [streams]time.Duration
 	serving []*request

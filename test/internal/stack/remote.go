@@ -13,20 +13,20 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// Times of the link to a remote node.
+// Timing of the link to a remote node.
 const (
 	linkPoll    = 500 * time.Millisecond
 	linkSilence = 5 * time.Second // a session that hears nothing for this long ends
 )
 
-// A remoteSide is what a remote node or a guest has in addition to its executor.
+// A remoteSide is the state of a remote or guest node, apart from its executor.
 type remoteSide struct {
 	m         *machine
-	container string   // the resource that a guest is; "" for a remote node
+	container string   // the resource that runs the guest; "" for a remote node
 	host      *machine // where the guest runs
 	holder    *machine // the cluster node that has claimed the machine
 	session   *session
-	cut       int // how many faults keep it off the network
+	cut       int // the number of faults that keep the machine off the network
 }
 
 // A session is the attachment of a controller to a remote node.
@@ -34,7 +34,7 @@ type session struct {
 	c       *controller
 	on      step.Machine
 	to      *machine
-	serving *executor // the executor that it reached last; nil while it is connecting
+	serving *executor // the remote executor; nil while the session is connecting
 	heard   time.Duration
 }
 
@@ -59,7 +59,7 @@ func (r *remoteSide) shutDown() {
 	}
 }
 
-// manager returns the cluster node that speaks for the machine, or nil.
+// manager returns the cluster node whose controller manages the machine, or nil.
 func (m *machine) manager() *machine {
 	if m.remote == nil {
 		return m

@@ -13,12 +13,12 @@ import (
 // restartGrace is how long a ring waits for a messaging daemon whose port is closed.
 const restartGrace = 1100 * time.Millisecond
 
-// The network models the Totem protocol by what it promises. A ring orders messages as long
+// The network models only the guarantees of the Totem protocol. A ring orders messages as long
 // as all its members reach each other. Otherwise it stalls, and each side forms a new ring
 // when its own timeout expires.
 type network struct {
 	w       *world
-	seq     uint64 // of the last ring
+	seq     uint64 // the sequence number of the last ring
 	clients uint64 // the last client number
 	forming []*formation
 }
@@ -29,7 +29,7 @@ type ring struct {
 	members  []*bus
 	formedAt time.Duration
 	stalled  bool
-	since    time.Duration // when it stalled
+	since    time.Duration // when the ring stalled
 }
 
 // A formation is a ring that will be installed unless the network changes first.
@@ -38,11 +38,11 @@ type formation struct{ members []*bus }
 // A bus is a messaging daemon.
 type bus struct {
 	*process
-	ring     *ring    // nil until it has formed its first ring
-	waiting  []func() // what it will order when its ring works again
+	ring     *ring    // nil until the daemon has formed its first ring
+	waiting  []func() // the messages to deliver when the ring works again
 	groups   [groups]*member
-	sawAll   bool // it has been in a ring with all nodes, which two_node requires for quorum
-	left     bool // it has told the others that it stops
+	sawAll   bool // the daemon has been in a ring with all nodes, as two_node requires
+	left     bool // the daemon has announced that it is stopping
 	watchers []func(messaging.QuorumView)
 }
 
@@ -159,7 +159,7 @@ func (n *network) stallOrResume(r *ring) {
 	}
 }
 
-// form schedules the ring of one side for the time when it has given up all missing nodes.
+// form schedules the ring of one side for the time when all missing nodes have timed out.
 func (n *network) form(side []*bus) {
 	at := n.w.now + n.w.between(10*time.Millisecond, 300*time.Millisecond)
 	var seen *ring
@@ -184,11 +184,11 @@ func (n *network) form(side []*bus) {
 	})
 }
 
-// timeToNotice returns how long a daemon takes to give up a member of its ring.
+// timeToNotice returns how long a daemon takes to declare a member of its ring lost.
 func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	token := n.w.cfg.token
 	switch {
-	case b.m.side != 0 && b.m.hears: // it keeps trying to form a ring with those it hears
+	case b.m.side != 0 && b.m.hears: // the node keeps trying to form a ring with the nodes that it hears
 		return n.w.between(4*token, token*9/2)
 	case b.m.side == missing.m.side && missing.left:
 		return 0

@@ -22,7 +22,7 @@ type script struct {
 	steps   []Line
 	next    int
 	awaited string // the kind of moment that the next step waits for
-	moment  moment // the last one that a step waited for
+	moment  moment // the last moment that a step waited for
 }
 
 // A moment is the beginning of something that a fault can disturb: an action of an agent, a

@@ -20,14 +20,14 @@ import (
 )
 
 var (
-	seedCount = flag.Int("seeds", 0, "how many seeds to run; 0 runs the quick share")
+	seedCount = flag.Int("seeds", 0, "how many seeds to run; 0 runs the default number")
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
 	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace")
 )
 
-// The numbers of seeds in the quick share.
+// The default numbers of seeds, without and with -short.
 const (
 	quickSeeds = 450
 	shortSeeds = 60

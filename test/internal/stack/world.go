@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Bounds of a run. A cluster that exceeds one is reported as a failure of G4.
+// Limits of a run. A cluster that exceeds one is reported as a failure of G4.
 const (
 	maxTransitions = 1000
 	maxEvents      = 2_000_000
-	maxAftermath   = time.Hour // from the end of the last fault
+	maxAftermath   = time.Hour // how long a run may continue after the last fault
 )
 
 // A Failure is a broken guarantee.
@@ -46,14 +46,14 @@ type world struct {
 	cfg      *config
 	nodes    []*machine
 	remotes  []*machine // remote nodes and guests
-	machines []*machine // both
+	machines []*machine // nodes and remotes
 	network  network
 	device   device
 	script   script
 
 	agentFaults []agentFault
-	faultsUntil time.Duration // when the last fault that is known so far ends
-	busyUntil   time.Duration // until when an agent or a fence device is at work
+	faultsUntil time.Duration // when the last fault injected so far ends
+	busyUntil   time.Duration // when the last running agent or fence device finishes
 	activeAt    time.Duration // when the cluster last did something
 
 	recovery recovery
@@ -150,7 +150,7 @@ func (w *world) quietFor(d time.Duration) bool {
 	return w.now > max(w.activeAt, w.busyUntil)+d && len(w.network.forming) == 0
 }
 
-// afterFault schedules the end of a fault. The run goes on at least until then.
+// afterFault schedules the end of a fault. The run continues at least until then.
 func (w *world) afterFault(d time.Duration, end func()) {
 	w.faultsUntil = max(w.faultsUntil, w.now+d)
 	w.after(d, func() {
