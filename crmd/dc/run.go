@@ -59,6 +59,11 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 	if plan.Again {
 		t.schedule("a result arrived during the scheduler run")
 	}
+	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
+		// The plan omits an action that completed during the scheduler run. The DC's own shutdown
+		// takes effect only at the end of its transition, so it has to be planned again.
+		t.schedule("the shutdown of the DC is not in the new plan")
+	}
 	if len(plan.Held) > 0 {
 		t.Log(step.Info, "holding back resources until their running actions have ended", "resources", plan.Held)
 	}
@@ -69,6 +74,18 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		running = append(running, transition.Running{ActionID: m.ID, For: t.Now.Mono - max(f.began, f.extended)})
 	}
 	return plan.Graph, running
+}
+
+// shutsDownSelf reports whether a graph contains the shutdown of this node.
+func (t *transitions) shutsDownSelf(g *graph.Graph) bool {
+	for _, s := range g.Synapses {
+		for _, a := range s.Actions {
+			if a.Operation == "do_shutdown" && a.OnNodeUUID == t.UUID() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (r *run) index(g *graph.Graph) {
