@@ -35,7 +35,10 @@ func (c *Cluster) Excused(n *peer.Node) string {
 // Recovered returns why a daemon outage is no longer a reason to fence a node, or "" if it still is. Outages are
 // not reported while a member runs an older release, so the reason then remains.
 func (c *Cluster) Recovered(n *peer.Node) string {
-	if c.Speakers.Version() >= wire.OutageSince && c.Record(n).Recovered(c.Now.Mono) {
+	switch r := c.Record(n); {
+	case r.IsStopped():
+		return n.Name + " has shut down cleanly"
+	case c.Speakers.Version() >= wire.OutageSince && r.Recovered(c.Now.Mono):
 		return "the daemons of " + n.Name + " work again"
 	}
 	return ""

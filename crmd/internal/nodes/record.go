@@ -79,6 +79,10 @@ func (r *Record) ExpectedDown() bool {
 // Clean reports whether the node is down and known to run nothing that could conflict with other nodes.
 func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fenced, CutOff) }
 
+// IsStopped reports whether the observer has seen the node shut down with no active resource, and the node cannot
+// have joined another partition since.
+func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.unverified }
+
 // Apply updates the record for an input.
 func (r *Record) Apply(in Input, now time.Duration) {
 	r.observe(in, now)

@@ -28,6 +28,8 @@ type standing struct {
 	probedAt    time.Duration // when the latest probe of this boot ended, or 0
 	liedAbout   bool          // a device has falsely reported that it fenced this boot
 	unplugged   bool          // a fence device cannot turn it on
+	// unaccounted is set from the time it goes down with active services until it is fenced or probed.
+	unaccounted bool
 	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
 	needsTicket bool
 	resets      int // how often a device has really fenced it
@@ -56,6 +58,7 @@ func (w *world) wentDown(m *machine, why string) {
 	w.disturb()
 	w.suspect(m, why)
 	m.standing.lost = true
+	m.standing.unaccounted = m.standing.unaccounted || len(m.services) > 0
 	for _, s := range m.services {
 		s.spec.vanished = true
 	}
@@ -126,7 +129,7 @@ func (w *world) leftInOrder(b *bus) {
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
 	// A node without a CIB daemon cannot report its last stops, so the others cannot know of them.
-	if len(m.services) == 0 && !connected && m.standing.guilt == "" && m.procs[cibDaemon].running() {
+	if len(m.services) == 0 && !connected && !m.standing.unaccounted && m.standing.guilt == "" && m.procs[cibDaemon].running() {
 		w.witness(m, b, "it was shut down in an orderly way")
 	}
 }
@@ -161,6 +164,7 @@ func (w *world) hidesOutcome(m *machine, began time.Duration) bool {
 func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	target.standing.ghosts = nil
 	target.standing.resets++
+	target.standing.unaccounted = target.standing.unaccounted && !conclusive
 	if conclusive && by.running() {
 		w.witness(target, by.m.bus, "it has been fenced already")
 	}
@@ -191,7 +195,7 @@ func (w *world) reported(m *machine, res lrmd.Result) {
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
 	if actionName(op) == "probe" {
-		m.standing.probedAt = w.now
+		m.standing.probedAt, m.standing.unaccounted = w.now, false
 	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {
