@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// bootWithout starts a machine whose messaging runs and whose controller does not, as
-// where only corosync is enabled.
+// bootWithout boots a machine with a messaging daemon but no controller, as if only the corosync unit were
+// enabled.
 func (c *cluster) bootWithout(i int) {
 	n := c.nodes[i]
 	c.tracef("%s boots without its controller", n.name)
@@ -29,9 +29,9 @@ func (c *cluster) bootWithout(i int) {
 	c.membership()
 }
 
-// The policy engine lets nothing start that was not probed on a node of the ring that is
-// still to join. One whose controller does not come must not count as such for ever.
-func TestANodeWithoutItsControllerHoldsUpNoStart(t *testing.T) {
+// The scheduler starts nothing until every node in the ring has joined and been probed. A node whose controller
+// never starts must not block the cluster forever.
+func TestNodeWithoutAControllerDoesNotBlockStarts(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		c := formed(t, 2400, config)
 		n := c.nodes[(c.dc().i+1)%3]
@@ -46,9 +46,9 @@ func TestANodeWithoutItsControllerHoldsUpNoStart(t *testing.T) {
 	}
 }
 
-// A device cuts a node off from disks or network, or lies, and the machine runs on: it
-// stops what it runs before it leaves, and the others go on with that.
-func TestWhatRanOnANodeThatOutlivesItsFencingRunsElsewhere(t *testing.T) {
+// A machine keeps running after its fencing if the device only cuts it off or reports a false success. The node
+// then stops its resources and leaves, and the other nodes start them.
+func TestResourcesMoveFromANodeThatSurvivesItsFencing(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formed(t, 2300+seed, fencing3())
 		c.spares = true
@@ -61,9 +61,9 @@ func TestWhatRanOnANodeThatOutlivesItsFencingRunsElsewhere(t *testing.T) {
 	}
 }
 
-// A whole cluster starts, and one controller does not. What runs on its machine nobody
-// knows: it is fenced before anything starts, as if it were not in the ring.
-func TestANodeThatWasNeverHeardOfIsNotTakenForClean(t *testing.T) {
+// The whole cluster starts, except for one controller. The resources on that machine are unknown, so it is fenced
+// before anything starts, as if it were not in the ring.
+func TestNodeWhoseControllerNeverStartedIsFenced(t *testing.T) {
 	config := strings.Replace(fencing3(), "<nodes/>", `<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
 	c := newCluster(t, 2410, 3, config)
 	c.boot(0)
@@ -77,8 +77,8 @@ func TestANodeThatWasNeverHeardOfIsNotTakenForClean(t *testing.T) {
 	}
 }
 
-// What a fenced node cannot stop ends with its machine.
-func TestANodeThatOutlivesItsFencingAndCannotStopResetsItself(t *testing.T) {
+// A fenced node that cannot stop a resource resets its machine.
+func TestFencedNodeThatCannotStopItsResourcesResetsItself(t *testing.T) {
 	for seed := range uint64(4) {
 		c := formed(t, 2420+seed, fencing3())
 		c.spares = true
@@ -96,15 +96,15 @@ func TestANodeThatOutlivesItsFencingAndCannotStopResetsItself(t *testing.T) {
 	}
 }
 
-// Nobody is there to stop what runs on a node without its controller: the word of a
-// device counts only if the node leaves the ring.
-func TestADeviceIsNotBelievedWhileTheNodeIsInTheRing(t *testing.T) {
+// A node without a controller cannot stop its resources, so a device's report counts only if the node leaves the
+// ring.
+func TestFencingIsUnconfirmedWhileTheNodeIsInTheRing(t *testing.T) {
 	c := formed(t, 2430, fencing3())
 	c.spares = true
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.killCRM(n.i, time.Hour)
 	c.runFor(2 * time.Minute)
-	if on := c.runningOn("r0"); on != n.name || c.logged("is in the ring still") == 0 {
+	if on := c.runningOn("r0"); on != n.name || c.logged("is still in the ring") == 0 {
 		c.fatalf("r0 runs on %s", on)
 	}
 	c.spares = false
@@ -114,13 +114,13 @@ func TestADeviceIsNotBelievedWhileTheNodeIsInTheRing(t *testing.T) {
 	}
 }
 
-// cutsOff has the fence device cut nodes off from their disks, and let them in again.
+// cutsOff configures the fence device to cut nodes off from their disks and to unfence them.
 func cutsOff(config string) string {
 	return strings.Replace(config, `type="fence_sim">`, `type="fence_sim"><meta_attributes id="fm"><nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`, 1)
 }
 
-// A device that cuts nodes off from their disks is right although the machine runs on:
-// with a controller that stops everything, with one that cannot, and with none.
+// The success of a device that cuts nodes off from their disks counts although the machine keeps running. The test
+// covers a controller that stops everything, one that cannot, and a node without a controller.
 func TestANodeThatIsCutOffFromItsDisksIsRecovered(t *testing.T) {
 	config := cutsOff(fencing3())
 	for _, how := range []string{"stops", "hangs", "has no controller"} {
@@ -138,7 +138,7 @@ func TestANodeThatIsCutOffFromItsDisksIsRecovered(t *testing.T) {
 		}
 		took := c.waitFor("failover", 2*time.Minute, func() bool { return c.idle() && c.allRunning() && c.runningOn("r0") != n.name })
 		if how == "has no controller" {
-			n.startCRM() // it hears what has happened, and stops what runs there
+			n.startCRM() // The new controller learns of the fencing and stops the node's resources.
 			c.runFor(10 * time.Second)
 			if len(n.lrm.active) > 0 || !errors.Is(n.exited, local.ErrFenced) {
 				c.fatalf("%s has %v, and its controller ended with %v", n.name, n.lrm.active, n.exited)
@@ -150,7 +150,7 @@ func TestANodeThatIsCutOffFromItsDisksIsRecovered(t *testing.T) {
 	}
 }
 
-// An administrator may want such a node fenced, to have it boot properly.
+// An administrator can set node-pending-timeout so that a node without a controller is rebooted.
 func TestANodeThatIsPendingTooLongIsFenced(t *testing.T) {
 	c := formed(t, 2460, strings.Replace(fencing3(), `<nvpair id="o1"`, `<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
 	n := c.nodes[(c.dc().i+1)%3]

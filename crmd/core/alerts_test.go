@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Each node tells of nodes and fencing, the one that did it of a resource's operation,
-// and the DC of attributes.
-func TestAlertAgentsAreToldOfWhatHappens(t *testing.T) {
+// Every node sends alerts for membership and fencing. The node that ran an operation sends its alert, and the DC
+// sends those for attributes.
+func TestAlertsAreSentForClusterEvents(t *testing.T) {
 	c := formed(t, 2500, fencing3())
 	c.configure("configuration", `<configuration><alerts><alert id="a" path="/a"/><alert id="b" path="/b"><select><select_attributes><attribute id="b1" name="load"/></select_attributes></select></alert></alerts></configuration>`)
 	c.told = nil

@@ -42,7 +42,7 @@ func (c *cluster) placeR0(node string) {
 	c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="`+node+`" score="1000"/>`)
 }
 
-// wantR0On checks that the cluster comes to rest with r0 on one node, and knows it.
+// wantR0On checks that the cluster settles with r0 on the given node, and that the CIB agrees.
 func (c *cluster) wantR0On(node string) {
 	c.runFor(30 * time.Second)
 	if !c.idle() || c.runningOn("r0") != node {

@@ -19,15 +19,15 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// watchRefusals reports a certificate that a controller refused, unless the test plans wrongly on
-// purpose. The refusal keeps the cluster safe, but it would hide a fault of the DC or the scheduler.
+// watchRefusals fails the test if a controller refuses a certificate, unless the test injects wrong plans. A
+// refusal keeps the cluster safe, but it would hide a bug in the DC or the scheduler.
 func (c *cluster) watchRefusals(l step.Log) {
 	if l.Msg == "certificate refused" && !c.misplans {
 		c.check.violation = fmt.Sprint("a certificate was refused: ", l.Attrs)
 	}
 }
 
-// certifies does what an executor does with a certificate, and holds it against the truth.
+// certifies checks a certificate as an executor does, and also compares it with the real state of the cluster.
 func (c *cluster) certifies(op lrmd.Op, node string) bool {
 	if op.Action != "start" || !slices.Contains(all, op.Resource) {
 		return true
@@ -72,8 +72,8 @@ func TestACertificateSaysWhyAStartIsSafe(t *testing.T) {
 	}
 }
 
-// The witness would see two holders if an executor obeyed.
-func TestAPlanThatWaitsForNothingStartsNothingTwice(t *testing.T) {
+// If an executor obeyed the faulty plan, the checker would see the resource on two nodes.
+func TestPlanWithoutOrderingCannotStartAResourceTwice(t *testing.T) {
 	for _, fault := range []func(*cluster, int){(*cluster).leaves, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
 		c := formed(t, 10, fencing3())
 		c.misplans, c.slow["r0 stop"] = true, 5*time.Second

@@ -118,11 +118,11 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 		c.fatalf("%d attempts in ten minutes", n)
 	}
 	c.runFor(10 * time.Minute)
-	if n := tries(); n != 11 { // the recheck interval has passed once
+	if n := tries(); n != 11 { // The recheck interval has passed once.
 		c.fatalf("%d attempts in twenty minutes", n)
 	}
 	works = true
-	c.reasons[on] = c.now + 15*time.Minute // the reason stays
+	c.reasons[on] = c.now + 15*time.Minute // The reason for the fencing still holds.
 	c.waitFor("fencing", 15*time.Minute, func() bool { return c.idle() && c.allRunning() })
 }
 
@@ -166,9 +166,9 @@ func TestShutdownDrainsThenLeaves(t *testing.T) {
 	}
 }
 
-// The machine goes off right after its controller has left: the DC's as well as
-// another's, and whoever is the DC then must not take it for lost.
-func TestAMachineThatDrainedAndWentOffIsNotFenced(t *testing.T) {
+// The machine powers off right after its controller has left. The DC must not consider it lost, even if that
+// machine was the previous DC.
+func TestNodeThatPowersOffAfterACleanShutdownIsNotFenced(t *testing.T) {
 	for i := range 3 {
 		for _, off := range []time.Duration{0, 3 * time.Millisecond, 20 * time.Millisecond, time.Second} {
 			c := formed(t, uint64(80+i), fencing3())
@@ -234,8 +234,8 @@ func TestANodeWithoutADCStopsItsOwnResources(t *testing.T) {
 	}
 }
 
-// Without fencing a node that is cut off must have stopped before the others
-// start: the DC of the majority gives it time.
+// Without fencing, a partitioned node must stop its resources before the other nodes start them. The DC of the
+// majority gives it time to do so.
 func TestACutOffNodeStopsBeforeTheMajorityStarts(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formed(t, 100+seed, plain())
@@ -253,8 +253,8 @@ func TestACutOffNodeStopsBeforeTheMajorityStarts(t *testing.T) {
 	}
 }
 
-// The quorum moves: a node that had it until now is cut off, and one that was alone
-// takes its place. Its DC saw the other one leave long ago.
+// A node that had quorum is partitioned, and a node that was isolated takes its place in the majority. The new
+// majority's DC saw the first node leave long ago, and must still wait for it.
 func TestAPartitionThatGainsQuorumWaitsForTheOneThatLosesIt(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formed(t, 130+seed, plain())
@@ -269,8 +269,8 @@ func TestAPartitionThatGainsQuorumWaitsForTheOneThatLosesIt(t *testing.T) {
 	}
 }
 
-// What runs in the executor while its controller is killed is not in the
-// executor's results. The next controller must tell of it all the same.
+// An operation that is running when the controller is killed has no result yet. The next controller must report
+// the operation anyway.
 func TestAStartInFlightSurvivesItsController(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, 200+seed, 3, plain())
@@ -293,8 +293,8 @@ func TestAStartInFlightSurvivesItsController(t *testing.T) {
 	}
 }
 
-// A result may come while its node joins a new DC: between the moment at which
-// the node tells what it knows and that at which this stands in the CIB.
+// A result can arrive while its node joins a new DC, after the node has reported its history and before the CIB
+// shows that history.
 func TestAResultDuringAJoinIsNotLost(t *testing.T) {
 	here := ""
 	for _, r := range all {
@@ -304,10 +304,10 @@ func TestAResultDuringAJoinIsNotLost(t *testing.T) {
 	for at := range 60 {
 		c := newCluster(t, 300+uint64(at), 3, config)
 		c.slow["r0 start"], c.slow["r1 start"], c.slow["r2 start"] = time.Second, 1003*time.Millisecond, 1010*time.Millisecond
-		c.writeTakes["node2"] = 20 * time.Millisecond // the next DC has much to write
+		c.writeTakes["node2"] = 20 * time.Millisecond // The next DC's writes are slow.
 		for i := range c.nodes {
 			c.boot(i)
-			c.runFor(50 * time.Millisecond) // node3 is the youngest, so that it is no DC
+			c.runFor(50 * time.Millisecond) // node3 boots last, so that it does not become the DC.
 		}
 		c.waitFor("starts under way", 5*time.Second, func() bool { return c.allRunning() && c.dc() != nil })
 		dc := c.dc()

@@ -27,8 +27,8 @@ func (c *cluster) allLeft() bool {
 	return true
 }
 
-// Each node's request comes a little later than the former's: the last one may
-// be made to a DC that leaves.
+// Each node requests its shutdown slightly after the previous one, so the last request may go to a DC that is
+// leaving.
 func TestNodesThatShutDownOneAfterTheOtherAllLeave(t *testing.T) {
 	for seed := range uint64(60) {
 		c := formed(t, 700+seed, plain())
@@ -45,8 +45,8 @@ func TestNodesThatShutDownOneAfterTheOtherAllLeave(t *testing.T) {
 	}
 }
 
-// The request stands when another node, or the one itself, becomes DC.
-func TestAShutdownRequestOutlivesTheDC(t *testing.T) {
+// A shutdown request stays in force when the DC role moves, even to the node that made it.
+func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
 	for i := range 2 {
 		c := formed(t, 760+uint64(i), plain())
 		for _, r := range all {
@@ -61,8 +61,7 @@ func TestAShutdownRequestOutlivesTheDC(t *testing.T) {
 	}
 }
 
-// An attribute that is lost (with a document that was replaced, say) is set
-// again.
+// The node sets its shutdown attribute again if it is lost, for example because the CIB was replaced.
 func TestALostShutdownRequestIsRepeated(t *testing.T) {
 	c := formed(t, 770, plain())
 	for _, r := range all {
@@ -84,7 +83,7 @@ func TestANodeThatStartsAloneShutsDownAtOnce(t *testing.T) {
 	n := c.nodes[0]
 	n.shutDown()
 	c.waitFor("shutdown", time.Second, n.left)
-	// And where the request comes before it is the DC.
+	// The same holds if the request arrives before the node has become the DC.
 	c = newCluster(t, 781, 3, plain())
 	c.boot(0)
 	n = c.nodes[0]
@@ -102,7 +101,7 @@ func (c *cluster) logged(text string) int {
 	return count
 }
 
-func TestAShutdownThatCannotEndTellsWhyAndGivesUp(t *testing.T) {
+func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
 	c := newCluster(t, 790, 3, plain())
 	c.failures["r0 stop node1"], c.failures["r0 stop node2"], c.failures["r0 stop node3"] = 1, 1, 1
 	for i := range c.nodes {
@@ -114,7 +113,7 @@ func TestAShutdownThatCannotEndTellsWhyAndGivesUp(t *testing.T) {
 	began := c.now
 	n.shutDown()
 	c.runFor(65 * time.Second)
-	if got := c.logged("shutdown waits"); got < 5 || got > 7 {
+	if got := c.logged("the shutdown is still waiting"); got < 5 || got > 7 {
 		c.fatalf("told %d times in a minute what it waits for", got)
 	}
 	if c.logged("r0: its stop failed") == 0 {
@@ -129,9 +128,9 @@ func TestAShutdownThatCannotEndTellsWhyAndGivesUp(t *testing.T) {
 	}
 }
 
-// A node that could not stop something by itself does not leave as if it had:
-// the others must not take it for clean.
-func TestANodeAloneThatCannotStopIsLostNotGone(t *testing.T) {
+// A node that fails to stop a resource on its own must not leave cleanly, or the other nodes would assume that the
+// resource has stopped.
+func TestIsolatedNodeWhoseStopFailsDoesNotLeaveCleanly(t *testing.T) {
 	c := formed(t, 791, plain())
 	on := c.runningOn("r0")
 	c.failures["r0 stop "+on] = 1
@@ -150,8 +149,8 @@ func TestANodeAloneThatCannotStopIsLostNotGone(t *testing.T) {
 
 const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0a1" name="is-managed" value="false"/></meta_attributes></primitive>`
 
-// The others start what ran on a node whose messaging is lost, whether it was to shut
-// down or not.
+// The other nodes recover the resources of a node that has lost its messaging daemon, even if that node was
+// shutting down.
 func TestANodeThatDrainsWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		for i := range 3 {
@@ -168,7 +167,7 @@ func TestANodeThatDrainsWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) 
 	}
 }
 
-func TestANodeAloneStopsNothingInMaintenance(t *testing.T) {
+func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 1110+uint64(i), plain())
 		c.configure("crm_config", `<crm_config><cluster_property_set id="o"><nvpair id="om" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`)
@@ -184,9 +183,8 @@ func TestANodeAloneStopsNothingInMaintenance(t *testing.T) {
 	}
 }
 
-// A node is cut off while it drains. What is not managed runs on, and holds up
-// nothing.
-func TestADrainWithoutTheOthersLeavesWhatIsNotManaged(t *testing.T) {
+// A node is partitioned while it shuts down. Its unmanaged resources keep running and do not block the shutdown.
+func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formed(t, 1120+seed, plain())
 		c.configure("resources", unmanagedR0)
@@ -204,8 +202,8 @@ func TestADrainWithoutTheOthersLeavesWhatIsNotManaged(t *testing.T) {
 	}
 }
 
-// A computation and a start are under way, and an attribute changes.
-func TestADCThatHasMuchToDoShutsDown(t *testing.T) {
+// The DC shuts down while a scheduler run and a start are in progress and an attribute keeps changing.
+func TestBusyDCShutsDown(t *testing.T) {
 	for seed := range uint64(5) {
 		c := formed(t, 1130+seed, eachSecond(plain()))
 		dc := c.dc()

@@ -71,7 +71,7 @@ func (c *Core) electionTimedOut() {
 	if slices.Contains(missing, v.Member) {
 		return // This node's own vote is the one that is missing.
 	}
-	v.Log(step.Warn, "votes are missing", "members", len(missing))
+	v.Log(step.Warn, "some controllers have not voted; deciding the election without them", "members", len(missing))
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
 }
 
@@ -107,7 +107,7 @@ func (c *Core) settle(winner messaging.MemberID) {
 		c.takeOver()
 		c.calls.DCChanged()
 	case was != winner || v.State == fsa.Election:
-		v.Input(fsa.InPending, "waiting for an offer of the DC")
+		v.Input(fsa.InPending, "waiting for the DC's join offer")
 		c.node.AwaitOffer()
 		c.calls.DCChanged()
 	}

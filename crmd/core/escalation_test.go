@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestNobodyWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
+func TestNoNodeWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		c := formed(t, 42, config)
 		for _, n := range c.nodes {
@@ -29,7 +29,7 @@ func TestNobodyWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
 	}
 }
 
-func TestWithdrawalCompletesBesideResourcesThatUsuallyStay(t *testing.T) {
+func TestWithdrawalAlsoStopsResourcesThatNeedNoQuorum(t *testing.T) {
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`

@@ -59,7 +59,7 @@ func (c *Core) toNode(ev step.Event) bool {
 	case step.LRMSnapshot:
 		c.node.LRMSnapshot(ev.Snapshot)
 	case step.LRMLost:
-		c.view.Log(step.Warn, "the executor is gone")
+		c.view.Log(step.Warn, "lost the connection to the executor")
 	case step.LRMResult:
 		c.node.LRMResult(ev.Result)
 	case step.Accepted:

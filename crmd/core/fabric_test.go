@@ -15,15 +15,16 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// describeFence answers for the agents: fence_disk has the metadata of fence_scsi, and
-// fence_port those of a switch, which any node can open again.
+// describeFence returns the metadata of the fake agents. The agent fence_disk behaves like fence_scsi, and
+// fence_port like a network switch, whose ports any node can reopen.
 func (n *simNode) describeFence(e step.DescribeFence) {
 	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk"}
 	info.OnAutomatic = info.OnTarget || e.Agent == "fence_port"
 	n.later("describe "+e.Agent, n.c.slow[e.Agent+" metadata"], step.FenceDescribed{Agent: e.Agent, Info: info})
 }
 
-// fabric has two devices that cut nodes off, of which only the first says so in the CIB.
+// fabric returns a configuration with two devices that cut nodes off. Only the first one declares
+// provides=unfencing.
 func fabric(level string) string {
 	return strings.NewReplacer("fence_sim", "fence_disk",
 		"</resources>", `<primitive id="port" class="stonith" type="fence_port"/></resources>`,
@@ -47,7 +48,7 @@ func (c *cluster) bootAndRest() *cluster {
 	return c
 }
 
-// wantRuns compares what the devices were asked to do to a node.
+// wantRuns checks the list of device actions that were run against a node.
 func (c *cluster) wantRuns(n *simNode, want string) {
 	c.t.Helper()
 	var got []string
@@ -66,18 +67,18 @@ func (c *cluster) wantRuns(n *simNode, want string) {
 	}
 }
 
-func TestAnAutomaticDeviceLetsEachNodeIn(t *testing.T) {
+func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
 	c := newCluster(t, 2600, 3, fabric("fence"))
 	c.slow["fence_port metadata"] = 5 * time.Second
 	for _, n := range c.bootAndRest().nodes {
 		c.wantRuns(n, "fence on by itself, port on")
 	}
-	if n := c.logged("port: fence_port has to let each node in"); n != 1 {
+	if n := c.logged("port: fence_port has to unfence each node"); n != 1 {
 		c.fatalf("%d warnings", n)
 	}
 }
 
-func TestARebootDoesNotLetARunningNodeInAgain(t *testing.T) {
+func TestRebootDoesNotUnfenceARunningNode(t *testing.T) {
 	c := newCluster(t, 2601, 3, fabric("fence,port")).bootAndRest()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns = nil
@@ -92,10 +93,10 @@ func TestARebootDoesNotLetARunningNodeInAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, fence on by itself, port on")
 }
 
-func TestNodesAreLetInAgainWithNewParameters(t *testing.T) {
+func TestNodesAreUnfencedAgainAfterAParameterChange(t *testing.T) {
 	c := newCluster(t, 2602, 3, fabric("fence")).bootAndRest()
 	c.fenceRuns = nil
-	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second // it hears of the change late
+	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second // This node receives the change late.
 	c.configure("resources", deviceParameter("devices", "/new"))
 	c.runFor(20 * time.Minute)
 	for _, n := range c.nodes {
@@ -103,7 +104,7 @@ func TestNodesAreLetInAgainWithNewParameters(t *testing.T) {
 	}
 }
 
-func TestANodeThatIsHalfFencedIsLetInAgain(t *testing.T) {
+func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 	c := newCluster(t, 2603, 3, fabric("fence,port")).bootAndRest()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns, c.deadDevice = nil, "port"
@@ -114,21 +115,21 @@ func TestANodeThatIsHalfFencedIsLetInAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// In these seeds the device acts when the DC that asked it is out of office.
-func TestANodeThatIsCutOffForAFormerDCIsLetInAgain(t *testing.T) {
+// In these seeds, the device acts after the DC that ordered it has lost its role.
+func TestNodeCutOffByAFormerDCIsUnfencedAgain(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
 		c.breakAtRandom(c.fault)
 	}
 }
 
-// In this seed a start ends with its executor, and the stack is restarted before anybody hears of it.
-func TestAProbeSettlesAStartThatWasCutShort(t *testing.T) {
+// In this seed, the executor dies during a start, and the stack is restarted before any controller learns of it.
+func TestProbeResolvesAnInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabric("fence,port")).breakFabricAtRandom()
 }
 
-// Where no DC ever hears that a member was cut off, only the check of the device shows it,
-// and an operator has to let the node in.
+// If no DC ever learns that a member was cut off, only the periodic device check shows it, and an administrator
+// has to unfence the node.
 func TestRandomFaultsWithFabricFencingNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		newCluster(t, seed, 3+int(seed%3), fabric("fence,port")).breakFabricAtRandom()
@@ -146,7 +147,7 @@ func (c *cluster) breakFabricAtRandom() {
 	c.breakAtRandom(c.fault)
 }
 
-// Both halves of two nodes fence; the delay decides which survives.
+// Both nodes of a split two-node cluster try to fence each other, and the delay decides which one survives.
 func TestADelayDecidesTheRaceOfTwoNodes(t *testing.T) {
 	for seed := range uint64(8) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencing3(), "no-quorum-policy", "ignore")).bootAndRest()

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// fault lets one thing go wrong with a node, or with all.
+// fault injects one random fault into a node or into the whole cluster.
 func (c *cluster) fault(i int) {
 	kinds := []func(int){
 		c.crash, c.crash, c.powerOn, c.controllerDies, c.parts, func(int) { c.heal() }, c.resourceDies, c.startFails, c.executorDies,
@@ -36,22 +36,22 @@ func (c *cluster) powerOn(i int) {
 	}
 }
 
-// bootsWithout starts a machine whose controller does not start, and nobody looks.
+// bootsWithout boots a machine whose controller never starts.
 func (c *cluster) bootsWithout(i int) {
 	if !c.nodes[i].up {
 		c.bootWithout(i)
 	}
 }
 
-// deviceLies has all fence devices say for a while that they worked, and do nothing, but
-// for nodes that are cut off: there nobody could tell.
+// deviceLies makes all fence devices report false successes for a while. They still work against partitioned
+// nodes, because the cluster could not detect a false success there.
 func (c *cluster) deviceLies(int) {
 	c.tracef("fence devices lie")
 	c.spares = true
 	c.after(c.jitter(20*time.Second), func() { c.spares = false })
 }
 
-// liedJustNow reports whether a node that leaves the ring seems to have been fenced.
+// liedJustNow reports whether a node that leaves the ring now would seem to have been fenced.
 func (c *cluster) liedJustNow() bool { return c.lied > 0 && c.now < c.lied+c.fenceLate+ringNotices }
 
 func (c *cluster) controllerDies(i int) {
@@ -98,13 +98,13 @@ func (c *cluster) executorDies(i int) {
 	}
 }
 
-// bothDie ends the executor and the controller of a node at once.
+// bothDie kills the executor and the controller of a node at the same time.
 func (c *cluster) bothDie(i int) {
 	c.executorDies(i)
 	c.controllerDies(i)
 }
 
-// standsBy has an operator clear a node for a while.
+// standsBy puts a node in standby for a while.
 func (c *cluster) standsBy(i int) {
 	set := func(value string) {
 		if d := c.dc(); d != nil {
@@ -144,13 +144,13 @@ func (c *cluster) operatorFences(i int) {
 	if d := c.dc(); d != nil {
 		c.tracef("an operator has %s fenced", c.nodes[i].name)
 		c.blame(c.nodes[i].name)
-		c.named[c.nodes[i].name] = c.now // the log has the operation with its client
+		c.named[c.nodes[i].name] = c.now // The log names the operation and its client.
 		d.do(step.Fence{Token: step.Token(1<<41 + c.seq), Node: c.nodes[i].name, Action: "reboot"})
 	}
 }
 
-// stackRestarts ends all daemons of a node that has left, and starts them on the
-// same machine: the executor knows nothing, whatever runs.
+// stackRestarts restarts all daemons of a node that has left, without a reboot. The new executor has no history,
+// even if resources are still running.
 func (c *cluster) stackRestarts(i int) {
 	n := c.nodes[i]
 	if !n.up || n.crm || n.exited != nil {
@@ -161,8 +161,7 @@ func (c *cluster) stackRestarts(i int) {
 	n.startCRM()
 }
 
-// TestAServiceThatRunsWithoutTheClustersKnowledgeIsFound has an operator change
-// what runs on a node while its stack is down.
+// An administrator starts a resource by hand while the node's stack is down.
 func TestAServiceThatRunsWithoutTheClustersKnowledgeIsFound(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formed(t, 970+seed, plain())
@@ -185,7 +184,7 @@ func TestAServiceThatRunsWithoutTheClustersKnowledgeIsFound(t *testing.T) {
 	}
 }
 
-// cibIsTrue checks that the CIB says of each resource what is the case.
+// cibIsTrue checks that the CIB shows the real state of each resource.
 func (c *cluster) cibIsTrue() {
 	root := c.dc().root
 	for _, n := range slices.Concat(c.nodes, c.remotes) {
@@ -207,7 +206,7 @@ func (c *cluster) cibIsTrue() {
 	}
 }
 
-func TestAFencedNodeThatWasNotProbedDoesNotVouchForItself(t *testing.T) {
+func TestFencedNodeWithUnprobedResourcesResetsItself(t *testing.T) {
 	c := formed(t, 980, fencing3())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.spares, c.fenceLate = true, 5*time.Second
@@ -220,7 +219,7 @@ func TestAFencedNodeThatWasNotProbedDoesNotVouchForItself(t *testing.T) {
 	}
 }
 
-func TestANodeOnItsOwnAlsoStopsWhatIsStillStarting(t *testing.T) {
+func TestIsolatedNodeAlsoStopsResourcesThatAreStarting(t *testing.T) {
 	c := formed(t, 981, fencing3())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.spares, c.slow["r1 start"] = true, 5*time.Second
@@ -235,7 +234,7 @@ func TestANodeOnItsOwnAlsoStopsWhatIsStillStarting(t *testing.T) {
 func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c := formed(t, 982, fencing3())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
-	c.lawful, c.slow["r1 start"] = true, 15*time.Second
+	c.checksInvariants, c.slow["r1 start"] = true, 15*time.Second
 	c.dies("r1")
 	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
 	c.look()
@@ -246,7 +245,7 @@ func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c.waitFor("its stop", time.Second, func() bool { return c.runningOn("r1") == "" })
 }
 
-func TestANodeThatRanOnWithoutItsDisksIsNotUnfencedBeforeItJoins(t *testing.T) {
+func TestCutOffNodeIsNotUnfencedBeforeItJoins(t *testing.T) {
 	c := newCluster(t, 983, 3, cutsOff(fencing3())).bootAndRest()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)
@@ -255,7 +254,7 @@ func TestANodeThatRanOnWithoutItsDisksIsNotUnfencedBeforeItJoins(t *testing.T) {
 	}
 }
 
-func TestNobodyWaitsForTheWatchdogOfANodeWhoseControllerIsBack(t *testing.T) {
+func TestWatchdogWaitEndsWhenTheControllerReturns(t *testing.T) {
 	c := formed(t, 984, byWatchdogs())
 	c.runFor(2 * time.Second)
 	c.killCRM(2, 4*time.Second)
@@ -273,7 +272,7 @@ func TestAStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
 	}
 }
 
-func TestServicesThatOutlivedTheirStackDoNotGetTheirDisksBack(t *testing.T) {
+func TestServicesThatSurviveAStackRestartStayCutOff(t *testing.T) {
 	for _, parts := range []map[int]int{{}, {2: 1}} {
 		c := newCluster(t, 986, 3, cutsOff(fencing3())).bootAndRest()
 		c.killCRM(2, time.Hour)
@@ -287,7 +286,7 @@ func TestServicesThatOutlivedTheirStackDoNotGetTheirDisksBack(t *testing.T) {
 	}
 }
 
-func TestAFencingThatADeposedDCBeginsIsNotPendingForEver(t *testing.T) {
+func TestFencingBegunByAFormerDCDoesNotStayPending(t *testing.T) {
 	c := formed(t, 987, fencing3())
 	c.send(c.nodes[(c.dc().i+1)%3], &wire.Message{FenceEvent: &wire.FenceEvent{ID: "late", Target: "node3", Action: "reboot", State: fencing.StatePending}})
 	if c.runFor(time.Minute); c.fencing() {
@@ -295,7 +294,7 @@ func TestAFencingThatADeposedDCBeginsIsNotPendingForEver(t *testing.T) {
 	}
 }
 
-func TestAWatchdogIsNotFedWithoutQuorumForServicesThatOutlivedTheirStack(t *testing.T) {
+func TestWatchdogNeedsQuorumAfterAStackRestartUnderRunningServices(t *testing.T) {
 	c := formed(t, 988, byWatchdogs())
 	c.runFor(2 * time.Second)
 	c.split(map[int]int{2: 1})

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestTheAttributeTerminateHasANodeFencedOnce(t *testing.T) {
+func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 2630, withOption(fencing3(), "stonith-action", "off"))
 		c.reboots = true
@@ -19,7 +19,7 @@ func TestTheAttributeTerminateHasANodeFencedOnce(t *testing.T) {
 	}
 }
 
-func TestAFailedMonitorFencesWhereOnFailSaysSo(t *testing.T) {
+func TestFailedMonitorWithOnFailFenceFencesTheNode(t *testing.T) {
 	c := formed(t, 2631, strings.Replace(fencing3(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.dies("r0")
@@ -27,9 +27,9 @@ func TestAFailedMonitorFencesWhereOnFailSaysSo(t *testing.T) {
 	c.wantRuns(n, "fence reboot")
 }
 
-func TestNodesThatWereNeverSeenAreFencedTogetherWhereTheyMay(t *testing.T) {
+func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
 	for _, row := range []struct {
-		option, limit string // the option is turned off
+		option, limit string // the option to turn off
 		first, all    int
 	}{{"maintenance-mode", "-1", 2, 2}, {"maintenance-mode", "1", 1, 2}, {"concurrent-fencing", "-1", 1, 2}, {"startup-fencing", "-1", 0, 0}} {
 		config := strings.Replace(fencing3(), `<nvpair id="fi1"`, `<nvpair id="l" name="pcmk_action_limit" value="`+row.limit+`"/><nvpair id="fi1"`, 1)
@@ -60,7 +60,7 @@ func TestAPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 	}
 }
 
-func TestStartingAndStoppingAreNoLossOfQuorum(t *testing.T) {
+func TestStartupAndShutdownDoNotCountAsALossOfQuorum(t *testing.T) {
 	c := newCluster(t, 2634, 3, withOption(fencing3(), "no-quorum-policy", "fence"))
 	c.boot(0)
 	c.runFor(time.Minute)

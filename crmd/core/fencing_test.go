@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// noPending checks that no node believes a fencing to be under way.
+// noPending checks that no node has a pending fencing operation.
 func (c *cluster) noPending() {
 	c.t.Helper()
 	for _, n := range c.nodes {
@@ -31,12 +31,12 @@ func (c *cluster) noPending() {
 	}
 }
 
-// fencing reports whether the DC has somebody fenced: a device may answer late.
+// fencing reports whether the DC has a fencing in progress, which is possible at rest if a device answers late.
 func (c *cluster) fencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
 
-// The DC orders its own fencing, and dies of it before it hears of the result.
+// The DC orders its own fencing and is killed before it receives the result.
 func TestADCThatIsFencedIsFencedOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 500+seed, fencing3())
@@ -60,7 +60,7 @@ func TestADCThatIsFencedIsFencedOnce(t *testing.T) {
 	}
 }
 
-// The same by the cluster's own decision.
+// The DC is fenced because its own stop failed, and is killed before it receives the result.
 func TestADCWhoseStopFailsIsFencedOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 530+seed, fencing3())
@@ -90,7 +90,7 @@ func TestADCWhoseStopFailsIsFencedOnce(t *testing.T) {
 	}
 }
 
-// Whoever fences, or has fencing done, may die meanwhile.
+// Both the DC and the node that runs the device may die during a fencing.
 func TestADCThatDiesWhileItFencesLeavesNothingPending(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formed(t, 560+seed, fencing3())
@@ -101,14 +101,14 @@ func TestADCThatDiesWhileItFencesLeavesNothingPending(t *testing.T) {
 		c.killCRM(dc.i, 200*time.Millisecond)
 		c.waitFor("failover", 30*time.Second, func() bool { return c.idle() && c.allRunning() })
 		c.runFor(10 * time.Second)
-		if n := c.fenced[lost.name]; n > 2 || n == 0 { // the run of a controller that died is lost
+		if n := c.fenced[lost.name]; n > 2 || n == 0 { // The result of a run is lost if its controller dies.
 			c.fatalf("%s fenced %d times", lost.name, n)
 		}
 		c.noPending()
 	}
 }
 
-// A device that cuts disks or network off, or lies, leaves the machine running.
+// The machine keeps running if the device only cuts off its storage or network, or reports a false success.
 func TestANodeThatHearsOfItsOwnFencingStaysOut(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencing3(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
@@ -126,8 +126,7 @@ func TestANodeThatHearsOfItsOwnFencingStaysOut(t *testing.T) {
 	}
 }
 
-// The first level hangs: the second has its turn after one time-out, not after one
-// from each node.
+// If the first level hangs, the second one is tried after one timeout, not after a timeout on every node.
 func TestAHangingFirstLevelIsTriedOnce(t *testing.T) {
 	config := strings.Replace(fencing3(), "<constraints/>", `<constraints/><fencing-topology>
 <fencing-level id="l1" target-pattern="node.*" index="1" devices="fence"/><fencing-level id="l2" target-pattern="node.*" index="2" devices="spare"/></fencing-topology>`, 1)
@@ -168,9 +167,9 @@ func TestAClearedHistoryIsClearedOnAllNodes(t *testing.T) {
 	}
 }
 
-// The machine has booted and joined before its fence device answers. It is not down,
-// not told to stay out, not fenced by the next try, and fenced when it is lost again.
-func TestANodeThatIsBackBeforeItsFencingEndsStays(t *testing.T) {
+// The machine reboots and joins before its fence device answers. It must not be marked as down, told to stay out
+// or fenced by a retry. It must be fenced when it is lost again.
+func TestNodeThatRebootsBeforeTheDeviceAnswersStaysAMember(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formed(t, 610+seed, fencing3())
 		c.fenceLate = 8 * time.Second
@@ -198,8 +197,9 @@ func TestANodeThatIsBackBeforeItsFencingEndsStays(t *testing.T) {
 	}
 }
 
-// So it is where the DC has never seen the node before: it was in another partition.
-func TestANodeThatTheDCNeverSawIsBackBeforeItsFencingEnds(t *testing.T) {
+// The target reboots and joins before its device answers. It was in another partition, so the DC has never seen
+// it.
+func TestUnseenNodeThatRebootsBeforeTheDeviceAnswersStaysAMember(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newCluster(t, 650+seed, 3, fencing3())
 		c.part[2] = 1
@@ -223,8 +223,8 @@ func TestANodeThatTheDCNeverSawIsBackBeforeItsFencingEnds(t *testing.T) {
 	}
 }
 
-// The office of the DC moves in good order while a device is late and its target boots.
-func TestADCThatLeavesWhileItFencesHasNobodyFencedTwice(t *testing.T) {
+// The DC shuts down cleanly while a slow device is running and the device's target reboots.
+func TestDCShutdownDuringAFencingDoesNotRepeatIt(t *testing.T) {
 	for seed := range uint64(16) {
 		c := formed(t, 630+seed, fencing3())
 		c.fenceLate = time.Duration(seed%4) * 700 * time.Millisecond
@@ -246,7 +246,7 @@ func TestADCThatLeavesWhileItFencesHasNobodyFencedTwice(t *testing.T) {
 	}
 }
 
-// The log names what keeps a fence device from working, once, before it is needed.
+// Mistakes in the configuration of a fence device are logged once, before the device is needed.
 func TestFaultsOfFenceDevicesAreLoggedOnce(t *testing.T) {
 	c := formed(t, 602, strings.Replace(fencing3(), "node4", "node7.example.com", 1))
 	const complaint = "fence: pcmk_host_list names node7.example.com, which is no node"

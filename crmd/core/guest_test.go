@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-func TestAGuestThatStopsWhileItIsAwaitedIsNotBannedFromItsHost(t *testing.T) {
+func TestGuestThatStopsWhileConnectingIsNotBannedFromItsHost(t *testing.T) {
 	for seed := range uint64(5) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
 		host := inner.far.host
-		// The executor ends the wait with "not running" after the guest's next monitor.
+		// After the guest's next monitor, the executor ends the wait with the result "not running".
 		c.failures["inner start "+host.name], c.slow["inner start"] = 7, 11*time.Second
 		c.crashRemote(inner)
 		c.waitFor("it boots", time.Minute, func() bool { return inner.up })

@@ -55,7 +55,7 @@ func (c *cluster) setClusterOption(name, value string) {
 	c.runFor(time.Second)
 }
 
-// loseStatusSection does what a restart of every running CIB daemon does.
+// loseStatusSection empties the status section, as a restart of all CIB daemons does.
 func (c *cluster) loseStatusSection() {
 	root := document.Clone(c.dc().root)
 	root.RemoveChild(document.Child(root, "status"))

@@ -24,7 +24,7 @@ const (
 
 func (c *Core) groupJoined(self messaging.MemberID) {
 	c.view.Member = self
-	c.view.Input(fsa.InPending, "the group is joined")
+	c.view.Input(fsa.InPending, "joined the group")
 	c.node.GroupJoined()
 }
 
@@ -206,7 +206,7 @@ func (c *Core) warnUnfenced() {
 	v := c.view
 	unfenced := v.Root != nil && slices.Contains(v.Quorum.Flags, "2Node") && !v.Options.Bool("stonith-enabled")
 	if unfenced && !c.unfenced {
-		v.Log(step.Warn, "two_node without fencing: when the nodes lose each other both run the resources; set up fencing, or a quorum device instead of two_node")
+		v.Log(step.Warn, "two_node without fencing: both nodes will run the resources after a network split; set up fencing, or use a quorum device")
 	}
 	c.unfenced = unfenced
 }

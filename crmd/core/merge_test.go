@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// healLate brings the partitions together; the documents meet after the groups,
-// as they do where the replicas need a round of their own.
+// healLate heals the partition, and merges the CIBs only after the groups have merged. That happens when the CIB
+// replicas need extra time to synchronize.
 func (c *cluster) healLate(by time.Duration) {
 	c.part = map[int]int{}
 	c.membership()
@@ -47,8 +47,8 @@ func (c *cluster) allJoined() bool {
 	return true
 }
 
-// A document that is replaced while two DCs vote has both offer to all; the one
-// that yields does not obey the other yet.
+// If the CIB is replaced during an election between two DCs, both send join offers. The losing DC does not accept
+// the winner's offer yet.
 func TestAMergeOfTwoDCsEndsWithAllJoined(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formed(t, 500+seed, plain())
@@ -61,7 +61,7 @@ func TestAMergeOfTwoDCsEndsWithAllJoined(t *testing.T) {
 	}
 }
 
-// Whatever step of a join is lost, it is made again.
+// The join is retried whichever of its messages is lost.
 func TestAJoinThatLostAMessageIsRepeated(t *testing.T) {
 	lost := map[string]func(*wire.Message) bool{
 		"offer":   func(m *wire.Message) bool { return m.Offer != nil && len(m.Offer.To) > 0 },
@@ -99,7 +99,7 @@ func TestAJoinThatLostAMessageIsRepeated(t *testing.T) {
 	}
 }
 
-// A member that forgot its join says so, and the DC takes it in again.
+// A member that has lost its join state announces itself, and the DC invites it again.
 func TestAMemberThatIsNotJoinedAnnouncesItself(t *testing.T) {
 	c := formed(t, 601, plain())
 	for _, n := range c.nodes {
@@ -113,8 +113,7 @@ func TestAMemberThatIsNotJoinedAnnouncesItself(t *testing.T) {
 	}
 }
 
-// Votes come late because messaging is slow, and one controller hangs: its vote never
-// comes.
+// Votes arrive late because messaging is slow, and one controller hangs and never votes.
 func TestAnElectionEndsWithoutASilentMember(t *testing.T) {
 	c := formed(t, 602, plain())
 	silent := (c.dc().i + 1) % 3
@@ -134,8 +133,8 @@ func TestAnElectionEndsWithoutASilentMember(t *testing.T) {
 	c.waitFor("recovery", 10*time.Minute, func() bool { return c.idle() && c.allRunning() })
 }
 
-// A newcomer dies in the middle of its join. Nobody waits for it any more.
-func TestAJoinEndsWithItsMember(t *testing.T) {
+// A new member dies during its join, and the DC stops waiting for it.
+func TestJoinEndsWhenTheMemberDies(t *testing.T) {
 	for what, match := range map[string]func(*wire.Message) bool{
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
 		"confirm": func(m *wire.Message) bool { return m.JoinConfirm != nil },

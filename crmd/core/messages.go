@@ -40,11 +40,11 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	case m.FenceHistory != nil:
 		c.onFenceHistory(from, m.FenceHistory)
 	case m.FenceForget != nil:
-		c.view.Log(step.Info, "the history of fencing is cleared", "target", m.FenceForget.Target, "by", n.Name)
+		c.view.Log(step.Info, "clearing the fencing history", "target", m.FenceForget.Target, "by", n.Name)
 		c.view.Fences.Clear(m.FenceForget.Target)
 		c.calls.Cleared(m.FenceForget.ID)
 	case m.FenceManual != nil:
-		c.view.Log(step.Warn, "an operator says that a node is down", "target", m.FenceManual.Target, "client", m.FenceManual.Client)
+		c.view.Log(step.Warn, "an administrator has confirmed that a node is down", "target", m.FenceManual.Target, "client", m.FenceManual.Client)
 		if c.dc != nil {
 			c.dc.OnFenceManual(m.FenceManual)
 		}

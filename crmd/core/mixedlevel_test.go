@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// powerAndDisk has one level with a power switch and a device that cuts nodes off from storage.
+// powerAndDisk returns a configuration with one level that has a power switch and a device that cuts nodes off
+// from storage.
 func powerAndDisk(level string) string {
 	return strings.NewReplacer(
 		"</resources>", `<primitive id="port" class="stonith" type="fence_port">

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// mutants are faults that the seeded clusters of this package have to notice.
+// mutants lists injected bugs that the random simulations of this package must detect.
 var mutants = []struct{ name, file, old, planted string }{
 	{"a failed fencing counts as done", "crmd/dc/fence.go", "if e.State == fencing.StateFailed {", "if false {"},
 	{"a fenced node keeps its history", "crmd/dc/down.go", "s.writer.eraseHistory(n.UUID(), then)", "s.eraseAttributes(n, then)"},
@@ -54,8 +54,8 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"what is under way is fired again", "transition/machine/machine.go", "if a.done || a.fired {", "if a.done {"},
 }
 
-// A mutant that fits no more is found in each run of the tests, not when somebody plants it.
-func TestMutantsFit(t *testing.T) {
+// This test notices at once if a mutant no longer matches the code, without running the slow mutation tests.
+func TestMutantsStillApply(t *testing.T) {
 	for _, m := range mutants {
 		testkit.Changed(t, filepath.Join("..", "..", m.file), m.old, m.planted)
 	}

@@ -53,7 +53,7 @@ func TestCanceledStopDoesNotReleaseOrder(t *testing.T) {
 	c.withServices()
 	c.config = preferNode(c.config, "node3", "dbs")
 	c.withSlowStops(4, 20*time.Second).bootAndRest().runFor(30 * time.Second)
-	c.lawful = true // checks the order constraints
+	c.checksInvariants = true // checks the order constraints
 	c.setAttr("node3", "standby", "on")
 	c.runFor(5 * time.Second)
 	c.startRefresh("r1")

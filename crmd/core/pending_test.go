@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// withPromotable adds a promotable clone that nothing depends on. meta holds more of its nvpairs.
+// withPromotable adds a promotable clone that nothing depends on. The argument meta holds additional nvpair
+// elements.
 func withPromotable(config, meta string) string {
 	return strings.Replace(config, "</resources>", `<clone id="dbs"><meta_attributes id="dbs-meta">
 		<nvpair id="dbs-promotable" name="promotable" value="true"/>`+meta+`</meta_attributes>
@@ -48,7 +49,7 @@ func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 8, 3, config).bootAndRest()
 			c.runFor(30 * time.Second)
-			c.startRefresh("") // leaves probes that found the instances unpromoted
+			c.startRefresh("") // The refresh leaves probe records that show the instances as unpromoted.
 			c.runFor(time.Minute)
 			c.banPromoted()
 			c.runFor(time.Minute)

@@ -26,16 +26,14 @@ var (
 	simFrom  = flag.Uint64("sim.from", 1000, "seed of the first random cluster")
 )
 
-// TestRandomFaultsNeverMakeAResourceActiveTwice breaks clusters at random. The
-// checker outside sees each start and stop and each death as they happen. When
-// the faults end, every cluster must come to rest with everything running.
+// This test injects random faults into clusters. An outside checker sees every start, stop and crash as it
+// happens. Once the faults end, each cluster must settle with all resources running.
 func TestRandomFaultsNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds, randomCluster)
 }
 
-// TestRandomFaultsWithoutFencingNeverMakeAResourceActiveTwice breaks clusters in the
-// ways that they have to survive without fencing: one thing at a time hangs or is cut
-// off, and stops end.
+// This test injects only the faults that a cluster can survive without fencing: one component at a time hangs or
+// is partitioned, and stops always finish.
 func TestRandomFaultsWithoutFencingNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds/3, func(t *testing.T, seed uint64) {
 		c := newCluster(t, seed, 3+int(seed%3), plain())
@@ -53,7 +51,7 @@ func TestRandomFaultsWithoutFencingNeverMakeAResourceActiveTwice(t *testing.T) {
 	})
 }
 
-// eachSeed runs a test for a number of seeds, and goes on after one that fails.
+// eachSeed runs a test for a number of seeds, and continues after a failure.
 func eachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 	t.Helper()
 	if *simSeed != 0 {
@@ -66,8 +64,8 @@ func eachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 	}
 }
 
-// Same seed, same run: otherwise a fault that was found once cannot be looked at
-// again, and a record of a real controller does not replay.
+// A seed must always produce the same run. Otherwise a failure could not be reproduced, and a recording of a real
+// controller could not be replayed.
 func TestASeedAlwaysGivesTheSameRun(t *testing.T) {
 	for seed := range uint64(6) {
 		var runs [2][]string
@@ -85,7 +83,7 @@ func TestASeedAlwaysGivesTheSameRun(t *testing.T) {
 	}
 }
 
-// truths are spellings of true.
+// truths lists the accepted spellings of the boolean true.
 var truths = []string{"true", "True", "YES", "on", "1", "y", "TRUE"}
 
 func randomCluster(t *testing.T, seed uint64) {
@@ -94,8 +92,7 @@ func randomCluster(t *testing.T, seed uint64) {
 	c.breakAtRandom(c.fault)
 }
 
-// newRandomCluster makes a cluster with fencing whose size, settings and devices
-// follow from the seed.
+// newRandomCluster creates a cluster with fencing. The seed determines its size, settings and devices.
 func newRandomCluster(t *testing.T, seed uint64) *cluster {
 	t.Helper()
 	n := 3 + int(seed%3)
@@ -109,7 +106,7 @@ func newRandomCluster(t *testing.T, seed uint64) *cluster {
 	if seed%4 == 0 {
 		c.after(time.Second, func() { c.beat(150 * time.Millisecond) })
 	}
-	if seed%5 < 2 { // machines boot by themselves, and devices wait for it or not
+	if seed%5 < 2 { // Fenced machines reboot by themselves, and some devices wait for that.
 		c.reboots, c.fenceLate = true, c.jitter(6*time.Second)
 	}
 	if seed%7 == 0 {
@@ -119,10 +116,9 @@ func newRandomCluster(t *testing.T, seed uint64) *cluster {
 	return c
 }
 
-// breakAtRandom lets a dozen faults happen to a cluster, and checks that it recovers
-// from all of them.
+// breakAtRandom injects a dozen faults into a cluster, and checks that it recovers from all of them.
 func (c *cluster) breakAtRandom(fault func(node int)) {
-	c.lawful = true
+	c.checksInvariants = true
 	c.after(lookEvery, c.look)
 	if c.seed%6 == 1 {
 		c.after(time.Second, func() { c.reconfigure(50*time.Millisecond + c.jitter(200*time.Millisecond)) })
@@ -154,7 +150,7 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 	took := c.waitFor("rest", time.Duration(2+len(c.remotes))*time.Minute, func() bool {
 		c.startWhoIsOut()
 		if d := c.dc(); d != nil && c.idle() && c.now > cleaned+20*time.Second {
-			cleaned = c.now // an operator forgets the failures
+			cleaned = c.now // An administrator clears the failures.
 			d.do(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{FailuresOnly: true}})
 			return false
 		}
@@ -166,7 +162,7 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 		c.showCIB()
 		c.fatalf("the cluster does not stay at rest")
 	}
-	c.waitFor("rest again", 20*time.Second, func() bool { // a node that was to shut down has done so by now
+	c.waitFor("rest again", 20*time.Second, func() bool { // Any node that was shutting down has left by now.
 		c.startWhoIsOut()
 		return c.idle() && c.allRunning() && c.allJoined()
 	})
@@ -178,7 +174,7 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 	c.fencingsAreKnownToAll()
 }
 
-// startWhoIsOut has an operator start the nodes that were fenced, or left.
+// startWhoIsOut starts the nodes that were fenced or have left, as an administrator would.
 func (c *cluster) startWhoIsOut() {
 	for _, r := range c.remotes {
 		r.far.cut = false
@@ -194,10 +190,10 @@ func (c *cluster) startWhoIsOut() {
 	}
 }
 
-// historiesAreTrue checks that the CIB has of each node what the node itself
-// knows: a result that was lost on the way would be believed for ever.
+// historiesAreTrue checks that the CIB has the same history for each node as the node itself. Otherwise a lost
+// result would mislead the scheduler forever.
 func (c *cluster) historiesAreTrue() {
-	c.runFor(5 * time.Millisecond) // for all to see what the DC has
+	c.runFor(5 * time.Millisecond) // Let all nodes catch up with the DC's CIB.
 	for _, n := range c.nodes {
 		own, state := history.Lines(n.core.node.History().LRM()), n.core.view.NodeState(n.core.view.UUID())
 		if state == nil {
@@ -210,7 +206,7 @@ func (c *cluster) historiesAreTrue() {
 		lrm = document.Clone(lrm)
 		for _, o := range slices.Collect(document.All(lrm, "lrm_rsc_op")) {
 			if document.Get(o, "crm-debug-origin") == string(history.OriginTimeout) {
-				o.Parent().RemoveChild(o) // the DC's own word
+				o.Parent().RemoveChild(o) // The DC wrote this record itself.
 				own = slices.DeleteFunc(own, func(line string) bool { return strings.Contains(line, " "+document.ID(o)+" ") })
 			}
 			if document.Get(o, "op-status") == "-1" {
@@ -223,5 +219,5 @@ func (c *cluster) historiesAreTrue() {
 	}
 }
 
-// A DC hands over while it writes its own history. The next one uses the same join id.
-func TestADCThatYieldsInTheMiddleOfItsJoinHasJoined(t *testing.T) { randomCluster(t, 91004) }
+// A DC hands over its role while it is writing its own history, and the next DC uses the same join ID.
+func TestDCThatHandsOverDuringItsOwnJoinStillJoins(t *testing.T) { randomCluster(t, 91004) }

@@ -24,7 +24,7 @@ func TestAShutdownLockKeepsResourcesForTheirNode(t *testing.T) {
 		n.shutDown()
 		c.waitFor("drain", 5*time.Second, n.left)
 		c.crash(n.i)
-		// Without the lock it would not come back to its node.
+		// Without the shutdown lock, the resource would not return to its node.
 		c.runFor(2 * time.Second)
 		c.modify("constraints", `<rsc_location id="rather-not" rsc="r0" node="`+c.dc().name+`" score="5"/>`)
 		if c.runFor(time.Minute); c.runningOn("r0") != "" {
@@ -35,7 +35,7 @@ func TestAShutdownLockKeepsResourcesForTheirNode(t *testing.T) {
 			c.boot(n.i)
 			c.waitFor("r0 at home", 2*time.Second, func() bool { return c.runningOn("r0") == n.name })
 			c.runFor(time.Second)
-			c.crash(n.i) // the lock is over
+			c.crash(n.i) // The shutdown lock has ended.
 		case "limit":
 			c.runFor(time.Minute)
 		case "refresh":
@@ -73,7 +73,7 @@ func TestANodeIsUnfencedOnceAndAgainForOtherParameters(t *testing.T) {
 	want(2)
 }
 
-func TestAWatchThatBeginsAgainBringsNoOldResults(t *testing.T) {
+func TestRestartedWatchDoesNotRepeatOldResults(t *testing.T) {
 	c := formed(t, 8, plain())
 	graphs := c.graphs
 	for _, n := range c.nodes {

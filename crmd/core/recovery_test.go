@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// dies ends a resource behind the cluster's back.
+// dies stops a resource without the cluster's knowledge.
 func (c *cluster) dies(rsc string) {
 	on := c.runningOn(rsc)
 	c.tracef("%s dies on %s", rsc, on)
@@ -26,15 +26,15 @@ func (c *cluster) runsOnce(rsc string) func() bool {
 	return func() bool { return len(c.check.where(rsc)) == 1 }
 }
 
-// eachSecond returns a configuration whose resources are monitored each second,
-// where a start of r1 may take ten minutes and a rule looks at the attribute load.
+// eachSecond changes a configuration so that resources are monitored every second, a start of r1 may take ten
+// minutes, and a rule uses the node attribute "load".
 func eachSecond(config string) string {
 	return strings.NewReplacer(`interval="10s"`, `interval="1s"`,
 		`<op id="r1m"`, `<op id="r1s" name="start" interval="0" timeout="600s"/><op id="r1m"`,
 		`<constraints/>`, `<constraints><rsc_location id="l" rsc="r2"><rule id="lr" score="-1"><expression id="le" attribute="load" operation="lt" value="0"/></rule></rsc_location></constraints>`).Replace(config)
 }
 
-// beat changes a node attribute again and again.
+// beat changes a node attribute periodically.
 func (c *cluster) beat(every time.Duration) {
 	i := 0
 	var next func()
@@ -50,7 +50,7 @@ func (c *cluster) beat(every time.Duration) {
 	next()
 }
 
-// reconfigure changes the configuration again and again, until it is settled.
+// reconfigure changes the configuration periodically until c.settled is set.
 func (c *cluster) reconfigure(every time.Duration) {
 	i := 0
 	var next func()
@@ -70,8 +70,8 @@ func (c *cluster) reconfigure(every time.Duration) {
 	next()
 }
 
-// Options are read alike by all layers: where the policy engine takes a word for
-// false, the controller waits for a node that is cut off.
+// All layers must parse booleans in the same way. If the scheduler considers fencing disabled, the controller has
+// to wait for a partitioned node to stop its resources.
 func TestNothingRunsTwiceHoweverFalseIsSpelled(t *testing.T) {
 	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
 		for seed := range uint64(3) {
@@ -83,20 +83,20 @@ func TestNothingRunsTwiceHoweverFalseIsSpelled(t *testing.T) {
 	}
 }
 
-// A computation takes 200 ms here, and every 100 ms an attribute is another one.
-func TestRecoveryComesWhileAttributesChange(t *testing.T) {
+// A scheduler run takes 200 ms here, and an attribute changes every 100 ms.
+func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 	c := formed(t, 40, eachSecond(plain()))
 	c.computing = 200 * time.Millisecond
 	c.beat(100 * time.Millisecond)
 	c.runFor(2 * time.Second)
 	c.dies("r0")
 	took := c.waitFor("recovery", time.Minute, c.runsOnce("r0"))
-	if took > 2500*time.Millisecond { // a second until the monitor, 400 ms for two computations, the agents' time
+	if took > 2500*time.Millisecond { // This allows 1 s for the monitor, 400 ms for two scheduler runs, and time for the agents.
 		c.fatalf("recovery took %v", took)
 	}
 }
 
-// A start that takes minutes holds up nothing that it has nothing to do with.
+// A start that takes minutes does not delay the recovery of unrelated resources.
 func TestAFailureIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 800+seed, eachSecond(plain()))
@@ -107,7 +107,7 @@ func TestAFailureIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
 		c.runFor(time.Duration(seed) * 100 * time.Millisecond)
 		c.dies("r0")
 		took := c.waitFor("recovery", 10*time.Second, c.runsOnce("r0"))
-		if took > 2*time.Second { // one of it until the monitor
+		if took > 2*time.Second { // The monitor takes up to 1 s to notice the failure.
 			c.fatalf("recovery took %v", took)
 		}
 		if got := c.runningOn("r1"); got != on {
@@ -122,7 +122,7 @@ func TestAFailureIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
 	}
 }
 
-// What ran on a node that is lost starts elsewhere while others are being started.
+// The resources of a lost node are recovered while other resources are still starting.
 func TestALostNodeIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 830+seed, eachSecond(plain()))
@@ -141,9 +141,8 @@ func TestALostNodeIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
 	}
 }
 
-// One failure is one computation, and one more when its recovery has ended at the
-// most.
-func TestOneFailureGivesOneComputation(t *testing.T) {
+// A failure causes one scheduler run, and at most one more after the recovery.
+func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
 	c := formed(t, 860, eachSecond(plain()))
 	c.runFor(5 * time.Second)
 	graphs := c.graphs
@@ -155,9 +154,9 @@ func TestOneFailureGivesOneComputation(t *testing.T) {
 	}
 }
 
-// Monitoring agents write attributes all the time: the policy engine is asked only
-// where something looks at them.
-func TestAnAttributeThatNothingLooksAtIsNoNews(t *testing.T) {
+// Monitoring agents write attributes constantly. Only an attribute that the configuration uses may trigger a
+// scheduler run.
+func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
 	c := formed(t, 865, eachSecond(plain()))
 	graphs := c.graphs
 	c.setAttr("node1", "temperature", "31")
@@ -180,8 +179,7 @@ func TestAnAttributeThatNothingLooksAtIsNoNews(t *testing.T) {
 	}
 }
 
-// A resource that is ill right after each start is tried again and again, with
-// pauses that grow.
+// A resource that fails right after each start is restarted with a growing backoff.
 func TestARepeatedFailureWaitsLongerEachTime(t *testing.T) {
 	c := formed(t, 870, eachSecond(plain()))
 	starts := c.check.starts
@@ -198,8 +196,8 @@ func TestARepeatedFailureWaitsLongerEachTime(t *testing.T) {
 	c.waitFor("rest", time.Minute, func() bool { return c.idle() && c.allRunning() })
 }
 
-// A probe is sent in the expectation that nothing runs. That something does is no failure.
-func TestRepeatedRefreshesDelayNoMonitor(t *testing.T) {
+// A probe expects the resource to be stopped, but finding it running is not a failure.
+func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
 	c := formed(t, 871, plain())
 	for i := range 10 {
 		c.dc().do(step.Cleanup{Token: step.Token(7000 + i), Req: crmd.CleanupRequest{Resource: "r0"}})
@@ -211,8 +209,7 @@ func TestRepeatedRefreshesDelayNoMonitor(t *testing.T) {
 	}
 }
 
-// A monitor whose first run is hours away holds up neither a failure nor the
-// shutdown of a node.
+// A monitor whose first run is hours away delays neither a recovery nor the shutdown of a node.
 func TestNothingWaitsForAMonitorThatStartsLater(t *testing.T) {
 	config := strings.Replace(eachSecond(plain()), `<op id="r1m" name="monitor" interval="1s"/>`,
 		`<op id="r1m" name="monitor" interval="24h" start-delay="3h"/>`, 1)
@@ -226,8 +223,8 @@ func TestNothingWaitsForAMonitorThatStartsLater(t *testing.T) {
 	c.waitFor("shutdown", 10*time.Second, n.left)
 }
 
-// The record of a cancelled monitor goes away before or after the node's answer:
-// neither is news to the DC that had it cancelled.
+// The record of a canceled monitor may be deleted before or after the node's acknowledgment. Neither order may
+// abort the transition that canceled it.
 func TestACancelledMonitorAbortsNothing(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formed(t, 1000+seed, plain())
@@ -243,8 +240,8 @@ func TestACancelledMonitorAbortsNothing(t *testing.T) {
 	}
 }
 
-// A policy engine that never answers is given up.
-func TestAComputationThatHangsIsGivenUp(t *testing.T) {
+// A scheduler run that never finishes times out.
+func TestHungSchedulerRunTimesOut(t *testing.T) {
 	c := formed(t, 890, eachSecond(plain()))
 	c.computing = 24 * time.Hour
 	c.dies("r0")
@@ -253,19 +250,19 @@ func TestAComputationThatHangsIsGivenUp(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, c.runsOnce("r0"))
 }
 
-// Scripts load configurations piece by piece, and write permanent attributes.
-func TestRecoveryComesWhileTheConfigurationChanges(t *testing.T) {
+// Scripts load configurations in many small steps and write permanent attributes, which must not delay a recovery.
+func TestRecoveryProceedsWhileTheConfigurationChanges(t *testing.T) {
 	c := formed(t, 45, eachSecond(plain()))
 	c.computing = 200 * time.Millisecond
 	c.reconfigure(100 * time.Millisecond)
 	c.runFor(2 * time.Second)
 	c.dies("r0")
-	if took := c.waitFor("recovery", time.Minute, c.runsOnce("r0")); took > 2500*time.Millisecond { // as above
+	if took := c.waitFor("recovery", time.Minute, c.runsOnce("r0")); took > 2500*time.Millisecond { // This allows time for the monitor, the scheduler runs and the agents.
 		c.fatalf("recovery took %v", took)
 	}
 }
 
-func TestAResourceThatRunsBetweenItsFailuresIsRecoveredAtOnceEachTime(t *testing.T) {
+func TestOccasionalFailuresAreRecoveredWithoutBackoff(t *testing.T) {
 	c := formed(t, 871, eachSecond(plain()))
 	for range 10 {
 		c.runFor(2 * time.Second)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The executor withdraws a monitor whose resource is forgotten. The transition
-// that began it must not wait for a result that nobody will have.
+// The executor cancels a monitor when its resource is refreshed. The transition that started the monitor must not
+// wait for its result.
 func TestRefreshDuringTheFirstRunOfAMonitorEndsAtOnce(t *testing.T) {
 	c := newCluster(t, 800, 3, plain())
 	c.slow["r0 monitor"] = 2 * time.Second
@@ -35,9 +35,9 @@ func TestRefreshDuringTheFirstRunOfAMonitorEndsAtOnce(t *testing.T) {
 	c.waitFor("refresh", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
 }
 
-// The removal of a resource's history is expected once: what an operator removes soon
-// afterwards has to be probed again.
-func TestARefreshSoonAfterADeletionIsSeen(t *testing.T) {
+// The DC expects the deletion of a resource's history only once. If an administrator deletes the history again
+// soon afterwards, the resource must be probed again.
+func TestRefreshSoonAfterADeletionTriggersAProbe(t *testing.T) {
 	c := formed(t, 810, plain())
 	d := c.dc()
 	d.write(0, func(o *simNode) (cib.Version, error) {

@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// withRemotes adds the remote node far, which r0 prefers, and the guest node inner, which r1
-// does.
+// withRemotes adds the remote node "far", which r0 prefers, and the guest node "inner", which r1 prefers.
 func (c *cluster) withRemotes(params string) *cluster {
 	c.config = strings.NewReplacer("node5", "node5 far", "</resources><constraints/>", `
 <primitive id="far" class="ocf" provider="pacemaker" type="remote"><instance_attributes id="far-p">`+params+`</instance_attributes>
@@ -47,7 +46,7 @@ func (c *cluster) atHome() bool {
 
 func (c *cluster) holderOf(r *simNode) int { return int(r.far.holder[4] - '1') }
 
-// modify changes the configuration as an operator does.
+// modify changes the configuration as an administrator would.
 func (c *cluster) modify(section, xml string) {
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {
 		return o.apply(cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: []byte("<" + section + ">" + xml + "</" + section + ">")})
@@ -55,7 +54,7 @@ func (c *cluster) modify(section, xml string) {
 	c.runFor(20 * time.Millisecond)
 }
 
-func TestWhatRunsOnARemoteNodeIsNotDisturbed(t *testing.T) {
+func TestResourcesOnARemoteNodeAreNotDisturbed(t *testing.T) {
 	for name, fault := range map[string]func(c *cluster, far *simNode){
 		"connection moves": func(c *cluster, far *simNode) {
 			was := far.far.holder
@@ -94,7 +93,7 @@ func TestALostRemoteNodeIsFencedOnceAndConnectedAgain(t *testing.T) {
 		c.cutRemote(far, time.Hour)
 		c.waitFor("r0 elsewhere", 12*time.Second, func() bool { return !far.up && c.allRunning() })
 		if params != "" {
-			c.runFor(10 * time.Minute) // longer than all nodes try at first
+			c.runFor(10 * time.Minute) // This is longer than the first connection attempts of all nodes together.
 		}
 		c.bootRemote(far)
 		c.waitFor("back", time.Minute, c.atHome)
@@ -143,7 +142,7 @@ func TestAGuestIsRecoveredByItsContainer(t *testing.T) {
 func TestRandomFaultsWithRemoteNodesNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds/4, func(t *testing.T, seed uint64) {
 		c := newRandomCluster(t, seed)
-		c.config = fencing3() // a guest runs on when its host is only cut off from disks
+		c.config = fencing3() // A guest would keep running if its host were only cut off from its disks.
 		c.withRemotes([]string{"", reconnects}[seed/3%2])
 		c.breakAtRandom(func(i int) {
 			switch r, kind := c.remotes[i%2], c.rng.IntN(14); {
@@ -162,7 +161,7 @@ func TestRandomFaultsWithRemoteNodesNeverMakeAResourceActiveTwice(t *testing.T) 
 			case kind == 4:
 				c.hangs[all[i%2]+" "+[]string{"start", "monitor", "stop"}[c.rng.IntN(3)]+" "+r.name] = true
 			case kind == 5:
-				if r.lrm.active[all[i%2]] { // a start that is under way would revive it behind the checker's back
+				if r.lrm.active[all[i%2]] { // A start in progress would revive the resource without the checker's knowledge.
 					r.lrm.end(all[i%2])
 				}
 			case c.dc() != nil:

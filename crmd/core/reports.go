@@ -76,7 +76,7 @@ func (c *Core) confirmLate(n *peer.Node) bool {
 	r := v.Record(n)
 	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
 	if confirmed {
-		v.Log(step.Warn, "a node was lost as its fence device answered, and ran nothing since its reboot; it counts as fenced",
+		v.Log(step.Warn, "a rebooted node that runs no resources was lost when its fence device reported success; treating it as fenced",
 			"node", n.Name)
 	}
 	return confirmed
@@ -119,11 +119,11 @@ func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
 	e.ID = c.view.Cfg.NewID()
 	switch verdict {
 	case nodes.LeftTooLate:
-		e.Why = "the node ran on after device " + e.Device + " said that it worked, and is lost now"
+		e.Why = "the node kept running after device " + e.Device + " reported success, and has been lost since"
 	case nodes.Rejoined:
 		e.Why = "the node is a member of the cluster again"
 	case nodes.StillInRing:
-		e.Why = "device " + e.Device + " says that it worked, and the node is in the ring still"
+		e.Why = "device " + e.Device + " reported success, but the node is still in the ring"
 	}
 	if verdict != nodes.Repeat {
 		e.State, e.Joined, e.Completed = fencing.StateFailed, false, c.view.Now.Wall

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// The executor dies while a resource moves, alone or with the controller: the operation
-// that it was carrying out has no result. That is nobody's failure.
-func TestAnExecutorThatDiesDuringAnOperationFencesNobody(t *testing.T) {
+// The executor dies while a resource moves, with or without the controller. Its current operation then has no
+// result, which must not count as a failure.
+func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formed(t, 1300+seed, fencing3())
 		on := c.runningOn("r0")
@@ -36,9 +36,8 @@ func TestAnExecutorThatDiesDuringAnOperationFencesNobody(t *testing.T) {
 	}
 }
 
-// A controller is told to stop right after it was killed and started again, before it
-// has joined the others: it leaves in good order all the same.
-func TestAControllerThatIsStoppedWhileItStartsLeavesInOrder(t *testing.T) {
+// A restarted controller is told to stop before it has joined the cluster. It must still leave cleanly.
+func TestControllerStoppedDuringStartupLeavesCleanly(t *testing.T) {
 	for i := range 3 {
 		for _, after := range []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 7 * time.Millisecond} {
 			c := formed(t, 1350+uint64(i), fencing3())

@@ -64,7 +64,7 @@ func TestSelfStopEmptiesGuestBeforeItsContainer(t *testing.T) {
 	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")
-			c.spares = true // the host outlives its fencing
+			c.spares = true // The host keeps running after its fencing.
 			guest := c.remote("inner")
 			host := guest.far.host
 			c.slow["r1 stop"], c.slow["vm stop"] = 2*time.Second, time.Second

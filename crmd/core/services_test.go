@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// Resources of a cluster with services.
+// The resources that withServices adds.
 const (
 	cloned    = "db"
 	unmanaged = "spare"
 )
 
-// An order has one resource rest on another on the same node.
+// An order makes one resource depend on another on the same node.
 type order struct{ first, do, undo, then string }
 
-// withServices has r1 rest on r0, and that on the promoted one of a clone with notifications;
-// r2 migrates, and one more resource is not managed.
+// withServices makes r1 depend on r0, and r0 on the promoted instance of a clone with notifications. It also lets
+// r2 migrate and adds an unmanaged resource.
 func (c *cluster) withServices() {
 	c.orders = []order{{cloned, "promote", "demote", "r0"}, {"r0", "start", "stop", "r1"}}
 	c.config = strings.NewReplacer(`<primitive id="r0"`, `<group id="g"><primitive id="r0"`, `<primitive id="r2"`, `</group><primitive id="r2"`,

@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// --- effects
+// This file executes the controllers' actions.
 
 func (n *simNode) effect(e step.Action) {
 	c := n.c
@@ -87,7 +87,7 @@ func (n *simNode) effect(e step.Action) {
 				n.do(step.TimerFired{Name: e.Name})
 			}
 		})
-	case step.StopCompute: // the answer comes all the same, and holds up no other
+	case step.StopCompute: // The simulated run still answers, and does not delay the next one.
 		delete(n.last, "pengine")
 	case step.StopTimer:
 		n.timers[e.Name]++
@@ -150,10 +150,10 @@ func (n *simNode) effectMore(e step.Action) {
 	}
 }
 
-// opAttr stands for the update of a node attribute.
+// opAttr is a pseudo operation for the update of a node attribute.
 const opAttr cib.Op = "attribute"
 
-// loses refuses a write where the test says so: it does not count.
+// loses refuses a write if the test asks for that, and reports whether it did.
 func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	if n.c.uncertain == nil || !n.c.uncertain(n, req) {
 		return false
@@ -163,7 +163,7 @@ func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	return true
 }
 
-// answered is a write whose answer gets lost now and then, though it counts.
+// answered wraps a write so that its reply is sometimes lost although the write is applied.
 func (c *cluster) answered(n *simNode, apply func(*simNode) (cib.Version, error)) func(*simNode) (cib.Version, error) {
 	if c.unanswered == nil || !c.unanswered() {
 		return apply
@@ -240,8 +240,7 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 	})
 }
 
-// cutOff takes the disks from a node, or gives them back. What runs there without them
-// does no harm.
+// cutOff revokes or restores a node's access to its disks. Resources that run without their disks are harmless.
 func (c *cluster) cutOff(target string, off bool) {
 	if off {
 		c.fenced[target]++
@@ -261,14 +260,14 @@ func (c *cluster) cutOff(target string, off bool) {
 	}
 }
 
-// inRingWith reports whether a node runs in the ring of another one.
+// inRingWith reports whether the target is running and in the same ring as n.
 func (c *cluster) inRingWith(n *simNode, target string) bool {
 	return slices.ContainsFunc(c.nodes, func(o *simNode) bool {
 		return o.name == target && o.up && !o.noBus && c.part[o.i] == c.part[n.i]
 	})
 }
 
-// write orders a change of the CIB among the nodes of the partition.
+// write applies a CIB change on all nodes of the partition, in one order.
 func (n *simNode) write(t step.Token, apply func(*simNode) (cib.Version, error)) {
 	c := n.c
 	gen, crm := n.gen, n.crmGen
@@ -313,7 +312,8 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	return ch.out.Result.Version, nil
 }
 
-// A change is what a request makes of a document. Nodes with the same one share it.
+// A change caches the result of applying a request to a document, so that nodes with the same document can share
+// it.
 type change struct {
 	of   *etree.Element
 	req  cib.Request
@@ -344,7 +344,7 @@ func (n *simNode) begin(e step.Begin) {
 }
 
 func (n *simNode) steps(out machine.Output) {
-	run := n.mGen // a former run is not heard any more
+	run := n.mGen // Steps of an earlier transition are ignored.
 	tell := func(s transition.Step) {
 		n.laterIf("te", 0, func() bool { return n.mGen == run }, step.TransitionStep{Step: s})
 	}

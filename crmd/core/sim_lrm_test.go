@@ -22,20 +22,19 @@ const dummyMetadata = `<?xml version="1.0"?>
 <parameter name="fake" reloadable="1"><content type="string"/></parameter>
 </parameters><actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`
 
-// simLRM is the executor's real queue around agents whose resources are flags, and whose
-// every action takes a while.
+// simLRM runs the executor's real queue with fake agents, whose actions take simulated time.
 type simLRM struct {
 	n        *simNode
 	boot     string
-	life     int // of the executor
+	life     int // counts the executor's restarts
 	core     *queue.Core
 	runs     map[queue.Run]lrmd.Op
-	tick     time.Duration // the latest that was asked for
+	tick     time.Duration // the time of the latest tick that the queue requested
 	active   map[string]bool
 	promoted map[string]bool
-	diskless map[string]bool // a fence device has taken the disks from under them
-	// last is the latest action that ended for each resource since the machine booted;
-	// a probe counts only as the first.
+	diskless map[string]bool // resources whose disks a fence device has cut off
+	// last is the latest finished action of each resource since the machine booted. A probe is recorded only if it
+	// is the first action.
 	last map[string]string
 	// intercept, if set, sees each request first and reports whether it has dealt with it.
 	intercept func(step.Execute) bool
@@ -47,7 +46,7 @@ func newSimLRM(n *simNode) *simLRM {
 	return l
 }
 
-// begin starts an executor on a journal. Nobody watches it yet.
+// begin starts an executor from a journal. No controller is watching it yet.
 func (l *simLRM) begin(journal queue.Saved) {
 	l.life++
 	l.boot = fmt.Sprintf("%s.%d.%d", l.n.name, l.n.gen, l.life)
@@ -82,7 +81,7 @@ func (l *simLRM) cancel(rsc, action string, every time.Duration) bool {
 
 func (l *simLRM) forget(rsc string) { l.apply(l.core.Forget(l.n.c.now, rsc)) }
 
-// whileAlive returns f as something that ends with this executor.
+// whileAlive wraps f so that it does nothing once this executor has died.
 func (l *simLRM) whileAlive(f func()) func() {
 	gen, life := l.n.gen, l.life
 	return func() {
@@ -115,8 +114,7 @@ func (l *simLRM) finish(run queue.Run, res lrmd.Result) {
 	l.apply(l.core.Finished(l.n.c.now, run, res))
 }
 
-// run carries one action out; its effect on the world begins at once and, for a
-// stop, ends with it.
+// run executes one action. A start takes effect when it begins, and a stop when it ends.
 func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	c, n := l.n.c, l.n
 	c.mayRun(l, op)
@@ -145,12 +143,12 @@ func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	}
 	l.afterAnswer(op, takes, l.whileAlive(func() {
 		switch _, runs := l.runs[run]; {
-		case !runs: // killed
+		case !runs: // The agent was killed.
 			return
 		case status == lrmd.StatusTimeout:
 			rc = 1
 			if op.Action != "stop" && c.rng.IntN(2) == 0 {
-				l.act(op) // it did its work before it hung
+				l.act(op) // The agent did its work before it hung.
 			}
 		case !forced:
 			rc = l.act(op)
@@ -161,10 +159,10 @@ func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	}))
 }
 
-// promotedOf is what the checker calls the promoted role of a resource.
+// promotedOf returns the checker's name for the promoted role of a resource.
 func promotedOf(rsc string) string { return rsc + " promoted" }
 
-// act is the agent.
+// act simulates the resource agent and returns its exit code.
 func (l *simLRM) act(op lrmd.Op) int {
 	if op.Agent.IsConnection() {
 		return l.connect(op)
@@ -206,7 +204,7 @@ func (l *simLRM) end(rsc string) {
 func (l *simLRM) monitor(op lrmd.Op) int {
 	switch {
 	case !l.active[op.Resource]:
-		if op.Interval == 0 { // shows that a start which was cut short has left nothing
+		if op.Interval == 0 { // A probe shows that an interrupted start has left nothing running.
 			l.n.c.check.stop(op.Resource, l.n.name)
 		}
 		return 7
@@ -223,11 +221,11 @@ func (l *simLRM) monitor(op lrmd.Op) int {
 	return 0
 }
 
-// forgetAll is an executor that was stopped in good order and started again.
+// forgetAll simulates a clean restart of the executor, which loses its history.
 func (l *simLRM) forgetAll() { l.begin(l.core.Left()) }
 
-// restart kills the executor and starts it again: what was in flight is lost,
-// whether it took effect or not; recurring operations go on.
+// restart kills and restarts the executor. Running operations are lost, whether or not they took effect. Recurring
+// operations continue.
 func (l *simLRM) restart() {
 	c := l.n.c
 	c.tracef("executor of %s restarts, %d in flight", l.n.name, len(l.runs))
@@ -241,8 +239,8 @@ func (l *simLRM) restart() {
 	l.n.later("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: l.snapshot()})
 }
 
-// checker is the outside witness: it knows the truth about what is active and
-// who is dead.
+// The checker observes the cluster from outside. It knows which resources are really active and which machines are
+// down.
 type checker struct {
 	active    map[string]map[string]bool // resource → nodes
 	violation string
@@ -253,7 +251,7 @@ func newChecker() checker { return checker{active: map[string]map[string]bool{}}
 
 func (k *checker) start(rsc, node string) {
 	if isDevice(rsc) {
-		return // may run on the way to fence a node that had it
+		return // A fence device may start before the node that last had it is fenced.
 	}
 	k.starts++
 	m := k.active[rsc]

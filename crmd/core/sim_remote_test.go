@@ -12,22 +12,23 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// farSide is what a remote node has besides its executor.
+// farSide holds the state of a remote node, apart from its executor.
 type farSide struct {
-	container string   // the resource that a guest is
-	host      *simNode // where that runs
+	container string   // the container resource of a guest node
+	host      *simNode // the node that runs the container
 	holder    string
 	session   *session
-	cut       bool // from the network
+	cut       bool // the node is cut off from the network
 	leaves    bool
 }
 
-// A session is a controller's attachment, live while the remote node has it as its own.
+// A session is a controller's attachment to a remote node. It is live while the remote node accepts that
+// controller.
 type session struct {
 	by, to *simNode
 	on     step.Machine
 	live   bool
-	calls  []step.Action // that wait for it to be live
+	calls  []step.Action // requests that wait for the session to become live
 	heard  time.Duration
 }
 
@@ -90,7 +91,7 @@ func (c *cluster) allConnected() bool {
 
 func (n *simNode) answers() bool { return n.up && !n.far.cut }
 
-// launch boots a guest, or switches it off, with its container.
+// launch boots or powers off a guest when its container starts or stops.
 func (l *simLRM) launch(op lrmd.Op) {
 	for _, r := range l.n.c.remotes {
 		switch {
@@ -104,7 +105,8 @@ func (l *simLRM) launch(op lrmd.Op) {
 	}
 }
 
-// afterAnswer ends an operation after a time; one of a connection waits for its machine.
+// afterAnswer finishes an operation after a delay. An operation of a connection resource also waits for the remote
+// node to answer.
 func (l *simLRM) afterAnswer(op lrmd.Op, takes time.Duration, end func()) {
 	c := l.n.c
 	until := c.now + op.Timeout
@@ -120,7 +122,7 @@ func (l *simLRM) afterAnswer(op lrmd.Op, takes time.Duration, end func()) {
 	c.after(takes, look)
 }
 
-// connect is the agent of connections.
+// connect simulates the agent of a connection resource.
 func (l *simLRM) connect(op lrmd.Op) int {
 	r := l.n.c.remote(op.Resource)
 	holds := r.answers() && r.far.holder == l.n.name
@@ -152,7 +154,7 @@ func (l *simLRM) connect(op lrmd.Op) int {
 	return 0
 }
 
-// remoteEffect reports whether an action is for a remote node, and then carries it out.
+// remoteEffect executes an action if it is for a remote node, and reports whether it was.
 func (n *simNode) remoteEffect(a step.Action) bool {
 	var on step.Machine
 	switch a := a.(type) {
@@ -192,7 +194,7 @@ func (s *session) flush() {
 	s.calls = nil
 }
 
-// beat notices that a session has ended, and begins the next.
+// beat detects that a session has ended, and starts the next one.
 func (s *session) beat() {
 	c, far := s.by.c, s.to.far
 	switch {
@@ -217,7 +219,7 @@ func (s *session) beat() {
 	c.after(200*time.Millisecond, s.beat)
 }
 
-// forward sends what a remote node's executor says to who is attached.
+// forward sends an event from a remote node's executor to the attached controller.
 func (n *simNode) forward(d time.Duration, ev step.Event) {
 	s := n.far.session
 	if s == nil || !s.wanted() {

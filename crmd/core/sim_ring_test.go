@@ -27,7 +27,7 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 	return v
 }
 
-// membership tells everybody of a new ring: views and configuration changes.
+// membership delivers the quorum views and configuration changes for the current rings to all nodes.
 func (c *cluster) membership() {
 	if c.ringWaits {
 		c.postponed = append(c.postponed, c.membership)
@@ -56,8 +56,8 @@ func (c *cluster) partitions() []int {
 	return slices.Compact(list)
 }
 
-// groupChange delivers a configuration change to the controllers of a
-// partition. Each compares it with the members that it knew.
+// groupChange delivers a configuration change to the controllers of a partition. The joined and left members are
+// computed for each controller separately.
 func (c *cluster) groupChange(left []messaging.MemberChange, part int) {
 	if c.ringWaits {
 		c.postponed = append(c.postponed, func() { c.groupChange(left, part) })
@@ -122,7 +122,7 @@ func (c *cluster) send(n *simNode, m *wire.Message) {
 	}
 }
 
-// split puts nodes into partitions; heal brings them together.
+// split assigns the nodes to partitions until heal is called.
 func (c *cluster) split(part map[int]int) {
 	c.tracef("partition %v", part)
 	c.notice()
@@ -140,7 +140,7 @@ func (c *cluster) heal() {
 	c.tracef("heal")
 	c.notice()
 	c.part = map[int]int{}
-	// The CIBs meet, before the groups or after: the best version wins.
+	// The CIBs merge before or after the groups do, and the highest version wins.
 	var best *simNode
 	for _, n := range c.nodes {
 		if n.up && (best == nil || operation.VersionOf(best.root).Compare(operation.VersionOf(n.root)) < 0) {
@@ -166,8 +166,8 @@ func (c *cluster) ringGoesOn() {
 	}
 }
 
-// notice has a partition show before it ends, where it has cost a member a message: a ring
-// loses none without a change of the membership.
+// notice makes a partition visible before it heals if a member has missed a message. A real ring never loses a
+// message without a membership change.
 func (c *cluster) notice() {
 	if c.missed {
 		c.membership()

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// decide is the project's own policy engine, without its daemon.
+// decide runs the real scheduler in process.
 func decide(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply) {
 	res, err := sched.Schedule(sched.Input{CIB: root, Now: now})
 	if err != nil {

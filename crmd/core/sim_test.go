@@ -28,8 +28,8 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// A cluster is N whole controllers with simulated rings, CIBs, executors, policy
-// engines and real transition machines, driven from one seed.
+// A cluster runs real controllers, schedulers and transition machines with a simulated ring, CIB and agents. One
+// seed determines the whole run.
 type cluster struct {
 	t       *testing.T
 	seed    uint64
@@ -39,67 +39,66 @@ type cluster struct {
 	seq     int
 	nodes   []*simNode
 	remotes []*simNode
-	// stalls is until when no write gets through, because the ring is broken and nobody knows yet.
+	// stalls is the time until which writes are blocked, because the ring is broken and has not noticed yet.
 	stalls time.Duration
-	// ringWaits: no ring forms before a member whose daemon died is back or given up.
+	// ringWaits delays the next ring until a member whose daemon died has returned or timed out.
 	ringWaits bool
 	postponed []func()
-	missed    bool        // a message has not reached a member of its sender's group
+	missed    bool        // a member has missed a message from its group
 	part      map[int]int // node index → partition
 	ring      uint64
 	client    uint64
 	config    string
 	log       []string
 	check     checker
-	// fenceOK tells whether a fence device works.
+	// fenceOK reports whether fencing a target succeeds.
 	fenceOK func(target string) bool
 	fenced  map[string]int
-	// fenceRuns are the actions that devices were asked for.
+	// fenceRuns lists the actions that devices were asked to run.
 	fenceRuns []step.RunFence
 	// fenceLate is how long after its effect a fence device answers.
 	fenceLate time.Duration
-	reboots   bool // a machine that was fenced boots again soon
+	reboots   bool // fenced machines reboot soon
 	bootIDs   bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
-	resets    int  // machines that reset themselves
-	// spares tells that fence devices say they worked, and did not; deadDevice is one
-	// that never answers in time.
+	resets    int  // the number of machines that have reset themselves
+	// spares makes the fence devices report false successes. The device named deadDevice always times out.
 	spares     bool
 	deadDevice string
-	lied       time.Duration // when a device did last
-	settled    bool          // nobody changes the configuration any more
+	lied       time.Duration // when a device last reported a false success
+	settled    bool          // stops the periodic configuration changes
 	schedule   func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply)
 	failures   map[string]int           // "RSC ACTION NODE" → exit code
 	slow       map[string]time.Duration // "RSC ACTION" → how long it takes
-	// writeTakes is how long changes of the CIB take that a node asks for, where
-	// it is more than usual.
+	// writeTakes is the duration of the CIB writes of each node that is slower than usual.
 	writeTakes map[string]time.Duration
-	// lose tells whether a message does not reach a node.
+	// lose reports whether to drop a message on its way to a node.
 	lose func(from, to *simNode, m *wire.Message) bool
-	// uncertain reports whether a write is lost and its outcome unknown.
+	// uncertain reports whether to lose a write and report its outcome as unknown.
 	uncertain func(n *simNode, req cib.Request) bool
-	// unanswered reports whether a write counts and its answer is lost.
+	// unanswered reports whether to apply a write and lose its reply.
 	unanswered func() bool
 	graphs     int
-	misplans   bool               // so that executors are right to refuse starts
-	grounds    []certificate.Kind // of the last start
-	told       []string           // what alert agents were told, each with the node that did
-	change     change             // the last one of a CIB
+	misplans   bool               // plans are wrong on purpose, so executors may refuse starts
+	grounds    []certificate.Kind // the grounds in the certificate of the last start
+	told       []string           // the alerts that were sent, each with its sender
+	change     change             // the last CIB change, cached
 	series     operation.Series
-	// computing is how long the policy engine takes over the usual.
+	// computing is the extra time that each scheduler run takes.
 	computing time.Duration
-	// sick are resources whose monitors fail though they run.
+	// sick holds the resources whose monitors fail although they are running.
 	sick map[string]bool
-	// hangs are operations on nodes that never end: "RSC ACTION NODE".
+	// hangs holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
-	// reasons is when something last happened to a node for which it may be fenced.
-	judged  bool // a fencing without a reason is a fault
-	reasons map[string]time.Duration
-	named   map[string]time.Duration // when a log last said why a node is to be fenced
-	since   map[string]time.Duration // when things began that must not last
-	lawful  bool                     // the laws are checked
-	orders  []order
-	verbose bool
-	record  bool // the log has all that the controllers do
+	// The following fields support the checks. The map reasons holds the time of each node's latest cause for
+	// fencing.
+	judged           bool // a fencing without a cause fails the test
+	reasons          map[string]time.Duration
+	named            map[string]time.Duration // when a log last named a cause for fencing each node
+	since            map[string]time.Duration // when each temporary violation began
+	checksInvariants bool                     // the invariants are checked
+	orders           []order
+	verbose          bool
+	record           bool // every action of the controllers is logged
 }
 
 type simEvent struct {
@@ -130,14 +129,14 @@ type simNode struct {
 	name       string
 	up         bool // the machine runs
 	crm        bool // its controller runs
-	gen        int  // of the machine
-	crmGen     int  // of the controller
+	gen        int  // counts the machine's boots
+	crmGen     int  // counts the controller's restarts
 	core       *Core
 	member     messaging.MemberID
-	knows      []messaging.MemberID // the members that it was told of
+	knows      []messaging.MemberID // the group members that the controller has been told of
 	inGroup    bool
 	noBus      bool     // its messaging daemon is gone
-	held       []func() // writes that wait for it
+	held       []func() // writes that wait for the messaging daemon
 	root       *etree.Element
 	table      attrs.Table
 	lrm        *simLRM
@@ -147,10 +146,10 @@ type simNode struct {
 	last       map[string]time.Duration
 	ids        int
 	exited     error
-	waits      string // for what, as it said last while it was to stop
+	waits      string // what the node's shutdown last reported waiting for
 	replies    map[step.Token]error
-	far        *farSide // of a remote node
-	feeds      int      // of its watchdog
+	far        *farSide // set for a remote node
+	feeds      int      // counts the feeds of the watchdog
 	noWatchdog bool
 	sbd        simMailbox
 	sessions   map[step.Machine]*session
@@ -185,7 +184,7 @@ func (c *cluster) tracef(format string, args ...any) {
 	}
 }
 
-// runFor lets virtual time pass.
+// runFor advances the simulated time.
 func (c *cluster) runFor(d time.Duration) {
 	until := c.now + d
 	for len(c.queue) > 0 && c.queue[0].at <= until {
@@ -231,7 +230,7 @@ func (c *cluster) waitFor(what string, limit time.Duration, cond func() bool) ti
 	return 0
 }
 
-// showCIB puts the DC's document into the log of a seed that runs alone.
+// showCIB logs the DC's CIB if the test runs a single seed.
 func (c *cluster) showCIB() {
 	if d := c.dc(); d != nil && *simSeed != 0 {
 		c.tracef("%s", document.Format(d.root))
@@ -242,7 +241,7 @@ func (c *cluster) jitter(most time.Duration) time.Duration {
 	return time.Duration(c.rng.Int64N(int64(most) + 1))
 }
 
-// --- machines
+// The simulated machines.
 
 func (c *cluster) boot(i int) {
 	n := c.nodes[i]
@@ -292,7 +291,7 @@ func (n *simNode) startCRM() {
 
 func (c *cluster) time() step.Time { return step.Time{Mono: c.now, Wall: epoch.Add(c.now)} }
 
-// do hands one event to the controller and carries out what it asks for.
+// do passes one event to the controller and executes the resulting actions.
 func (n *simNode) do(ev step.Event) {
 	if !n.up || !n.crm {
 		return
@@ -305,7 +304,7 @@ func (n *simNode) do(ev step.Event) {
 	}
 }
 
-// wordsOf describes an action, the same way each time.
+// wordsOf returns a deterministic description of an action.
 func wordsOf(a step.Action) string {
 	switch a := a.(type) {
 	case step.Write:
@@ -321,7 +320,7 @@ func wordsOf(a step.Action) string {
 	return fmt.Sprintf("%T", a)
 }
 
-// later delivers to the controller after a while, in order for each channel.
+// later delivers an event to the controller after a delay. Events on the same channel stay in order.
 func (n *simNode) later(channel string, d time.Duration, ev step.Event) {
 	if n.far != nil {
 		n.forward(d, ev)
@@ -359,8 +358,7 @@ func (c *cluster) crash(i int) {
 	c.after(time.Second, c.membership)
 }
 
-// killCRM ends the controller alone; its supervisor starts it again after a
-// while.
+// killCRM kills only the controller. Its supervisor restarts it after the given delay.
 func (c *cluster) killCRM(i int, back time.Duration) {
 	n := c.nodes[i]
 	if !n.up || !n.crm {
@@ -380,14 +378,13 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 	})
 }
 
-// reasonLasts is how long after its cause a fencing may come: attempts fail, and
-// devices wait for each other.
+// reasonLasts is how long after its cause a fencing may happen. It allows for failed attempts and busy devices.
 const reasonLasts = 3 * time.Minute
 
-// blame notes a reason to fence a node.
+// blame records a cause for fencing a node.
 func (c *cluster) blame(node string) { c.reasons[node] = c.now }
 
-// --- what tests ask
+// Queries for the tests.
 
 func (c *cluster) dc() *simNode {
 	for _, n := range c.nodes {
@@ -398,7 +395,7 @@ func (c *cluster) dc() *simNode {
 	return nil
 }
 
-// idle tells whether each partition with a DC has nothing left to do.
+// idle reports whether every DC is idle.
 func (c *cluster) idle() bool {
 	for _, n := range c.nodes {
 		if !n.up || !n.crm {

@@ -16,7 +16,7 @@ func formedWithServices(t *testing.T, seed uint64, edit func(string) string) *cl
 	c.withServices()
 	c.config = edit(c.config)
 	c.bootAndRest().runFor(30 * time.Second)
-	c.lawful = true
+	c.checksInvariants = true
 	return c
 }
 
@@ -46,7 +46,7 @@ func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
 	c.startRefresh("r1")
 	c.runFor(time.Second)
 	old := c.banPromoted()
-	c.runUnfenced(2 * time.Minute) // a demotion under the running r0 would break the order
+	c.runUnfenced(2 * time.Minute) // Demoting while r0 runs would break the order constraint.
 	if c.nodeRunning("r0") == old {
 		c.fatalf("r0 has not followed the promoted role")
 	}

@@ -53,7 +53,7 @@ func (c *Core) watchTrial(witnessed bool) {
 		left = t.Span
 	}
 	c.trial.due, c.trial.restored = v.Now.Mono+left, witnessed && left == 0
-	v.Log(step.Info, "a commit waits for confirmation", "epoch", t.Epoch, "left", left.String())
+	v.Log(step.Info, "a commit is waiting for confirmation", "epoch", t.Epoch, "left", left.String())
 	v.Emit(step.SetTimer{Name: timerTrial, At: c.trial.due})
 }
 
@@ -71,7 +71,7 @@ func (c *Core) trialOver() {
 	w.pause = min(2*w.pause, trialRetryMost)
 	diff, err := c.trialEnd()
 	if err != nil {
-		v.Log(step.Error, "an unconfirmed commit cannot be taken back; correct it by hand, then run crm configure confirm", "error", err.Error())
+		v.Log(step.Error, "cannot roll back an unconfirmed commit; correct it by hand, then run crm configure confirm", "error", err.Error())
 		return
 	}
 	v.Emit(step.Write{Token: v.NextToken(), Req: cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: trial.Client}})
@@ -83,7 +83,7 @@ func (c *Core) trialEnd() (*etree.Element, error) {
 	}
 	diff, lost, err := trial.TakeBack(c.view.Root)
 	if err == nil {
-		c.view.Log(step.Warn, "taking back a commit that was not confirmed", "later_changes_lost", strings.Join(lost, " "))
+		c.view.Log(step.Warn, "rolling back a commit that was not confirmed", "later_changes_lost", strings.Join(lost, " "))
 	}
 	return diff, err
 }

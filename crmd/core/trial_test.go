@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// patchFrom has a node's client send a patchset.
+// patchFrom applies a patchset as a client on the node would.
 func (n *simNode) patchFrom(diff *etree.Element, err error) {
 	if err != nil {
 		n.c.fatalf("%v", err)
@@ -26,7 +26,7 @@ func (n *simNode) patchFrom(diff *etree.Element, err error) {
 	})
 }
 
-// stopOnTrial stops r0 for a minute by a commit whose author's clock is off by skew.
+// stopOnTrial stops r0 with a commit that must be confirmed within a minute. The author's clock is off by skew.
 func (n *simNode) stopOnTrial(skew time.Duration) {
 	after := document.Clone(n.root)
 	meta := document.Add(document.ByID(after, "primitive", "r0"), "meta_attributes", "id", "m")
@@ -45,7 +45,7 @@ func (c *cluster) staysStopped(d time.Duration) {
 	}
 }
 
-func TestAnUnconfirmedCommitIsTakenBackOnTime(t *testing.T) {
+func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
 	for name, trouble := range map[string]func(*cluster){
 		"the committer's clock is wrong": func(c *cluster) { c.dc().stopOnTrial(-time.Hour) },
 		"the committing DC dies": func(c *cluster) {
@@ -72,7 +72,7 @@ func TestAnUnconfirmedCommitIsTakenBackOnTime(t *testing.T) {
 	}
 }
 
-func TestANodeThatMissedTheConfirmationTakesNothingBack(t *testing.T) {
+func TestNodeThatMissedTheConfirmationDoesNotRollBack(t *testing.T) {
 	c := formed(t, 1501, plain())
 	n := c.dc()
 	n.stopOnTrial(0)
@@ -83,7 +83,7 @@ func TestANodeThatMissedTheConfirmationTakesNothingBack(t *testing.T) {
 	c.staysStopped(time.Minute)
 }
 
-func TestABackupMadeDuringATrialIsRestoredAsItIs(t *testing.T) {
+func TestBackupWithAnUnconfirmedCommitIsRestoredUnchanged(t *testing.T) {
 	c := formed(t, 1502, plain())
 	n := c.dc()
 	n.stopOnTrial(0)

@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// killMessaging ends the messaging daemon of a node; its supervisor starts it again
-// after a while, and the controller joins the group again. Until then nothing of
-// the CIB can be written there.
+// killMessaging kills the messaging daemon of a node. The supervisor restarts it after the given delay, and the
+// controller then rejoins the group. Until then, the node cannot write to the CIB.
 func (c *cluster) killMessaging(i int, back time.Duration) {
 	n := c.nodes[i]
 	c.tracef("messaging daemon of %s killed", n.name)
@@ -24,7 +23,7 @@ func (c *cluster) killMessaging(i int, back time.Duration) {
 	c.part = map[int]int{i: 9}
 	n.do(step.GroupLost{})
 	c.ringWaits = true
-	if back > time.Second { // the token timeout
+	if back > time.Second { // The outage exceeds the token timeout.
 		c.after(time.Second, func() {
 			c.ringGoesOn()
 			c.membership()
@@ -53,9 +52,8 @@ func (c *cluster) attrOf(node, name string) string {
 	return v.Seen.Attr(v.Peers.ByName(node).UUID(), name)
 }
 
-// The attributes of a node whose controller has run all the time are those of its
-// present life, whatever happened to the ring.
-func TestAttributesOutliveTheMessagingDaemon(t *testing.T) {
+// A node keeps its transient attributes as long as its controller keeps running, whatever happens to the ring.
+func TestAttributesSurviveARestartOfTheMessagingDaemon(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 900+uint64(i), plain())
 		n := c.nodes[i]
@@ -74,7 +72,7 @@ func TestAttributesOutliveTheMessagingDaemon(t *testing.T) {
 	}
 }
 
-func TestAttributesEndWithTheMachine(t *testing.T) {
+func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
 	c := formed(t, 910, plain())
 	i := (c.dc().i + 1) % 3
 	n := c.nodes[i]
@@ -94,8 +92,8 @@ func TestAttributesEndWithTheMachine(t *testing.T) {
 	}
 }
 
-// Its successor has to know that the DC's own machine was booted.
-func TestAttributesEndWithTheMachineOfTheDC(t *testing.T) {
+// The next DC has to notice that the previous DC's machine has rebooted.
+func TestTransientAttributesOfTheDCAreDeletedAfterAReboot(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formed(t, 911+seed, plain())
 		dc := c.dc()
@@ -110,9 +108,9 @@ func TestAttributesEndWithTheMachineOfTheDC(t *testing.T) {
 	}
 }
 
-// A monitor that is stopped before its first result leaves nothing pending. That
-// happens where the DC that began it is gone: its successor does not wait for it.
-func TestAMonitorThatWasCutShortIsNotPending(t *testing.T) {
+// A monitor that is canceled before its first result must not stay pending. This happens if the DC that started
+// the monitor is gone, because the next DC does not wait for it.
+func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c := formed(t, 920, plain())
 	on := c.runningOn("r0")
 	if c.dc().name == on {
@@ -131,8 +129,7 @@ func TestAMonitorThatWasCutShortIsNotPending(t *testing.T) {
 	c.historiesAreTrue()
 }
 
-// The CIB's answer that nobody knows whether a write is in effect is no reason to
-// forget a failure.
+// A failure must not be forgotten because the CIB reported the outcome of its write as unknown.
 func TestAResultWhoseWriteIsUncertainIsNotForgotten(t *testing.T) {
 	c := formed(t, 930, plain())
 	c.dies("r0")
@@ -148,7 +145,7 @@ func TestAResultWhoseWriteIsUncertainIsNotForgotten(t *testing.T) {
 	c.historiesAreTrue()
 }
 
-// A machine that was replaced under its name has another id, and one entry.
+// A replacement machine with the same name and another ID ends up with exactly one node entry.
 func TestANodeWithANewIDTakesOverItsEntry(t *testing.T) {
 	c := newCluster(t, 940, 3, plain())
 	c.boot(0)
@@ -189,8 +186,7 @@ func TestANodeWithANewIDTakesOverItsEntry(t *testing.T) {
 	c.waitFor("shutdown", 10*time.Second, n.left)
 }
 
-// Where nothing is fenced, a node whose messaging daemon does not come back is the
-// only one that can keep its resources from running twice.
+// Without fencing, a node whose messaging daemon stays away must stop its own resources, or they would run twice.
 func TestANodeWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 950+uint64(i), plain())
@@ -206,8 +202,8 @@ func TestANodeWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) {
 	}
 }
 
-// The DC records that an operation had no result in time. The node does not know of
-// that record, and a clean-up takes it away all the same.
+// The DC records that an operation has timed out. The node does not know that record, but a cleanup must still
+// remove it.
 func TestACleanupForgetsWhatTheDCRecorded(t *testing.T) {
 	c := formed(t, 990, plain())
 	on := c.runningOn("r0")
@@ -229,8 +225,8 @@ func TestACleanupForgetsWhatTheDCRecorded(t *testing.T) {
 	}
 }
 
-// A DC whose disk fails hands over to a node that can store, and nothing stops.
-func TestADCThatCannotStoreHandsOver(t *testing.T) {
+// A DC whose disk fails hands its role to a node that can store the CIB, and no resource stops.
+func TestDCThatCannotStoreTheCIBHandsOver(t *testing.T) {
 	c := formed(t, 995, plain())
 	starts, was := c.check.starts, c.dc()
 	c.setAttr(was.name, cib.AttrStorage, "disk full")
@@ -239,7 +235,7 @@ func TestADCThatCannotStoreHandsOver(t *testing.T) {
 	if !c.idle() || c.check.starts != starts {
 		c.fatalf("%d starts, idle %v", c.check.starts-starts, c.idle())
 	}
-	for _, n := range c.nodes { // who is left does not matter any more
+	for _, n := range c.nodes { // The cluster must also stay calm if no node can store the CIB.
 		c.setAttr(n.name, cib.AttrStorage, "disk full")
 	}
 	c.runFor(10 * time.Second)
@@ -257,7 +253,7 @@ func (c *cluster) configure(section, xml string) {
 	c.waitFor("rest", 10*time.Second, c.idle)
 }
 
-func TestANodeWithoutMessagingLeavesWhatIsNotManaged(t *testing.T) {
+func TestNodeWithoutMessagingLeavesUnmanagedResourcesRunning(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 960+uint64(i), plain())
 		c.configure("resources", unmanagedR0)

@@ -16,8 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// cibWith gives a document with the given value of stonith-enabled and entries of
-// nodes in its status.
+// cibWith returns a CIB with node states and the given value of stonith-enabled.
 func cibWith(t *testing.T, fencing string) *etree.Element {
 	t.Helper()
 	d := etree.NewDocument()
@@ -27,8 +26,8 @@ func cibWith(t *testing.T, fencing string) *etree.Element {
 	return d.Root()
 }
 
-// Both halves of a two_node cluster are quorate after a cut. Where no fencing ends
-// one of them, the administrator hears of it before it happens, and once.
+// Both nodes of a two_node cluster have quorum after a split. If fencing is disabled, the log warns about that
+// once, in advance.
 func TestTwoNodeWithoutFencingIsWarnedOf(t *testing.T) {
 	ring := func(flags ...string) step.Event {
 		return step.Quorum{View: messaging.QuorumView{Self: 1, Quorate: true, Flags: flags, Nodes: []messaging.Node{{ID: 1, Name: "node1", Member: true}}}}

@@ -31,7 +31,7 @@ func armedCluster(t *testing.T, config string) *cluster {
 	return c
 }
 
-// isolateSilently cuts a node off without letting it know.
+// isolateSilently partitions a node without notifying it.
 func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
 	n.deafen(d)
 	c.split(map[int]int{n.i: 1})
@@ -115,7 +115,7 @@ func TestWatchdogThatRefusesANewTimeoutCountsAsDisarmedAtOnce(t *testing.T) {
 	}
 }
 
-func TestNobodyVouchesForANodeThatNeverLearnsOfThePartition(t *testing.T) {
+func TestControllerDoesNotVouchBehindAnUnnoticedPartition(t *testing.T) {
 	c := withSBD(t, fencing3(), "lrmd")
 	c.setRingTimeouts(30 * time.Second)
 	c.deadDevice = "fence"

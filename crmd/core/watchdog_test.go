@@ -57,7 +57,7 @@ func (c *cluster) wantReadiness(text string) {
 	}
 }
 
-func TestAWatchdogFencesOnlyWhereItIsArmed(t *testing.T) {
+func TestWatchdogFencingRequiresAnArmedWatchdog(t *testing.T) {
 	for _, armed := range []bool{true, false} {
 		c := newCluster(t, 11, 3, byWatchdogs())
 		for i, n := range c.nodes {
@@ -75,7 +75,7 @@ func TestAWatchdogFencesOnlyWhereItIsArmed(t *testing.T) {
 	}
 }
 
-func TestAWatchdogSparesANodeThatBehaves(t *testing.T) {
+func TestWatchdogDoesNotResetAHealthyNode(t *testing.T) {
 	c := formed(t, 12, byWatchdogs())
 	for _, event := range []func(){
 		func() { c.killCRM(0, time.Second) }, func() { c.split(map[int]int{0: 1}) }, c.heal, func() { c.leaves(1) },
@@ -95,7 +95,7 @@ func TestRandomFaultsWithWatchdogsNeverMakeAResourceActiveTwice(t *testing.T) {
 	})
 }
 
-func TestADeviceThatDiesIsFoundBeforeItIsNeeded(t *testing.T) {
+func TestBrokenDeviceIsDetectedBeforeItIsNeeded(t *testing.T) {
 	c := formed(t, 13, fencing3())
 	graphs := c.graphs
 	c.wantReadiness("is not proven")
@@ -116,7 +116,7 @@ func (c *cluster) setRingTimeouts(token time.Duration) {
 	}
 }
 
-// deafen delays everything that a node hears from the ring.
+// deafen delays everything that a node receives from the ring.
 func (n *simNode) deafen(d time.Duration) {
 	n.last["quorum"] = n.c.now + d
 	n.last["group"] = n.c.now + d

@@ -14,16 +14,15 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// Bounds of what goes on while faults happen.
+// The limits on what is tolerated during faults.
 const (
-	// unknownLasts is how long something may run that the CIB calls stopped: a probe
-	// may hang for its whole timeout before it says so.
+	// unknownLasts is how long a resource may run while the CIB shows it as stopped. A probe may hang for its
+	// whole timeout before it corrects the CIB.
 	unknownLasts = 25 * time.Second
 	lookEvery    = 250 * time.Millisecond
 )
 
-// look compares what runs on the members with what the CIB says of them, again and
-// again.
+// look periodically compares the resources that run on the members with the CIB.
 func (c *cluster) look() {
 	for _, n := range c.nodes {
 		n.longWithoutQuorum()
@@ -49,7 +48,7 @@ func (n *simNode) saysRuns(rsc string) bool {
 	return false
 }
 
-// reads notes which nodes a line of a log says to be fenced, and why.
+// reads records the nodes for which a log message names a cause for fencing.
 func (c *cluster) reads(l step.Log) {
 	c.watchRefusals(l)
 	if l.Msg != "policy engine warning" {
@@ -64,7 +63,7 @@ func (c *cluster) reads(l step.Log) {
 	}
 }
 
-// judge has a fencing without a reason, or with one that no log names, be a fault.
+// judge fails the test if a node is fenced without a cause, or for a cause that no log names.
 func (c *cluster) judge(node string) {
 	recent := func(m map[string]time.Duration) bool {
 		at, known := m[node]
@@ -79,8 +78,7 @@ func (c *cluster) judge(node string) {
 	}
 }
 
-// membersAreWhole checks that the CIB has each node as the member that it is: in the
-// list of nodes, joined, and not asked to leave.
+// membersAreWhole checks that the CIB shows each node as a listed, joined member without a shutdown request.
 func (c *cluster) membersAreWhole() {
 	d := c.dc()
 	nodes := document.Section(d.root, "nodes")

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// One write after the other is refused of those by which a DC says that a node is lost.
+// The CIB refuses, in turn, each of the writes with which the DC records a lost node.
 func TestALostNodeIsRecoveredWhateverWriteIsRefused(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		for nth := 1; nth <= 6; nth++ {
@@ -33,8 +33,8 @@ func TestALostNodeIsRecoveredWhateverWriteIsRefused(t *testing.T) {
 	}
 }
 
-// A write was answered with the version of a document that another one has replaced
-// since, as happens where partitions meet. The present one may never get there.
+// A write can return the version of a document that has since been replaced, for example when partitions merge.
+// The new document may never reach that version.
 func TestTheDCDoesNotWaitForAVersionThatIsGone(t *testing.T) {
 	c := formed(t, 1210, eachSecond(plain()))
 	c.dc().do(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
@@ -42,8 +42,7 @@ func TestTheDCDoesNotWaitForAVersionThatIsGone(t *testing.T) {
 	c.waitFor("recovery", 15*time.Second, func() bool { return c.idle() && c.allRunning() })
 }
 
-// A node that joins cannot write its history for a while: it is asked again each
-// second, not thousands of times.
+// A joining node that cannot write its history is asked again once a second, not in a busy loop.
 func TestAJoinWhoseHistoryIsRefusedIsTriedEachSecond(t *testing.T) {
 	c := formed(t, 1220, plain())
 	n := c.nodes[(c.dc().i+1)%3]
@@ -67,9 +66,8 @@ func TestAJoinWhoseHistoryIsRefusedIsTriedEachSecond(t *testing.T) {
 	c.historiesAreTrue()
 }
 
-// One write after the other is refused of those by which a cluster takes in a node that
-// was shut down and comes back.
-func TestANodeComesBackWhateverWriteIsRefused(t *testing.T) {
+// The CIB refuses, in turn, each of the writes with which a node rejoins after a shutdown.
+func TestNodeRejoinsWhicheverWriteIsRefused(t *testing.T) {
 	for nth := 1; nth <= 16; nth++ {
 		c := formed(t, 1230+uint64(nth), plain())
 		n := c.nodes[(c.dc().i+1)%3]
@@ -92,8 +90,8 @@ func TestANodeComesBackWhateverWriteIsRefused(t *testing.T) {
 	}
 }
 
-// So are those that end what was set for one life of a node alone.
-func TestATransientAttributeEndsWithItsNodeWhateverWriteIsRefused(t *testing.T) {
+// The CIB refuses, in turn, each of the writes that delete the transient attributes of a rebooted node.
+func TestTransientAttributesAreDeletedWhicheverWriteIsRefused(t *testing.T) {
 	for nth := 1; nth <= 12; nth++ {
 		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
 			c := formed(t, 1290+uint64(nth), plain())
@@ -118,7 +116,7 @@ func TestATransientAttributeEndsWithItsNodeWhateverWriteIsRefused(t *testing.T) 
 	}
 }
 
-// So are those by which a cluster begins.
+// The CIB refuses, in turn, each of the writes with which a cluster forms.
 func TestAClusterFormsWhateverWriteIsRefused(t *testing.T) {
 	for nth := 1; nth <= 30; nth++ {
 		c := newCluster(t, 1250+uint64(nth), 3, plain())
@@ -138,8 +136,7 @@ func TestAClusterFormsWhateverWriteIsRefused(t *testing.T) {
 	}
 }
 
-// A node that an operator removes is gone for good, also where the CIB refuses that at
-// first.
+// A node that an administrator removes stays removed, even if the CIB refuses the removal at first.
 func TestARefusedRemovalOfANodeIsRepeated(t *testing.T) {
 	for _, entry := range []string{"//nodes/node", "//status/node_state"} {
 		c := formed(t, 2440, plain())

@@ -93,17 +93,17 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		action = f.Options.Text("stonith-action")
 	}
 	if n := f.Peers.ByName(target); action != "on" && f.isFenced(n) {
-		f.Log(step.Info, "a node was fenced already and has not been seen since", "target", target)
+		f.Log(step.Info, "skipping a fencing because the node was already fenced and has not been seen since", "target", target)
 		f.states.markDown(n, f.transitions.confirmLater(a))
 		return
 	}
 	if n := f.Peers.ByName(target); action != "on" && n != nil && f.Record(n).Is(nodes.Unconfirmed) {
-		f.Log(step.Info, "a node was fenced just now, and is to leave", "target", target)
+		f.Log(step.Info, "the node has just been fenced; waiting for it to leave the ring", "target", target)
 		return // the outcome of that fencing confirms the action
 	}
 	if n := f.Peers.ByName(target); action == "on" && n != nil && f.joins.phase(n.Member) != join.Confirmed {
 		// Resources may still run on the node. They must stop before it regains access to the disks.
-		f.Log(step.Info, "a node is unfenced once it has joined", "target", target)
+		f.Log(step.Info, "postponing unfencing until the node has joined", "target", target)
 		f.transitions.skip(a)
 		return
 	}
@@ -121,7 +121,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		return
 	}
 	if wait, failed := f.Fences.Pause(f.Now.Mono, action, target); wait > 0 {
-		f.Log(step.Warn, "fencing is held back after failures", "target", target, "failed", failed, "wait", wait)
+		f.Log(step.Warn, "delaying fencing after repeated failures", "target", target, "failed", failed, "wait", wait)
 		f.scheduleRetry(action, target)
 		f.transitions.skip(a)
 		return
@@ -269,11 +269,11 @@ func (f *fencer) onFenced(e fencing.Event) {
 	if e.State == fencing.StateFailed {
 		f.transitions.confirmFencing(e, true)
 		if wait, again := f.scheduleRetry(e.Action, e.Target); e.Action == "on" {
-			f.Log(step.Error, "nothing that requires unfencing starts on the node until it is let in", "target", e.Target, "will_retry", again)
+			f.Log(step.Error, "unfencing failed; resources that require it cannot start on the node", "target", e.Target, "will_retry", again)
 		} else if again {
-			f.Log(step.Error, "nothing of the node starts elsewhere until it is fenced", "target", e.Target, "retry_in", wait)
+			f.Log(step.Error, "fencing failed; the node's resources cannot be recovered until it is fenced", "target", e.Target, "retry_in", wait)
 		} else {
-			f.Log(step.Error, "fencing is given up until something changes: fence the node by hand, or confirm that it is off",
+			f.Log(step.Error, "giving up on fencing until the cluster changes; fence the node by hand, or confirm that it is off",
 				"target", e.Target, "stonith_max_attempts", f.Options.Int("stonith-max-attempts"))
 		}
 		return
@@ -296,7 +296,7 @@ func (f *fencer) onFenced(e fencing.Event) {
 		return
 	}
 	if f.Record(n).Is(nodes.Unconfirmed) {
-		f.Log(step.Warn, "a fenced node is in the ring still: what ran there starts elsewhere once it has left, or has stopped everything", "target", e.Target)
+		f.Log(step.Warn, "a fenced node is still in the ring; its resources will be recovered once it has left or stopped them", "target", e.Target)
 		f.states.syncNodeStates()
 		if !f.transitions.firedFencing(e.Target) {
 			f.transitions.invalidate("external fencing of " + e.Target)

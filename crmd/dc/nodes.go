@@ -29,7 +29,7 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 			j.writer.writeThen("removal of the former "+n.Name, cib.Request{Op: cib.OpDelete, XPath: xpath}, b.one())
 			continue
 		}
-		j.Log(step.Warn, "node has another id now", "node", n.Name, "was", document.ID(former), "is", n.UUID())
+		j.Log(step.Warn, "the ID of a node has changed", "node", n.Name, "was", document.ID(former), "is", n.UUID())
 		own = document.Clone(former)
 		document.Set(own, "id", n.UUID())
 		document.Set(own, "uname", n.Name)
@@ -58,7 +58,7 @@ func (j *joins) restoreMembers() {
 			continue
 		}
 		if document.ChildWith(nodes, "node", "id", n.UUID()) == nil {
-			j.Log(step.Warn, "a member is missing in the list of nodes: it is put back", "node", n.Name)
+			j.Log(step.Warn, "restoring a member that is missing from the nodes section", "node", n.Name)
 			j.listNode(n, nil)
 		}
 		j.syncFeatureSet(m, n)

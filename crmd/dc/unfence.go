@@ -50,7 +50,7 @@ func (f *fencer) unfenceAgain(target string) {
 	}
 	id := cmp.Or(attrs.NodeID(f.Root, target), target)
 	if len(attrs.Find(f.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: id, Name: "#node-unfenced"})) > 0 {
-		f.Log(step.Warn, "a fencing that was not completed may have cut a node off: it needs unfencing", "target", target)
+		f.Log(step.Warn, "an incomplete fencing may have cut a node off; it will be unfenced again", "target", target)
 		f.writer.setAttr(cib.AttrUpdate{Node: cmp.Or(attrs.NodeName(f.Root, id), target), Name: "#node-unfenced", Value: "0"}, nil)
 	}
 }

@@ -65,7 +65,7 @@ func TestASuccessorIsKnownWithoutAMessage(t *testing.T) {
 	}
 }
 
-func TestForceDecidesByTheVotesThatAreIn(t *testing.T) {
+func TestForceDecidesFromTheVotesReceived(t *testing.T) {
 	e := New()
 	if _, changed := e.Force(); changed {
 		t.Error("decided without any vote")
@@ -80,13 +80,13 @@ func TestForceDecidesByTheVotesThatAreIn(t *testing.T) {
 	}
 }
 
-// All members see the same changes and votes in the same order, whatever they
-// knew before; so they must come to the same decision at the same point.
-func TestMembersThatSeeTheSameAgree(t *testing.T) {
+// All members see the same changes and votes in the same order. They must therefore reach the same decision at the
+// same point, whatever they knew before.
+func TestMembersWithTheSameInputsElectTheSameDC(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "members")
 		old, fresh := New(), New()
-		// The old one has a past in another round.
+		// One member has taken part in an earlier round.
 		old.Begin("past", []messaging.MemberID{member(1), member(9)})
 		old.Add(member(1), "past", vote("n1", "3.16.1", 0, rapid.Bool().Draw(t, "was dc")))
 		old.Add(member(9), "past", vote("n9", "3.16.1", time.Hour, false))
@@ -130,7 +130,7 @@ func TestMembersThatSeeTheSameAgree(t *testing.T) {
 	})
 }
 
-func TestVotesOfOtherRoundsAndStrangersCountForNothing(t *testing.T) {
+func TestVotesFromOtherRoundsAndNonMembersAreIgnored(t *testing.T) {
 	e := New()
 	e.Begin("r", []messaging.MemberID{member(1)})
 	e.Add(member(1), "q", vote("a", "3.16.1", 0, false))

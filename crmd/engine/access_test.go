@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-func TestAWatcherAsksForNothingThatChanges(t *testing.T) {
+func TestReadOnlyUserCannotChangeAnything(t *testing.T) {
 	asks := map[string]func(context.Context, crmd.Controller) error{
 		"Fence": func(ctx context.Context, c crmd.Controller) error {
 			return c.Fence(ctx, "node2", "off", time.Second, 0)
@@ -31,7 +31,7 @@ func TestAWatcherAsksForNothingThatChanges(t *testing.T) {
 	}
 	looks := map[string]bool{
 		"Status": true, "NodeStatus": true, "Peers": true, "FenceHistory": true, "FenceDevices": true, "AgentMetadata": true,
-		"Close": true, "RequestShutdown": true, // for root and the daemons' user alone, see package server
+		"Close": true, "RequestShutdown": true, // Package server restricts these to root and the daemons' user.
 	}
 	for m := range reflect.TypeFor[crmd.Controller]().Methods() {
 		if looks[m.Name] == (asks[m.Name] != nil) {
@@ -45,7 +45,7 @@ func TestAWatcherAsksForNothingThatChanges(t *testing.T) {
 		l.configure(`crm_config <crm_config><cluster_property_set id="acl"><nvpair id="acl-on" name="enable-acl" value="true"/></cluster_property_set></crm_config>`,
 			`acls <acls><acl_role id="look"><acl_permission id="w" kind="read" xpath="/cib"/></acl_role><acl_target id="watcher"><role id="look"/></acl_target></acls>`)
 		for _, n := range l.nodes {
-			l.until("lists", func() bool { // a controller is idle too before its watch brings them
+			l.until("lists", func() bool { // A controller can be idle before its CIB watch has delivered the ACLs.
 				seen, _ := ask(t.Context(), n.eng, func() bool { return document.ByID(n.eng.core.Document(), "acl_target", "watcher") != nil })
 				return seen && l.idle()
 			})

@@ -47,7 +47,7 @@ func (e *Engine) joinGroup(ctx context.Context) {
 			break
 		}
 		if attempt == 0 {
-			e.cfg.Log.Warn("messaging does not answer", "error", err.Error())
+			e.cfg.Log.Warn("cannot join the controllers' group; retrying", "error", err.Error())
 		}
 		if !e.pause(ctx, attempt) {
 			return
@@ -79,7 +79,7 @@ func (e *Engine) deliver(ev messaging.Event) {
 	case *messaging.Message:
 		m, err := wire.Decode(ev.Body)
 		if err != nil {
-			e.cfg.Log.Warn("message dropped", "from", ev.From.Node, "error", err.Error())
+			e.cfg.Log.Warn("dropping a message that cannot be decoded", "from", ev.From.Node, "error", err.Error())
 			return
 		}
 		e.post(step.Message{From: ev.From, Msg: m})
@@ -103,7 +103,7 @@ func (e *Engine) sender(ctx context.Context) {
 			err = g.Multicast(ctx, body)
 		}
 		if err != nil && ctx.Err() == nil {
-			e.cfg.Log.Warn("message not sent", "error", err.Error())
+			e.cfg.Log.Warn("cannot send a message to the other controllers", "error", err.Error())
 		}
 	}
 }
@@ -150,7 +150,7 @@ func (e *Engine) watchCIB(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		e.cfg.Log.Warn("cib not watched", "error", err.Error())
+		e.cfg.Log.Warn("cannot watch the CIB; retrying", "error", err.Error())
 		e.post(step.CIBLost{})
 		if !e.pause(ctx, attempt) {
 			return
@@ -186,7 +186,7 @@ func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelF
 		return nil // The snapshot already includes this change.
 	}
 	if err != nil {
-		e.cfg.Log.Error("patchset does not fit", "version", v.String(), "error", err.Error())
+		e.cfg.Log.Error("cannot apply a CIB patchset; fetching the whole CIB again", "version", v.String(), "error", err.Error())
 		again()
 		return step.CIBLost{}
 	}
@@ -222,7 +222,7 @@ func (e *Engine) writer(ctx context.Context) {
 			outcome := cib.OutcomeOf(err)
 			if transient(err) || outcome == cib.OutcomeLater && attempt < laterLimit {
 				if attempt == 0 {
-					e.cfg.Log.Warn("cib does not take a change yet", "error", err.Error())
+					e.cfg.Log.Warn("the CIB has not accepted a write; retrying", "error", err.Error())
 				}
 				if e.pause(ctx, attempt) {
 					continue
@@ -281,7 +281,7 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 			return
 		}
 		if attempt == 0 {
-			e.cfg.Log.Warn("executor does not answer", "error", err.Error())
+			e.cfg.Log.Warn("cannot watch the executor; retrying", "error", err.Error())
 			e.post(step.LRMLost{})
 		}
 		if !e.pause(ctx, attempt) {

@@ -38,7 +38,7 @@ const (
 
 // errOverflow ends the controller when a daemon has been unresponsive for so long that its queue is full. The
 // supervisor then restarts the controller.
-var errOverflow = errors.New("crmd: too much waits for a daemon that does not answer")
+var errOverflow = errors.New("crmd: too many requests are queued for a daemon that does not answer")
 
 // A Fencer runs fence devices. The action "status" only checks that the device could fence the target.
 type Fencer interface {
@@ -316,12 +316,12 @@ func (e *Engine) report(a step.Action) {
 }
 
 func (e *Engine) reset(x step.Panic) {
-	err := errors.New("nobody can reset it")
+	err := errors.New("no reset method is configured")
 	if e.cfg.Panic != nil {
 		err = e.cfg.Panic()
 	}
 	if err != nil {
-		e.cfg.Log.Error("the machine is not reset", "why", x.Why, "error", err)
+		e.cfg.Log.Error("cannot reset the machine", "why", x.Why, "error", err)
 	}
 }
 
@@ -414,12 +414,12 @@ func (e *Engine) leave(cause error) {
 	// controller must therefore find an empty history, so that the resources are probed.
 	soon, done := context.WithTimeout(ctx, stopTimeout/2)
 	if err := e.cfg.Exec.Forget(soon, ""); err != nil {
-		e.cfg.Log.Warn("executor keeps its history", "error", err.Error())
+		e.cfg.Log.Warn("cannot clear the executor's history", "error", err.Error())
 	}
 	done()
 	if g := e.group.get(); g != nil {
 		if err := g.Leave(ctx); err != nil {
-			e.cfg.Log.Warn("group not left", "error", fmt.Sprint(err))
+			e.cfg.Log.Warn("cannot leave the controllers' group cleanly", "error", fmt.Sprint(err))
 		}
 	}
 	e.cancel(cause)

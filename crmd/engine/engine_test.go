@@ -37,9 +37,8 @@ import (
 	"github.com/quorate/quorate/transition/runner"
 )
 
-// A lab is three whole nodes in one process: real controllers, CIB replicas,
-// policy and transition engines on an in-memory ring, and executors whose
-// resources are flags.
+// A lab runs three nodes in one process. It has real controllers, CIB replicas, schedulers and transition engines
+// on an in-memory ring, and fake executors.
 type lab struct {
 	t     *testing.T
 	net   *cibtest.Net
@@ -89,7 +88,7 @@ func (l *lab) start(id messaging.NodeID) *labNode {
 	return n
 }
 
-// close ends everything that still runs.
+// close stops all components that are still running.
 func (l *lab) close() {
 	for _, n := range l.nodes {
 		n.stop()
@@ -112,7 +111,7 @@ func (l *lab) configure(xml ...string) {
 	}
 }
 
-// until lets the bubble's time pass until the condition holds.
+// until advances the fake clock until the condition holds.
 func (l *lab) until(what string, cond func() bool) time.Duration {
 	l.t.Helper()
 	began := time.Now()
@@ -149,7 +148,7 @@ var simple = []string{
 	`resources <resources><primitive id="r" class="ocf" provider="test" type="Flag"><operations><op id="rm" name="monitor" interval="10s"/></operations></primitive></resources>`,
 }
 
-func TestThreeNodesRunAResourceAndLoseItsNode(t *testing.T) {
+func TestResourceFailsOverWhenItsNodeIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		defer l.close()
@@ -175,7 +174,7 @@ func TestThreeNodesRunAResourceAndLoseItsNode(t *testing.T) {
 	})
 }
 
-func TestShutdownDrainsAndRunEnds(t *testing.T) {
+func TestShutdownStopsResourcesAndEndsTheEngine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		defer l.close()
@@ -200,7 +199,7 @@ func TestShutdownDrainsAndRunEnds(t *testing.T) {
 	})
 }
 
-func TestNodesAnswerForEachOther(t *testing.T) {
+func TestNodeStatusReturnsAnotherNodesStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		defer l.close()
@@ -233,10 +232,9 @@ func TestNodesAnswerForEachOther(t *testing.T) {
 	})
 }
 
-// A controller that lost its office in the middle of a transition and has it
-// again begins another one. What the former one still says is of no action of
-// the new one, though the numbers of the actions are the same.
-func TestAFormerTransitionIsNotHeard(t *testing.T) {
+// A controller that loses the DC role during a transition and wins it again starts a new transition. Late steps of
+// the old transition must be ignored, because its action IDs are reused by the new one.
+func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		e := New(Config{Core: view.DefaultConfig(1, "node1", func() string { return "id" }), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})
@@ -255,7 +253,7 @@ func TestAFormerTransitionIsNotHeard(t *testing.T) {
 	})
 }
 
-// scripted is a transition engine whose runs never take a step.
+// scripted is a transition engine whose transitions never make progress.
 type scripted struct{ begun []context.Context }
 
 func (s *scripted) Begin(ctx context.Context, _ *graph.Graph, _ transition.Options) (transition.Run, error) {
@@ -275,7 +273,7 @@ func (silent) Next(ctx context.Context) (transition.Step, error) {
 func (silent) Confirm(context.Context, transition.Confirm) error { return nil }
 func (silent) Abort(context.Context, transition.Abort) error     { return nil }
 
-// --- what the nodes stand on
+// The fakes that the nodes run on.
 
 type noFencer struct{}
 
@@ -285,7 +283,7 @@ func (noFencer) Fence(context.Context, fencing.Device, string, string, time.Dura
 	return errors.New("no device")
 }
 
-// policy is the project's scheduler without its daemon.
+// policy runs the real scheduler in process.
 type policy struct{}
 
 func (policy) Compute(_ context.Context, req pengine.Request) (pengine.Reply, error) {
@@ -302,7 +300,7 @@ func (policy) Compute(_ context.Context, req pengine.Request) (pengine.Reply, er
 
 func (policy) Close() error { return nil }
 
-// world is the truth about what is active where.
+// world records which resources are really active on which nodes.
 type world struct {
 	mu        sync.Mutex
 	active    map[string]map[string]bool
@@ -346,7 +344,7 @@ func (w *world) died(node string) {
 	}
 }
 
-// flags is an executor whose resources are entries of the world.
+// flags is a fake executor that keeps the state of its resources in the world.
 type flags struct {
 	world     *world
 	node      string

@@ -25,7 +25,7 @@ func recordWrite(n int, rsc string, pending bool) step.Write {
 	}}
 }
 
-func TestRecordsThatWaitGoTogether(t *testing.T) {
+func TestQueuedRecordsAreBatched(t *testing.T) {
 	waiting := newQueue[step.Action]()
 	for _, a := range []step.Action{recordWrite(1, "b", true), recordWrite(2, "a", false), step.Attr{}, recordWrite(3, "c", true)} {
 		waiting.push(a)
@@ -35,7 +35,7 @@ func TestRecordsThatWaitGoTogether(t *testing.T) {
 	}
 }
 
-func TestJoinedWritesShowEachResultAndEndAlike(t *testing.T) {
+func TestBatchingKeepsEveryResultAndTheFinalState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		apply := func(root *etree.Element, w step.Write) *etree.Element {
 			out, err := operation.Apply(root, w.Req, operation.Meta{})
@@ -69,7 +69,7 @@ func TestJoinedWritesShowEachResultAndEndAlike(t *testing.T) {
 	})
 }
 
-func TestOnlyPendingRecordsLingerWhileTheCIBIsBusy(t *testing.T) {
+func TestOnlyPendingRecordsAreDelayedWhileTheCIBIsBusy(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		pending         bool

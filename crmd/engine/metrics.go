@@ -28,22 +28,22 @@ type Metrics struct {
 // NewMetrics creates the metrics and registers them with reg.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
-		isDC:      prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorate_crmd_is_dc", Help: "1 where this node is the designated coordinator."}),
-		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorate_crmd_state", Help: "1 for the state that the controller is in."}, []string{"state"}),
-		elections: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_crmd_elections_total", Help: "Elections decided."}),
-		joins:     prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_crmd_joins_total", Help: "Join rounds begun, as DC."}),
+		isDC:      prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorate_crmd_is_dc", Help: "Whether this node is the DC (1) or not (0)."}),
+		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorate_crmd_state", Help: "The controller's state: 1 for the current state and 0 for the others."}, []string{"state"}),
+		elections: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_crmd_elections_total", Help: "Number of DC elections that were decided."}),
+		joins:     prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_crmd_joins_total", Help: "Number of join rounds that this node started as the DC."}),
 		transitions: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_crmd_transitions_total", Help: "Transitions ended, as DC, by how.",
+			Name: "quorate_crmd_transitions_total", Help: "Number of transitions that ended while this node was the DC, by status.",
 		}, []string{"status"}),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "quorate_crmd_transition_seconds", Help: "Duration of transitions, as DC.",
+			Name: "quorate_crmd_transition_seconds", Help: "Duration of the transitions that this node ran as the DC.",
 			Buckets: prometheus.ExponentialBuckets(0.01, 3, 10),
 		}),
 		actions: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_crmd_actions_total", Help: "Actions initiated, as DC, by operation.",
+			Name: "quorate_crmd_actions_total", Help: "Number of actions that this node initiated as the DC, by operation.",
 		}, []string{"operation"}),
 		fencing: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_crmd_fencing_total", Help: "Fencing operations that ended, by how.",
+			Name: "quorate_crmd_fencing_total", Help: "Number of finished fencing operations, by result.",
 		}, []string{"state"}),
 	}
 	reg.MustRegister(m.isDC, m.state, m.elections, m.joins, m.transitions, m.took, m.actions, m.fencing)

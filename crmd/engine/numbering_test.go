@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A deaf store carries updates out, and the first answers to each are lost.
+// A deaf store applies each update but loses the first replies to it.
 type deaf struct {
 	cib.Store
 	lost []error

@@ -27,8 +27,8 @@ func (e *Engine) describeFence(x step.DescribeFence) {
 func (e *Engine) Readiness() prometheus.Collector {
 	return readiness{
 		e:      e,
-		proven: prometheus.NewDesc("quorate_fencing_proven_timestamp_seconds", "When a way to fence the node was last proven; 0 where none is.", []string{"node"}, nil),
-		broken: prometheus.NewDesc("quorate_fencing_impossible", "1 where no way to fence the node is left.", []string{"node"}, nil),
+		proven: prometheus.NewDesc("quorate_fencing_proven_timestamp_seconds", "Time of the last successful check of a way to fence the node, or 0 if there is none.", []string{"node"}, nil),
+		broken: prometheus.NewDesc("quorate_fencing_impossible", "Whether the node cannot be fenced by any device (1) or not (0).", []string{"node"}, nil),
 	}
 }
 

@@ -27,7 +27,7 @@ func (e *Engine) feed(x step.Feed) {
 	defer cancel()
 	if x.IfQuorate {
 		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
-			e.cfg.Log.Error("resources run here without quorum: the watchdog is not fed", "resets_within", x.Timeout)
+			e.cfg.Log.Error("resources are active without quorum; the watchdog is not fed", "resets_within", x.Timeout)
 			return
 		}
 	}
@@ -41,7 +41,7 @@ func (e *Engine) disarm() {
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
 	if _, err := e.cfg.Feed(ctx, 0); err != nil {
-		e.cfg.Log.Error("the watchdog is not disarmed", "error", err.Error())
+		e.cfg.Log.Error("cannot disarm the watchdog", "error", err.Error())
 	}
 }
 
@@ -81,6 +81,6 @@ func (e *Engine) releaseMailbox() {
 		return
 	}
 	if _, err := e.cfg.Vouch(ctx, lrmd.Standing{Left: true}); err != nil {
-		e.cfg.Log.Error("the watcher of the sbd disks does not know that this node leaves", "error", err.Error())
+		e.cfg.Log.Error("cannot tell the SBD watcher that this node is leaving", "error", err.Error())
 	}
 }

@@ -106,7 +106,7 @@ func (e *Engine) alert(x step.Alert) {
 	ctx, cancel := context.WithTimeout(e.ctx, alertTimeout)
 	defer cancel()
 	if err := e.cfg.Alert(ctx, lrmd.Alert(x.Call)); err != nil {
-		e.cfg.Log.Warn("alert agent not started", "alert", x.Call.ID, "agent", x.Call.Path, "error", err.Error())
+		e.cfg.Log.Warn("cannot start an alert agent", "alert", x.Call.ID, "agent", x.Call.Path, "error", err.Error())
 	}
 }
 
@@ -207,7 +207,7 @@ func (e *Engine) tell(ctx context.Context, run transition.Run, q *queue[step.Act
 			err = run.Abort(ctx, x.Abort)
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, transition.ErrClosed) {
-			e.cfg.Log.Warn("transition engine refused", "error", err.Error())
+			e.cfg.Log.Warn("the transition engine refused a result or an abort", "error", err.Error())
 		}
 	}
 }

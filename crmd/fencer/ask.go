@@ -43,7 +43,7 @@ func (f *Fencer) prove(ctx context.Context, j *job) error {
 	case succeeded(res):
 		return nil
 	case action == "status" && fence.Answers(res) && j.device.Unfences:
-		return fmt.Errorf("device %s says that %s is cut off: let it in with stonith_admin --unfence", j.device.ID, target)
+		return fmt.Errorf("device %s says that %s is cut off: unfence it with stonith_admin --unfence", j.device.ID, target)
 	case action == "status" && fence.Answers(res):
 		return fmt.Errorf("device %s says that %s is off: is it set up for another machine?", j.device.ID, target)
 	default:

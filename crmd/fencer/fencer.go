@@ -99,11 +99,11 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 	}
 	if action == "on" && info.OnTarget && f.Node != "" && !strings.EqualFold(f.Node, target) {
 		return nil, &fencing.Failure{
-			Cause: fencing.OnTargetOnly, Err: fmt.Errorf("device %s: only %s itself can be let in by %s", d.ID, target, d.Agent),
+			Cause: fencing.OnTargetOnly, Err: fmt.Errorf("device %s: only %s itself can run %s to be unfenced", d.ID, target, d.Agent),
 		}
 	}
 	if f.Clock.Now() >= deadline {
-		return nil, &fencing.Failure{Cause: fencing.TimedOut, Err: fmt.Errorf("device %s: %s did not describe itself in time", d.ID, d.Agent)}
+		return nil, &fencing.Failure{Cause: fencing.TimedOut, Err: fmt.Errorf("device %s: %s did not return its metadata in time", d.ID, d.Agent)}
 	}
 	j := &job{
 		device: d, info: info, deadline: deadline,

@@ -22,11 +22,11 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// fakeAgents answers each action with what stands first in its queue, or with the
-// last one again.
+// fakeAgents answers each action with the next result in that action's queue, and repeats the last result when the
+// queue runs out.
 type fakeAgents struct {
 	info    fence.Info
-	mute    error // of asking for info
+	mute    error // the error that Info returns
 	answers map[string][]agents.Result
 	takes   map[string]time.Duration
 	ran     []string
@@ -71,7 +71,7 @@ func fenceDevice(params map[string]string) fencing.Device {
 	return fencing.Device{ID: "pdu", Agent: "fence_pdu", Params: params, Options: opts}
 }
 
-func TestADeviceWhoseListFails(t *testing.T) {
+func TestFencingWhenTheListActionFails(t *testing.T) {
 	all := fence.Info{Actions: []string{"list", "status", "off", "reboot"}}
 	type queue = map[string][]agents.Result
 	for name, c := range map[string]struct {
@@ -123,7 +123,7 @@ func TestADeviceWhoseListFails(t *testing.T) {
 	}
 }
 
-func TestADeviceWhoseAgentDoesNotDescribeItself(t *testing.T) {
+func TestFencingWithoutAgentMetadata(t *testing.T) {
 	broken := errors.New("metadata timed out")
 	for name, c := range map[string]struct {
 		mute   error
@@ -163,14 +163,14 @@ func TestTheLastGoodListIsUsed(t *testing.T) {
 			}
 		}
 		fenceAll(nil, "list reboot")
-		fenceAll(nil, "reboot") // a moment later
+		fenceAll(nil, "reboot") // The list is still cached.
 		time.Sleep(time.Hour)
 		fenceAll(nil, "list list reboot")
-		fenceAll(map[string]string{"ip": "192.0.2.7"}, "list list status reboot") // another device by now
+		fenceAll(map[string]string{"ip": "192.0.2.7"}, "list list status reboot") // New parameters invalidate the cached list.
 	})
 }
 
-// scsi has the actions of fence_scsi, and writes down what it reads.
+// scsi is an agent script with the actions of fence_scsi. It logs its input.
 const scsi = `#!/bin/sh
 in=$(cat)
 case "$in" in
@@ -204,9 +204,9 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 	}
 }
 
-// A key is registered by the machine that runs the agent: another one would let
-// itself in.
-func TestANodeIsLetInByItselfWhereTheAgentSaysSo(t *testing.T) {
+// The agent registers the key of the machine that runs it, so any other node would unfence itself instead of the
+// target.
+func TestOnTargetUnfencingRunsOnlyOnTheTarget(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
 	opts, _ := fence.ParseOptions(params)
 	d := fencing.Device{ID: "disk", Agent: "fence_scsi", Params: params, Options: opts}
@@ -221,7 +221,7 @@ func TestANodeIsLetInByItselfWhereTheAgentSaysSo(t *testing.T) {
 	if err := f.Fence(t.Context(), d, "off", "node2", time.Minute); err != nil {
 		t.Error(err)
 	}
-	// The stored secret is in its place, as in a monitor.
+	// The agent receives the stored secret, as it does for a monitor.
 	want := "action=on nodename=NODE1 devices=/dev/sdz passwd=geheim\naction=off nodename=node2 devices=/dev/sdz passwd=geheim"
 	if log() != want {
 		t.Errorf("it ran\n%s\nwant\n%s", log(), want)

@@ -213,7 +213,7 @@ func (c *Coordinator) next(m moment, o *op) {
 		node, ok := l.pick(st, o.req.Target, m.runners)
 		switch {
 		case !ok && st.onTarget && len(l.tried) == 0:
-			o.blame(Answer{Cause: OnTargetOnly, Why: "device " + st.device.ID + " has to run on " + o.req.Target + " itself, which is no member or is banned from it"})
+			o.blame(Answer{Cause: OnTargetOnly, Why: "device " + st.device.ID + " has to run on " + o.req.Target + " itself, which is not a member or is banned from running it"})
 			o.skip()
 		case !ok:
 			o.skip()

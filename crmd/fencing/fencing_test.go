@@ -15,12 +15,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A script is a cluster as the coordinators see it: what the DC sends reaches the
-// log at once, as it does on every node.
+// A script simulates the cluster around a coordinator. Whatever the DC sends reaches the log at once.
 //
-// The commands: cib sets the configuration; devices and levels read it; fence, ran,
-// lost, tick drive the coordinator; successor puts another one in its place; merge
-// takes in the history of another DC; history lists what is known.
+// The command cib sets the configuration, and devices and levels print it. The commands fence, ran, lost and tick
+// drive the coordinator, and successor replaces it with that of a new DC. The command merge adds the history of
+// another DC, and history prints the log.
 type script struct {
 	log     *Log
 	c       *Coordinator
@@ -31,7 +30,7 @@ type script struct {
 
 var wall = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// ids numbers the runs of one coordinator.
+// ids returns a function that generates the run IDs of one coordinator.
 func ids(prefix string) func() string {
 	n := 0
 	return func() string { n++; return fmt.Sprintf("%s.%d", prefix, n) }
@@ -140,7 +139,7 @@ func arg(t *testing.T, d *datadriven.TestData, name string) string {
 	return v
 }
 
-// show prints what a step asks for and has all nodes hear it.
+// show prints the output of the coordinator and records it in the log.
 func (s *script) show(out Output) string {
 	var b strings.Builder
 	for _, r := range out.Runs {

@@ -291,7 +291,7 @@ func (l *Log) Merge(wall time.Time, history []Event) {
 	}
 }
 
-const abandonedWhy = "the DC that was to carry it out left"
+const abandonedWhy = "the DC that was responsible for the operation has left"
 
 // History returns the operations against a target, newest first. The targets "" and "*" match all nodes.
 func (l *Log) History(target string) []Event {

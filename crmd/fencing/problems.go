@@ -81,7 +81,7 @@ func Hint(root *etree.Element, name string) string {
 	case err != nil || len(c.Nodes) == 0:
 		return ""
 	case c.FindNode(name) == nil:
-		return fmt.Sprintf("no node is called %s: %s", name, whoIsThere(c))
+		return fmt.Sprintf("there is no node named %s: %s", name, whoIsThere(c))
 	}
 	ids := levelsFor(root, name)
 	if len(ids) == 0 {

@@ -54,9 +54,9 @@ func TestProblems(t *testing.T) {
 	}
 }
 
-func TestAHintNamesTheNodes(t *testing.T) {
+func TestHintListsTheKnownNodes(t *testing.T) {
 	root := device(t, "", "")
-	if got, want := Hint(root, "node1.example.com"), "no node is called node1.example.com: the nodes are node1, node2, rem1"; got != want {
+	if got, want := Hint(root, "node1.example.com"), "there is no node named node1.example.com: the nodes are node1, node2, rem1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := Hint(root, "Node1"); got != "" {
@@ -77,8 +77,8 @@ func TestAHintNamesTheDeviceThatALevelLacks(t *testing.T) {
 	}
 }
 
-// What the agent's package accepts the cluster accepts: there is one parser.
-func TestHostMapsAndListsAsPeopleWriteThem(t *testing.T) {
+// The cluster uses the parser of package fence, so it must accept every spelling that the package accepts.
+func TestCommonSpellingsOfHostMapsAndListsAreAccepted(t *testing.T) {
 	for _, params := range []string{
 		`<nvpair id="a" name="pcmk_host_map" value="node1=1;node2=2"/>`,
 		`<nvpair id="a" name="pcmk_host_map" value="node1:1 node2:2,3"/>`,

@@ -79,7 +79,7 @@ func (l *Node) drainTick() {
 	l.Emit(step.Draining{WaitsFor: fmt.Sprintf("%s (for %v, at most %v)", l.drainWaitsFor(), since.Round(time.Second), limit)})
 	if l.Now.Mono-l.drainTold >= drainTellEvery {
 		l.drainTold = l.Now.Mono
-		l.Log(step.Warn, "shutdown waits", "for", l.drainWaitsFor(), "since", since, "at_most", limit)
+		l.Log(step.Warn, "the shutdown is still waiting", "for", l.drainWaitsFor(), "since", since, "at_most", limit)
 	}
 	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + drainEvery})
 }
@@ -90,7 +90,7 @@ func (l *Node) askDrain() {
 	tok := l.NextToken()
 	l.writes[tok] = func(_ cib.Version, err error) {
 		if err != nil {
-			l.Log(step.Error, "shutdown attribute not set", "error", err.Error())
+			l.Log(step.Error, "cannot set the shutdown attribute", "error", err.Error())
 		}
 	}
 	l.Emit(step.Attr{Token: tok, Up: cib.AttrUpdate{

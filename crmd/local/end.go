@@ -53,7 +53,7 @@ func (l *Node) halt() {
 // giveUpDrain ends a shutdown that cannot be completed. The controller exits without leaving the group, so that
 // the other nodes consider it lost and do not assume that its resources have stopped.
 func (l *Node) giveUpDrain(why string) {
-	l.Log(step.Error, "shutdown given up: leaving the node as it is", "why", why, "waited_for", l.drainWaitsFor())
+	l.Log(step.Error, "giving up the shutdown; resources may still be active", "why", why, "waited_for", l.drainWaitsFor())
 	l.leaving = true
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t, Err: fmt.Errorf("%w: waiting for %s", crmd.ErrNotDrained, l.drainWaitsFor())})
@@ -85,7 +85,7 @@ func whyActive(r *history.Resource) string {
 	switch document.Get(last, "operation") {
 	case "stop":
 	case "monitor":
-		return "was found here, or may run, and is not being stopped"
+		return "may be active, and is not being stopped"
 	default:
 		return "runs, and is not being stopped"
 	}

@@ -157,7 +157,7 @@ func (l *Node) OnFenced(e fencing.Event) {
 	case reaction == fencing.Panic:
 		l.reset()
 	case l.Root == nil || !l.ready:
-		l.outlive("nobody knows what runs here")
+		l.outlive("the state of this node's resources is unknown")
 	case l.hasStrays():
 		l.outlive(straysWhy)
 	default:

@@ -39,7 +39,7 @@ import (
 
 // Setup defines the daemon's flags and returns its main function.
 func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
-	hide := fs.String("metrics-hide-attributes", "", "`names` of node attributes that the metrics leave out, as \"site,secret-*\"")
+	hide := fs.String("metrics-hide-attributes", "", "`names` of node attributes to omit from the metrics, such as \"site,secret-*\"")
 	return func(ctx context.Context, env *daemon.Env) error {
 		patterns := strings.FieldsFunc(*hide, func(r rune) bool { return r == ',' || r == ' ' })
 		for _, p := range patterns {
@@ -71,7 +71,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	defer func() {
 		stopServing()
 		if err := <-served; err != nil {
-			env.Log.Warn("socket not closed well", "error", err.Error())
+			env.Log.Warn("cannot close the API socket cleanly", "error", err.Error())
 		}
 	}()
 	env.SetHealth(lazy.Health)
@@ -203,7 +203,7 @@ func drain(ctx context.Context, env *daemon.Env, e *engine.Engine) {
 	<-ctx.Done()
 	// The controller itself gives up after shutdown-escalation.
 	if err := e.RequestShutdown(context.WithoutCancel(ctx)); err != nil {
-		env.Log.Error("node not drained", "error", err.Error())
+		env.Log.Error("cannot shut this node down cleanly", "error", err.Error())
 		_ = e.Close()
 	}
 }

@@ -29,7 +29,7 @@ func (m *Message) isHandshake() bool {
 }
 
 // ErrLater is the error for a message type that some members of the group do not support.
-var ErrLater = errors.New("wire: not all controllers know this kind of message")
+var ErrLater = errors.New("wire: some controllers do not support this message type")
 
 // Speaks is the range of protocol versions that a controller supports. The first release sends the zero value,
 // which means version 1 only.
@@ -133,7 +133,7 @@ func since(f reflect.StructField) int {
 	}
 	n, err := strconv.Atoi(tag)
 	if err != nil || n < 1 || n > Newest {
-		panic("wire: " + f.Name + ": the tag since names no version: " + tag)
+		panic("wire: " + f.Name + ": the since tag is not a valid version: " + tag)
 	}
 	return n
 }
@@ -147,7 +147,7 @@ func reduce(message reflect.Value, layouts []layout, version int) error {
 			continue
 		}
 		if l.since > version {
-			return fmt.Errorf("%w: %s is of version %d, in use is %d", ErrLater, message.Type().Field(l.index).Name, l.since, version)
+			return fmt.Errorf("%w: %s needs version %d, but the group uses version %d", ErrLater, message.Type().Field(l.index).Name, l.since, version)
 		}
 		own := reflect.New(kind.Type().Elem())
 		own.Elem().Set(kind.Elem())

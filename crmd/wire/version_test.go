@@ -25,7 +25,7 @@ func raw(t *testing.T, m any) []byte {
 	return b
 }
 
-func TestMessagesOfOtherVersionsAreRefusedUnlessTheyMeet(t *testing.T) {
+func TestOnlyHandshakeMessagesAreAcceptedInUnsupportedVersions(t *testing.T) {
 	for _, v := range []int{0, Newest + 1} {
 		if _, err := Decode(raw(t, &Message{V: v, Shutdown: &Shutdown{To: 1}})); !errors.Is(err, ErrBad) {
 			t.Errorf("version %d: got %v", v, err)
@@ -46,8 +46,8 @@ func TestMessagesOfOtherVersionsAreRefusedUnlessTheyMeet(t *testing.T) {
 	}
 }
 
-// What the first release sends says nothing of versions.
-func TestAVoteOfTheFirstReleaseSpeaksVersionOne(t *testing.T) {
+// The messages of the first release carry no version range.
+func TestVoteFromTheFirstReleaseImpliesVersionOne(t *testing.T) {
 	type vote struct {
 		Round, Name, FeatureSet string
 		DC                      bool
@@ -63,7 +63,7 @@ func TestAVoteOfTheFirstReleaseSpeaksVersionOne(t *testing.T) {
 	if got := m.Vote.Speaks.String(); got != "1..1" || m.Vote.Name != "node1" {
 		t.Errorf("it speaks %s, %+v", got, m.Vote)
 	}
-	// And it reads what this release sends.
+	// The first release can also decode this release's vote.
 	b, err := Encode(&Message{Vote: &Vote{Round: "r", Name: "node2", DC: true}})
 	if err != nil {
 		t.Fatal(err)
@@ -77,8 +77,8 @@ func TestAVoteOfTheFirstReleaseSpeaksVersionOne(t *testing.T) {
 	}
 }
 
-// Both a kind and a field of a kind may be of a later version.
-func TestWhatALaterVersionBroughtIsNotSentToOlderMembers(t *testing.T) {
+// A later version can add both message types and fields.
+func TestNewTypesAndFieldsAreNotSentToOlderMembers(t *testing.T) {
 	type grown struct {
 		Old int
 		New int `since:"2"`
@@ -105,7 +105,7 @@ func TestWhatALaterVersionBroughtIsNotSentToOlderMembers(t *testing.T) {
 	}
 }
 
-func TestEachMessageIsReadAtEachVersion(t *testing.T) {
+func TestEveryMessageDecodesInEveryVersion(t *testing.T) {
 	for version := Oldest; version <= Newest; version++ {
 		for _, m := range samples() {
 			m.V = version
@@ -123,9 +123,9 @@ func TestEachMessageIsReadAtEachVersion(t *testing.T) {
 	}
 }
 
-// The version in use is spoken by all members, is the highest such, and members
-// that have not said anything count as the first release.
-func TestTheVersionInUseIsSpokenByAll(t *testing.T) {
+// The group uses the highest version that all members support. A member that has not announced its versions counts
+// as running the first release.
+func TestGroupUsesTheHighestCommonVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Speakers
 		var members []messaging.MemberID
@@ -143,7 +143,7 @@ func TestTheVersionInUseIsSpokenByAll(t *testing.T) {
 			}
 		}
 		gone := messaging.MemberID{Node: 99, Client: 1}
-		s.Heard(gone, Speaks{1, 1}) // no member
+		s.Heard(gone, Speaks{1, 1}) // not a member
 		want := Newest
 		for _, r := range said {
 			want = min(want, r.Max)

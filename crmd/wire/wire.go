@@ -221,7 +221,7 @@ var handle codec.MsgpackHandle
 func Encode(m *Message) ([]byte, error) {
 	c := *m
 	if c.V = max(c.V, Oldest); c.V > Newest {
-		return nil, fmt.Errorf("wire: encode: version %d is not spoken, only %v", c.V, Spoken())
+		return nil, fmt.Errorf("wire: encode: version %d is not supported, only %v", c.V, Spoken())
 	}
 	if c.isHandshake() {
 		c.V = handshakeVersion
@@ -246,7 +246,7 @@ func Decode(b []byte) (*Message, error) {
 		return nil, fmt.Errorf("%w: %w", ErrBad, err)
 	}
 	if (m.V < Oldest || m.V > Newest) && (m.V != handshakeVersion || !m.isHandshake()) {
-		return nil, fmt.Errorf("%w: version %d, this node speaks %v", ErrBad, m.V, Spoken())
+		return nil, fmt.Errorf("%w: version %d, but this node supports %v", ErrBad, m.V, Spoken())
 	}
 	return m, nil
 }

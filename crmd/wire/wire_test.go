@@ -53,7 +53,7 @@ func TestMessagesSurviveEncoding(t *testing.T) {
 	}
 }
 
-// Whatever arrives is a message or an error; what is read can be written.
+// Decoding any input returns a message or an error, and a decoded message can be encoded again.
 func FuzzDecode(f *testing.F) {
 	for _, m := range samples() {
 		b, err := Encode(m)

@@ -148,13 +148,14 @@ func (w *world) claimed(m *machine) {
 }
 
 // hidesOutcome reports whether the cluster cannot conclude from the success of a fence agent that a machine runs
-// nothing. If the machine has booted and joined since the agent began, the success may be about the former boot.
-// The new boot then has to be fenced too, unless the cluster is still in touch with it and has probed it.
-func (w *world) hidesOutcome(m *machine, began time.Duration) bool {
+// nothing. If the machine has returned with a new controller since the agent began, the success may be about an
+// earlier boot. The machine then has to be fenced again, unless the cluster is in touch with it and has probed it.
+// The argument before is the controller that the machine had when the agent began.
+func (w *world) hidesOutcome(m *machine, began time.Duration, before *controller) bool {
 	const bootToJoin = 10 * time.Second
 	st := &m.standing
 	returned := st.recoveredAt > began || st.wellSince == 0 && m.healthy()
-	rebooted := m.remote == nil && returned && m.bootedAt > began-bootToJoin
+	rebooted := m.remote == nil && returned && (m.controller != before || m.bootedAt > began-bootToJoin)
 	probed := st.probedAt > 0 && w.now > st.probedAt+time.Second
 	return rebooted && !(m.healthy() && probed)
 }

@@ -45,7 +45,8 @@ func (c *controller) runFence(a step.RunFence) {
 			answer(nil)
 			return
 		}
-		began, fault := w.now, w.device.faultAt(w.now)
+		began, before := w.now, target.controller
+		fault := w.device.faultAt(w.now)
 		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
 		w.checkFencing(c.m, target)
 		w.trigger(moment{kind: "fence", node: target, peer: c.m})
@@ -61,7 +62,7 @@ func (c *controller) runFence(a step.RunFence) {
 				answer(errDevice)
 				return
 			}
-			conclusive := fault != "lies" && !w.hidesOutcome(target, began)
+			conclusive := fault != "lies" && !w.hidesOutcome(target, began, before)
 			w.switchOff(target, a.Run.Action, fault == "lies")
 			w.fenced(c, target, conclusive)
 			answer(nil)

@@ -15,23 +15,22 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The laws that hold in every cluster that is broken at random, beside the checker's "nothing
-// runs twice" and the certificates.
+// This file checks the invariants of the random simulations, in addition to the checker's exclusion check and the
+// certificates.
 
-// Bounds of what may go on for a moment.
+// How long a temporary violation is tolerated.
 const (
-	newsTake  = time.Second      // until all controllers of a ring have heard what one has
-	twoDCsFor = 10 * time.Second // an election that begins again
+	newsTake  = time.Second      // until all controllers of a ring have received a change
+	twoDCsFor = 10 * time.Second // long enough for an election that restarts
 )
 
 func (c *cluster) broken(format string, args ...any) {
-	if c.lawful {
+	if c.checksInvariants {
 		c.check.violation = fmt.Sprintf(format, args...)
 	}
 }
 
-// lasts reports whether something has been the case for longer than a time, as far as
-// those saw who asked.
+// lasts reports whether a condition has held in every call for longer than limit.
 func (c *cluster) lasts(what string, is bool, limit time.Duration) bool {
 	since, known := c.since[what]
 	switch {
@@ -47,7 +46,7 @@ func (n *simNode) longWithoutQuorum() bool {
 	return n.c.lasts(n.name+" without quorum", n.up && n.crm && !n.core.View().Quorate, newsTake)
 }
 
-// mayAsk judges what a controller asks of its executor.
+// mayAsk checks that a controller may request an operation from its executor.
 func (c *cluster) mayAsk(l *simLRM, op lrmd.Op) {
 	n, takes := l.n, op.Action == "start" || op.Action == "promote"
 	switch {
@@ -61,7 +60,7 @@ func (c *cluster) mayAsk(l *simLRM, op lrmd.Op) {
 	}
 }
 
-// mayRun judges what an executor begins.
+// mayRun checks that an executor may begin an operation.
 func (c *cluster) mayRun(l *simLRM, op lrmd.Op) {
 	what := op.Action + " of " + op.Resource + " on " + l.n.name
 	for _, other := range l.runs {
@@ -69,7 +68,7 @@ func (c *cluster) mayRun(l *simLRM, op lrmd.Op) {
 			c.broken("%s during its %s", what, other.Action)
 		}
 	}
-	guest := l.n.far != nil && l.n.far.container != "" // begins empty, and is not probed
+	guest := l.n.far != nil && l.n.far.container != "" // A guest boots empty and is not probed.
 	if op.Action == "start" && slices.Contains(all, op.Resource) && l.last[op.Resource] == "" && !guest {
 		c.broken("%s, where it was not probed since the boot", what)
 	}
@@ -83,7 +82,7 @@ func (c *cluster) mayRun(l *simLRM, op lrmd.Op) {
 	}
 }
 
-// oneDCInEachRing is asked again and again.
+// oneDCInEachRing checks that no ring has two DCs for long. It is called periodically.
 func (c *cluster) oneDCInEachRing() {
 	for i, a := range c.nodes {
 		for _, b := range c.nodes[:i] {
@@ -95,18 +94,18 @@ func (c *cluster) oneDCInEachRing() {
 	}
 }
 
-// nothingIsLeftToDo checks that the policy engine agrees with a cluster at rest.
+// nothingIsLeftToDo checks that the scheduler plans no actions for a settled cluster.
 func (c *cluster) nothingIsLeftToDo() {
 	g, _ := decide(document.Clone(c.dc().root), c.time().Wall)
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Kind != graph.PseudoEvent && a.Operation != "clear_failcount" { // an expired count may wait for the next recheck
+		if a := s.Actions[0]; a.Kind != graph.PseudoEvent && a.Operation != "clear_failcount" { // An expired fail count may wait for the next recheck.
 			c.showCIB()
 			c.fatalf("at rest, and a %s is to be done:\n%s", a.Operation, graph.Marshal(g))
 		}
 	}
 }
 
-// allIsWatched checks that each resource has one monitor where it runs, and none elsewhere.
+// allIsWatched checks that each resource has one recurring monitor where it runs, and none elsewhere.
 func (c *cluster) allIsWatched() {
 	for _, n := range slices.Concat(c.nodes, c.remotes) {
 		monitors := map[string]int{}
@@ -121,7 +120,7 @@ func (c *cluster) allIsWatched() {
 	}
 }
 
-// fencingsAreKnownToAll checks that the members have the same history of fencing.
+// fencingsAreKnownToAll checks that all members have the same fencing history.
 func (c *cluster) fencingsAreKnownToAll() {
 	d := c.dc()
 	for _, n := range c.nodes {
