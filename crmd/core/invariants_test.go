@@ -56,7 +56,7 @@ func (c *cluster) mayAsk(l *simLRM, op lrmd.Op) {
 	case n.longWithoutQuorum():
 		c.broken("%s of %s on %s, which has no quorum", op.Action, op.Resource, n.name)
 	case !n.inGroup:
-		c.broken("%s of %s on %s, which is no member", op.Action, op.Resource, n.name)
+		c.broken("%s of %s on %s, which is not a member", op.Action, op.Resource, n.name)
 	}
 }
 

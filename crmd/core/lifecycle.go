@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -84,7 +83,7 @@ func (c *Core) noteMissedJoins() {
 	}
 }
 
-// noteUse records which nodes may have an active resource after an action. Probes do not count.
+// noteUse records which nodes may have an active resource after an action. Probes are ignored.
 func (c *Core) noteUse(inv *wire.Invoke) {
 	v, a := c.view, &inv.Action
 	if a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0" {
@@ -147,24 +146,4 @@ func (c *Core) showsIdle(uuid string) bool {
 		return document.Get(v.NodeState(uuid), "expected") == "down"
 	}
 	return !v.Runs(uuid)
-}
-
-// showsProbedAndEmpty reports whether the CIB shows that nothing is active on a node, and that the node has a result
-// for every resource in the history of a member.
-func (c *Core) showsProbedAndEmpty(uuid string) bool {
-	v := c.view
-	compared := false
-	for _, n := range v.Peers.All() {
-		if !n.Online() {
-			continue
-		}
-		for r := range document.All(v.NodeState(n.UUID()), "lrm_resource") {
-			last := history.Last(v.HistoryOf(uuid, document.ID(r)))
-			if last == nil || history.IsPending(last) {
-				return false
-			}
-			compared = true
-		}
-	}
-	return compared && !v.Runs(uuid)
 }

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/local"
 	"github.com/quorate/quorate/crmd/peer"
@@ -140,4 +142,24 @@ func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	if slices.ContainsFunc(h.CutOff, func(name string) bool { return strings.EqualFold(name, c.view.Cfg.Name) }) {
 		c.node.OnCutOff()
 	}
+}
+
+// showsProbedAndEmpty reports whether the CIB shows that nothing is active on a node, and that the node has a result
+// for every resource in the history of a member.
+func (c *Core) showsProbedAndEmpty(uuid string) bool {
+	v := c.view
+	compared := false
+	for _, n := range v.Peers.All() {
+		if !n.Online() {
+			continue
+		}
+		for r := range document.All(v.NodeState(n.UUID()), "lrm_resource") {
+			last := history.Last(v.HistoryOf(uuid, document.ID(r)))
+			if last == nil || history.IsPending(last) {
+				return false
+			}
+			compared = true
+		}
+	}
+	return compared && !v.Runs(uuid)
 }

@@ -40,7 +40,7 @@ func (c *cluster) staysStopped(d time.Duration) {
 	c.runFor(d)
 	for _, n := range c.nodes {
 		if document.ByID(n.root, "nvpair", "m1") == nil {
-			c.fatalf("%s has taken the commit back", n.name)
+			c.fatalf("%s has rolled the commit back", n.name)
 		}
 	}
 }

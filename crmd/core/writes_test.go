@@ -110,7 +110,7 @@ func TestTransientAttributesAreDeletedWhicheverWriteIsRefused(t *testing.T) {
 			c.boot(n.i)
 			c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allJoined() && c.allRunning() })
 			if is := c.dc().core.view.Seen.Attr(n.core.view.UUID(), "standby"); is != "" {
-				c.fatalf("%s has booted, and has standby=%s of its former life", n.name, is)
+				c.fatalf("%s has booted, and has standby=%s from its previous boot", n.name, is)
 			}
 		}
 	}

@@ -202,7 +202,7 @@ func (o *op) postpone() {
 	o.levels = append(o.levels[1:], l)
 }
 
-// skip gives up a step that no remaining node can try. Unless the step is optional, that fails the level.
+// skip abandons a step that no remaining node can try. Unless the step is optional, that fails the level.
 func (o *op) skip() {
 	if l := o.levels[0]; l.present().lenient {
 		l.advance()

@@ -17,6 +17,9 @@ import (
 // a cause for fencing it.
 const forgiveAfter = 15 * time.Second
 
+// joinTakes is how long a node may need to join and write its history after rings have merged.
+const joinTakes = time.Second
+
 // A standing is the truth about whether the cluster may fence a machine.
 type standing struct {
 	cause       string        // the trouble that the machine is in; "" if it is a healthy member
@@ -25,7 +28,6 @@ type standing struct {
 	guilt       string        // a cause that lasts until the machine is reset, such as a failed stop
 	requests    int           // the administrator's requests to fence it that are not answered
 	recoveredAt time.Duration // when it last became healthy
-	probedAt    time.Duration // when the latest probe of this boot ended, or 0
 	liedAbout   bool          // a device has falsely reported that it fenced this boot
 	unplugged   bool          // a fence device cannot turn it on
 	// unaccounted is set from the time it goes down with active services until it is fenced or probed.
@@ -33,6 +35,10 @@ type standing struct {
 	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
 	needsTicket bool
 	resets      int // how often a device has really fenced it
+
+	mergedAt      time.Duration              // when its ring last gained a member
+	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
+	peerChangedAt map[*machine]time.Duration // when each other machine last entered or left its ring
 
 	// witnesses are the controllers that know that the machine is safely down, and why it is.
 	witnesses []*controller
@@ -50,7 +56,7 @@ func (w *world) suspect(m *machine, cause string) {
 func (w *world) booted(m *machine) {
 	st := &m.standing
 	st.ghosts, st.guilt, st.liedAbout, st.needsTicket = nil, "", false, false
-	st.probedAt = 0
+	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }
 
@@ -85,6 +91,14 @@ func (w *world) ringFormed(r *ring, previous map[*bus]*ring) {
 				o.m.standing.lost = true
 				w.rememberServices(o.m)
 			}
+		}
+		for _, o := range slices.Concat(old.members, r.members) {
+			if slices.Contains(old.members, o) != slices.Contains(r.members, o) {
+				b.m.standing.peerChangedAt[o.m] = w.now
+			}
+		}
+		if slices.ContainsFunc(r.members, func(o *bus) bool { return !slices.Contains(old.members, o) }) {
+			b.m.standing.mergedAt = w.now
 		}
 		if old != previous[r.members[0]] {
 			w.trigger(moment{kind: "merge", node: b.m, peer: r.members[0].m})
@@ -129,7 +143,10 @@ func (w *world) leftInOrder(b *bus) {
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
 	// A node without a CIB daemon cannot report its last stops, so the others cannot know of them.
-	if len(m.services) == 0 && !connected && !m.standing.unaccounted && m.standing.guilt == "" && m.procs[cibDaemon].running() {
+	// Neither can they know the history of a node that leaves in the middle of its join.
+	st := &m.standing
+	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+joinTakes && !st.unaccounted
+	if len(m.services) == 0 && !connected && st.guilt == "" && reported {
 		w.witness(m, b, "it was shut down in an orderly way")
 	}
 }
@@ -145,19 +162,6 @@ func (w *world) remoteLeftInOrder(m, holder *machine) {
 func (w *world) claimed(m *machine) {
 	m.standing.witnesses = nil
 	m.standing.claims++
-}
-
-// hidesOutcome reports whether the cluster cannot conclude from the success of a fence agent that a machine runs
-// nothing. If the machine has returned with a new controller since the agent began, the success may be about an
-// earlier boot. The machine then has to be fenced again, unless the cluster is in touch with it and has probed it.
-// The argument before is the controller that the machine had when the agent began.
-func (w *world) hidesOutcome(m *machine, began time.Duration, before *controller) bool {
-	const bootToJoin = 10 * time.Second
-	st := &m.standing
-	returned := st.recoveredAt > began || st.wellSince == 0 && m.healthy()
-	rebooted := m.remote == nil && returned && (m.controller != before || m.bootedAt > began-bootToJoin)
-	probed := st.probedAt > 0 && w.now > st.probedAt+time.Second
-	return rebooted && !(m.healthy() && probed)
 }
 
 // fenced records that a device has reported success. The argument conclusive reports whether that success
@@ -196,7 +200,7 @@ func (w *world) reported(m *machine, res lrmd.Result) {
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
 	if actionName(op) == "probe" {
-		m.standing.probedAt, m.standing.unaccounted = w.now, false
+		m.standing.probedAt[op.Resource], m.standing.unaccounted = w.now, false
 	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {

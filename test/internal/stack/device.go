@@ -45,7 +45,7 @@ func (c *controller) runFence(a step.RunFence) {
 			answer(nil)
 			return
 		}
-		began, before := w.now, target.controller
+		run := agentStart{by: c.m, target: target, at: w.now, controller: target.controller}
 		fault := w.device.faultAt(w.now)
 		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
 		w.checkFencing(c.m, target)
@@ -62,12 +62,48 @@ func (c *controller) runFence(a step.RunFence) {
 				answer(errDevice)
 				return
 			}
-			conclusive := fault != "lies" && !w.hidesOutcome(target, began, before)
+			conclusive := fault != "lies" && !w.hidesOutcome(run)
 			w.switchOff(target, a.Run.Action, fault == "lies")
 			w.fenced(c, target, conclusive)
 			answer(nil)
 		}))
 	})
+}
+
+// An agentStart describes the moment at which a fence agent began.
+type agentStart struct {
+	by, target *machine
+	at         time.Duration
+	controller *controller // the target's controller at that moment
+}
+
+// hidesOutcome reports whether the cluster cannot conclude from the success of a fence agent that its target runs
+// nothing. That can happen only if the target has been a member again since the agent began:
+//
+//   - If other nodes came or went as well, the DC may never have seen the operation, or may have closed it.
+//   - If the target has a new controller, the success may be about an earlier boot. The new boot then has to be
+//     fenced too, unless the cluster is in touch with it and has probed every resource on it.
+func (w *world) hidesOutcome(run agentStart) bool {
+	const bootToJoin = 10 * time.Second
+	m, st := run.target, &run.target.standing
+	returned := st.recoveredAt > run.at || st.wellSince == 0 && m.healthy()
+	if m.remote != nil || !returned {
+		return false
+	}
+	for peer, at := range run.by.standing.peerChangedAt {
+		if peer != m && at > run.at {
+			return true
+		}
+	}
+	if m.controller == run.controller && m.bootedAt <= run.at-bootToJoin {
+		return false
+	}
+	for resource := range run.by.standing.probedAt {
+		if at := st.probedAt[resource]; at <= run.at || w.now <= at+time.Second {
+			return true
+		}
+	}
+	return !m.healthy() || len(run.by.standing.probedAt) == 0
 }
 
 func (w *world) switchOff(target *machine, action string, lie bool) {
