@@ -159,7 +159,7 @@ func TestANodeThatIsPendingTooLongIsFenced(t *testing.T) {
 	c.bootWithout(n.i)
 	c.runFor(55 * time.Second)
 	if c.fenced[n.name] != 1 {
-		c.fatalf("%s was fenced %d times before its time was over", n.name, c.fenced[n.name])
+		c.fatalf("%s was fenced %d times before the timeout", n.name, c.fenced[n.name])
 	}
 	c.waitFor("fencing", 10*time.Second, func() bool { return c.fenced[n.name] == 2 })
 	c.waitFor("rest", 10*time.Second, func() bool { return c.idle() && c.allRunning() })

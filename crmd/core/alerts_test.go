@@ -24,13 +24,13 @@ func TestAlertsAreSentForClusterEvents(t *testing.T) {
 	})
 	c.runFor(time.Second)
 	if want := []string{dc + " attribute node1   load"}; !slices.Equal(c.told, want) {
-		t.Errorf("told of an attribute: %q, want %q", c.told, want)
+		t.Errorf("alerts for an attribute: %q, want %q", c.told, want)
 	}
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {
 		return o.attr(cib.AttrUpdate{Node: "node1", Name: "load", Delete: true})
 	})
 	if c.runFor(time.Second); len(c.told) != 2 || c.told[1] != c.told[0] {
-		t.Errorf("told of an attribute and its deletion: %q", c.told)
+		t.Errorf("alerts for an attribute and its deletion: %q", c.told)
 	}
 	c.told = nil
 	victim := c.nodes[(c.dc().i+1)%3]
@@ -40,13 +40,13 @@ func TestAlertsAreSentForClusterEvents(t *testing.T) {
 	for _, line := range c.told {
 		f := strings.Split(line, " ")
 		if count[f[1]]++; f[1] == "resource" && f[0] != f[2] {
-			t.Errorf("%s tells of an operation on %s", f[0], f[2])
+			t.Errorf("%s reports an operation on %s", f[0], f[2])
 		}
 		if f[0] == victim.name || (f[1] == "node" || f[1] == "fencing") && f[2] != victim.name || f[1] == "fencing" && !slices.Contains(f, "st_notify_fence") {
 			t.Errorf("%q: %s died", line, victim.name)
 		}
 	}
 	if count["node"] != 2 || count["fencing"] != 2 || count["resource"] == 0 || count["attribute"] > 0 {
-		t.Errorf("two nodes told of %v\n%s", count, strings.Join(c.told, "\n"))
+		t.Errorf("two nodes sent alerts for %v\n%s", count, strings.Join(c.told, "\n"))
 	}
 }

@@ -114,7 +114,7 @@ func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
 	n.shutDown()
 	c.runFor(65 * time.Second)
 	if got := c.logged("the shutdown is still waiting"); got < 5 || got > 7 {
-		c.fatalf("told %d times in a minute what it waits for", got)
+		c.fatalf("the shutdown logged what it waits for %d times in a minute", got)
 	}
 	if c.logged("r0: its stop failed") == 0 {
 		c.fatalf("the log does not name the resource")

@@ -178,7 +178,7 @@ func TestAServiceThatRunsWithoutTheClustersKnowledgeIsFound(t *testing.T) {
 		c.waitFor("it is found", 5*time.Second, func() bool { return c.idle() && n.core.node.Joined() })
 		c.runFor(time.Second)
 		if n.lrm.active["r0"] && on.lrm.active["r0"] {
-			c.fatalf("r0 is active on %s and %s, and nobody knows", on.name, n.name)
+			c.fatalf("r0 is active on %s and %s, and the CIB does not show it", on.name, n.name)
 		}
 		c.cibIsTrue()
 	}

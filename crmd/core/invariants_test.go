@@ -100,7 +100,7 @@ func (c *cluster) nothingIsLeftToDo() {
 	for _, s := range g.Synapses {
 		if a := s.Actions[0]; a.Kind != graph.PseudoEvent && a.Operation != "clear_failcount" { // An expired fail count may wait for the next recheck.
 			c.showCIB()
-			c.fatalf("at rest, and a %s is to be done:\n%s", a.Operation, graph.Marshal(g))
+			c.fatalf("the cluster is idle, but the scheduler plans a %s:\n%s", a.Operation, graph.Marshal(g))
 		}
 	}
 }

@@ -17,36 +17,36 @@ import (
 var mutants = []struct{ name, file, old, planted string }{
 	{"a failed fencing counts as done", "crmd/dc/fence.go", "if e.State == fencing.StateFailed {", "if false {"},
 	{"a fenced node keeps its history", "crmd/dc/down.go", "s.writer.eraseHistory(n.UUID(), then)", "s.eraseAttributes(n, then)"},
-	{"a device is believed while its target is in the ring", "crmd/internal/nodes/fencing.go", "in := fenceReported", "in := fenceConfirmed"},
+	{"a fencing is confirmed while its target is in the ring", "crmd/internal/nodes/fencing.go", "in := fenceReported", "in := fenceConfirmed"},
 	{"a node that is back counts as fenced", "crmd/internal/nodes/state.go", "Fenced: {\n\t\tRingEntered:      Booting,\n\t\tControllerJoined: Member,", "Fenced: {"},
 	{"a controller that died counts as having left", "crmd/core/membership.go", "in := nodes.ControllerDied", "in := nodes.ControllerExited"},
 	{"a DC that lost an election stays one", "crmd/core/election.go", "if c.dc != nil && (member != v.Member ||", "if false && (member != v.Member ||"},
-	{"quorum is always there", "crmd/dc/identity.go", "have := \"0\"", "have := \"1\""},
-	{"nobody waits for a node that is cut off", "crmd/dc/isolation.go", "return min(wait, v.Cfg.IsolationLimit)", "return 0 * wait"},
+	{"the cluster always has quorum", "crmd/dc/identity.go", "have := \"0\"", "have := \"1\""},
+	{"the DC does not wait for a partitioned node", "crmd/dc/isolation.go", "return min(wait, v.Cfg.IsolationLimit)", "return 0 * wait"},
 	{"actions on a lost node are awaited", "crmd/dc/events.go", "d.transitions.failNode(n)\n\td.fencer.runnerLost(n)\n\tif why", "d.fencer.runnerLost(n)\n\tif why"},
 	{"a failed action is confirmed as done", "crmd/dc/change.go", "t.confirm(id, e.failed(), canFail, false)\n\tt.noteFailure(e, canFail, false)", "t.confirm(id, false, canFail, false)"},
-	{"a failed monitor is no news", "crmd/dc/change.go", "t.abort(what + e.opKey)", ""},
+	{"a failed monitor is ignored", "crmd/dc/change.go", "t.abort(what + e.opKey)", ""},
 	{"a failure counts twice", "crmd/dc/fire.go", "value := \"value++\"", "value := \"value+=2\""},
 	{"a joining node's history is not compared", "crmd/dc/join.go", "if !msg.Written && !j.hasHistory(n, msg.LRM) {", "if false {"},
-	{"plans are made before own writes show", "crmd/dc/compute.go", "case t.writer.writing() || t.writer.behind():", "case false:"},
+	{"the DC plans before the CIB shows its writes", "crmd/dc/compute.go", "case t.writer.writing() || t.writer.behind():", "case false:"},
 	{"a certificate calls a running resource stopped", "crmd/dc/certify.go", "\n\treturn certificate.MayRun,", "\n\treturn certificate.Stopped,"},
 	{"a disarmed watchdog stays on record", "crmd/dc/states.go", "s.clearWatchdogs()", ""},
 	{"the target of a lost migration is not probed", "crmd/dc/down.go", "s.migrationSourceFenced(n.UUID())", ""},
 	{"a stop leaves the monitor running", "crmd/local/invoke.go", "if changesState(op.Action) {", "if false {"},
 	{"a promotion leaves the monitor of the other role", "crmd/local/invoke.go", "l.cancelOp(rsc, op, every, func(err error, _ int) {", "l.cancelOp(rsc, op, 0, func(err error, _ int) {"},
 	{"a lost write is not compared", "crmd/local/node.go", "if ours && err != nil && !view.NoSuch(err) {", "if ours && false {"},
-	{"a node without messaging runs on", "crmd/local/alone.go", "l.Now.Mono + cutOffAfter}", "l.Now.Mono + time.Hour}"},
+	{"a node without messaging keeps its resources", "crmd/local/alone.go", "l.Now.Mono + cutOffAfter}", "l.Now.Mono + time.Hour}"},
 	{"a watchdog is fed without quorum", "crmd/local/watchdog.go", "IfQuorate: runs", "IfQuorate: runs && false"},
 	{"a start on a remote node is not recorded first", "crmd/local/invoke.go", "if l.on != 0 && (op.Action == \"start\"", "if false && (op.Action == \"start\""},
 	{"a failed stop counts as stopped", "crmd/history/node.go", "case r.unproven && !pending", "case !pending"},
-	{"a new controller overlooks what is under way", "crmd/history/node.go", "if op.Interval == 0 && op.Action != \"notify\" {", "if false {"},
+	{"a new controller ignores running operations", "crmd/history/node.go", "if op.Interval == 0 && op.Action != \"notify\" {", "if false {"},
 	{"operations of a resource overlap", "lrmd/queue/queue.go", "\tr.busy = e\n", "\n"},
 	{"a monitor runs once", "lrmd/queue/queue.go", "c.arm(e, now+e.op.Interval)", ""},
 	{"a monitor reports only its first result", "lrmd/queue/queue.go", "if e.reported && v == e.last && !e.op.Every {", "if e.reported {"},
 	{"results are not remembered", "lrmd/queue/queue.go", "c.history[KeyOf(res.Op)] = res", ""},
 	{"a lost operation counts as done", "lrmd/queue/state.go", "res := lost(p, wall)", "res := lrmd.Result{Op: p.Op, CallID: p.CallID}"},
 	{"a restarted executor forgets its monitors and call ids", "lrmd/queue/state.go", "c.lastCall = s.LastCall", "s.Recurring = nil"},
-	{"any certificate will do", "lrmd/certificate/certificate.go", "if !needed || !slices", "if needed || !needed || !slices"},
+	{"any certificate is accepted", "lrmd/certificate/certificate.go", "if !needed || !slices", "if needed || !needed || !slices"},
 	{"an action waits for one of its inputs", "transition/machine/machine.go", "syn.waiting++", "syn.waiting = 1"},
 	{"a failed action releases what waits for it", "transition/machine/machine.go", "if a.failed && dep.src.Priority < transition.Infinity {", "if false {"},
 	{"an action is done once it is fired", "transition/machine/machine.go", "if a.early || value.True(", "if true || value.True("},
@@ -72,7 +72,7 @@ func TestClustersCatchMutants(t *testing.T) {
 			out, _ := exec.CommandContext(t.Context(), bin, "-test.skip=Mutants", "-test.failfast", "-test.timeout=5m").CombinedOutput()
 			found := complaint.FindSubmatch(out)
 			if found == nil {
-				t.Fatalf("nobody noticed: %.300s", out)
+				t.Fatalf("no test caught the mutant: %.300s", out)
 			}
 			t.Logf("caught by %s: %.120s", found[1], found[2])
 		})

@@ -80,7 +80,7 @@ func TestRestartedWatchDoesNotRepeatOldResults(t *testing.T) {
 		n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 	}
 	if c.runFor(time.Second); c.graphs != graphs {
-		c.fatalf("%d computations for nothing new", c.graphs-graphs)
+		c.fatalf("%d scheduler runs although nothing has changed", c.graphs-graphs)
 	}
 	c.cibIsTrue()
 }

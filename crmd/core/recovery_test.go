@@ -163,19 +163,19 @@ func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
 	c.setAttr("node1", "temperature", "32")
 	c.runFor(time.Second)
 	if c.graphs != graphs {
-		c.fatalf("%d computations for an attribute that nothing looks at", c.graphs-graphs)
+		c.fatalf("%d scheduler runs for an unused attribute", c.graphs-graphs)
 	}
 	c.setAttr("node1", "load", "1")
 	c.runFor(time.Second)
 	if c.graphs != graphs+1 {
-		c.fatalf("%d computations for an attribute in a rule", c.graphs-graphs)
+		c.fatalf("%d scheduler runs for an attribute in a rule", c.graphs-graphs)
 	}
 	c.configure("constraints", `<constraints><rsc_location id="m" rsc="r1"><rule id="mr" score="-1"><expression id="me" attribute="temperature" operation="lt" value="0"/></rule></rsc_location></constraints>`)
 	graphs = c.graphs
 	c.setAttr("node1", "temperature", "33")
 	c.runFor(time.Second)
 	if c.graphs != graphs+1 {
-		c.fatalf("%d computations for an attribute in a new rule", c.graphs-graphs)
+		c.fatalf("%d scheduler runs for an attribute in a new rule", c.graphs-graphs)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
 		c.dc().do(step.Cleanup{Token: step.Token(7000 + i), Req: crmd.CleanupRequest{Resource: "r0"}})
 		c.runFor(time.Second)
 		if !c.idle() || c.logged("a failure repeats itself") > 0 {
-			c.fatalf("refresh %d is braked", i+1)
+			c.fatalf("refresh %d is delayed by a backoff", i+1)
 		}
 		c.allIsWatched()
 	}

@@ -108,7 +108,7 @@ func TestARemoteNodeThatShutsDownIsDrained(t *testing.T) {
 	far.far.leaves = true
 	c.waitFor("drain", 2*time.Second, func() bool { return !far.up && c.allRunning() })
 	if far.lrm.active["r0"] {
-		c.fatalf("far was let go while r0 ran")
+		c.fatalf("far was disconnected while r0 ran")
 	}
 	if c.runFor(5 * time.Second); !c.allRunning() {
 		c.fatalf("r0 waits for a machine that is off")

@@ -35,7 +35,7 @@ func TestReadOnlyUserCannotChangeAnything(t *testing.T) {
 	}
 	for m := range reflect.TypeFor[crmd.Controller]().Methods() {
 		if looks[m.Name] == (asks[m.Name] != nil) {
-			t.Errorf("nobody decided who may call %s", m.Name)
+			t.Errorf("no access rule is defined for %s", m.Name)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -54,10 +54,10 @@ func TestReadOnlyUserCannotChangeAnything(t *testing.T) {
 			lazy.Set(n.eng)
 			for name, ask := range asks {
 				if err := ask(t.Context(), lazy.As(acl.User{Name: "watcher"})); !errors.Is(err, crmd.ErrDenied) {
-					t.Errorf("%s by a watcher: %v", name, err)
+					t.Errorf("%s by a read-only user: %v", name, err)
 				}
 				if err := ask(t.Context(), early); err == nil {
-					t.Errorf("%s by a watcher who came before the controller", name)
+					t.Errorf("%s was allowed for a read-only user who connected before the controller started", name)
 				}
 			}
 		}

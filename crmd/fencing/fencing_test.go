@@ -181,6 +181,6 @@ func TestAFinishedOperationIsNotMadePendingAgain(t *testing.T) {
 	c := NewLog()
 	c.Record(0, Event{ID: "a", State: StateSuccess})
 	if c.Record(0, Event{ID: "a", State: StatePending}) || c.Record(0, Event{ID: "a", State: StateFailed}) {
-		t.Error("an end was overwritten")
+		t.Error("a result was overwritten")
 	}
 }

@@ -13,11 +13,11 @@ func TestReportedResultIsShownButDecidesNothing(t *testing.T) {
 	member.Record(0, Event{ID: "x", State: StateSuccess})
 	dc.Record(0, Event{ID: "x", State: StatePending})
 	if !member.KnowsMore(dc.Shown("")) {
-		t.Fatal("the member keeps it to itself")
+		t.Fatal("the member does not report the result")
 	}
 	dc.Hear(member.Shown(""))
 	if !dc.Record(0, Event{ID: "x", State: StateFailed}) || dc.Fenced("") {
-		t.Error("what was only heard decides something")
+		t.Error("a result that was only reported affects a decision")
 	}
 	if !slices.Equal(dc.Shown(""), member.Shown("")) {
 		t.Errorf("%v and %v", dc.Shown(""), member.Shown(""))

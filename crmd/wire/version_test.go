@@ -149,11 +149,11 @@ func TestGroupUsesTheHighestCommonVersion(t *testing.T) {
 			want = min(want, r.Max)
 		}
 		if got := s.Version(); got != want {
-			t.Fatalf("in use is %d, want %d: %v", got, want, said)
+			t.Fatalf("the version in use is %d, want %d: %v", got, want, said)
 		}
 		s.Members(members[:1])
 		if got, want := s.Version(), min(Newest, said[members[0]].Max); got != want {
-			t.Fatalf("alone it is %d, want %d", got, want)
+			t.Fatalf("the version of a single member is %d, want %d", got, want)
 		}
 	})
 }
