@@ -89,6 +89,9 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 			r.scheduleCancel(op, task, interval, n)
 			continue
 		}
+		if interval > 0 && r.Operation(task, interval, false) != nil && status.CanceledByRoleChange(op, ops) {
+			s.opAction(r, r.opKey(task, interval), task, n, true).set(reschedule)
+		}
 		switch {
 		case interval > 0, task == taskMonitor, task == taskStart, task == taskPromote, task == taskMigrateFrom:
 			if s.c.NeedsRemoteName(r.Resource) {

@@ -124,12 +124,16 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	s.addOrdering(ordering{first: r, firstKey: r.key(taskStart), thenKey: m.key, thenAction: m, rel: rel})
 	s.addOrdering(ordering{first: r, firstKey: r.key(taskReload), thenKey: m.key, thenAction: m, rel: rel})
 	if r.NextRole == status.RolePromoted {
+		afterPromotion := relOrdered | relUnrunnableFirstBlocks
+		if s.ownHistory() {
+			afterPromotion |= relFirstImpliesThen // the controller cancels monitors when it promotes again
+		}
 		s.addOrdering(ordering{
 			first:      r,
 			firstKey:   r.key(taskPromote),
 			then:       r,
 			thenAction: m,
-			rel:        relOrdered | relUnrunnableFirstBlocks,
+			rel:        afterPromotion,
 		})
 	} else if r.Role == status.RolePromoted {
 		s.addOrdering(ordering{

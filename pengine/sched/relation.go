@@ -348,6 +348,7 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *rela
 	if in.rel.is(relThenImpliesFirst) {
 		if first.rsc != nil {
 			on(first.rsc, ff, optional, relThenImpliesFirst)
+			ch |= s.demoteBefore(first, then)
 		} else if !ff.is(optional) && first.is(runnable) {
 			first.clear(runnable)
 			ch |= changedFirst

@@ -6,6 +6,7 @@ package status
 import (
 	"cmp"
 	"hash/crc32"
+	"slices"
 	"strconv"
 
 	"github.com/beevik/etree"
@@ -72,6 +73,16 @@ func StartedWith(op *etree.Element) *etree.Element {
 		}
 	}
 	return start
+}
+
+// CanceledByRoleChange reports whether the recurring operation op was started before a promotion or
+// demotion in history. The controller cancels recurring operations at those, but keeps their entries.
+func CanceledByRoleChange(op *etree.Element, history []*etree.Element) bool {
+	return slices.ContainsFunc(history, func(other *etree.Element) bool {
+		task := document.Get(other, "operation")
+		order, known := compareSequence(other, op)
+		return (task == "promote" || task == "demote") && known && order > 0
+	})
 }
 
 // compareSequence compares two entries of one node by their sequence numbers. The result is

@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// demoteBefore applies the inverse of a mandatory order such as "start A, then promote B". If A is
+// about to stop, B's promoted instances are demoted first, and are promoted again once A is back.
+// Pacemaker orders the two actions, but leaves B promoted unless a colocation demotes it.
+func (s *scheduler) demoteBefore(first, then *action) changed {
+	if !first.rsc.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
+		return 0
+	}
+	if then.rsc == nil || then.rsc.top() == first.rsc.top() || !then.endsService() || !s.ownHistory() {
+		return 0
+	}
+	var ch changed
+	for _, instance := range first.rsc.primitives() {
+		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) {
+			continue
+		}
+		for _, a := range append(instance.findTask(taskDemote, nil, false), instance.findTask(taskPromote, nil, false)...) {
+			if !a.is(optional) {
+				continue
+			}
+			a.lose(optional, then)
+			ch |= changedFirst
+			s.update(a)
+			for _, v := range slices.Backward(a.after) {
+				s.update(v.action)
+			}
+		}
+	}
+	return ch
+}
+
+// endsService reports whether a is a stop or a demotion after which its resource no longer has the
+// role that dependents need. A live migration does not qualify, and neither does a clone that keeps
+// an instance in that role.
+func (a *action) endsService() bool {
+	if a.task != taskStop && a.task != taskDemote || a.is(migratable) || !a.is(runnable) {
+		return false
+	}
+	ending, staying := false, false
+	for _, r := range a.rsc.primitives() {
+		if len(r.ActiveOn) == 0 || a.task == taskDemote && r.Role != status.RolePromoted {
+			continue
+		}
+		ends := slices.ContainsFunc(r.findTask(a.task, nil, false), func(own *action) bool {
+			return !own.is(optional) && !own.is(migratable) && own.is(runnable)
+		})
+		ending, staying = ending || ends, staying || !ends
+	}
+	return ending && (!staying || a.rsc.Variant < status.Clone)
+}
+
+// primitives returns the resource itself if it is a primitive, and otherwise those below it.
+func (r *rsc) primitives() []*rsc {
+	if r.Variant == status.Primitive {
+		return []*rsc{r}
+	}
+	var list []*rsc
+	for _, child := range r.children {
+		list = append(list, child.primitives()...)
+	}
+	return list
+}
