@@ -28,6 +28,8 @@ type Resource struct {
 	// Started are the instance attributes of the last start, with which it must
 	// be stopped; nil where it was never started here.
 	Started map[string]string
+	// StartedBy is the agent that goes with Started. Only that agent can stop the instance.
+	StartedBy lrmd.Agent
 	// Given are the parameters of the last operation.
 	Given map[string]string
 	// lock is when it was locked to this node, which shut down; "0" once that is over.
@@ -205,9 +207,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	case op.Interval > 0:
 		r.Recurring[key] = op
 	case (op.Action == "start" || op.Action == "reload" || op.Action == "reload-agent" || op.Action == "migrate_from") && ok:
-		r.Started = InstanceParams(op.Params)
+		r.Started, r.StartedBy = InstanceParams(op.Params), op.Agent
 	case r.Started == nil && findsActive(res):
-		r.Started = InstanceParams(op.Params)
+		r.Started, r.StartedBy = InstanceParams(op.Params), op.Agent
 	case op.Action == "stop" && ok:
 		r.Started = nil
 		clear(r.Recurring)

@@ -99,25 +99,17 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 		l.history.Forget(rsc)
 		delete(l.asked, rsc)
 		delete(l.heard, rsc)
-		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}, then)
-		l.recordRunning(rsc)
+		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
+		// An agent that is running goes on. Its pending record must stay in the CIB without a gap,
+		// or the DC could plan beside it.
+		for _, op := range l.running(rsc) {
+			l.history.Know(rsc, op.Agent).ContinueAfter(l.HistoryOf(l.uuid, rsc))
+			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
+			req.Op, req.Data = cib.OpReplace, document.Compact(l.history.Resource(rsc).Element())
+		}
+		l.ownWrite(req, then)
 	}
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
-}
-
-// recordRunning restores the pending records of a resource after they were deleted or replaced.
-// The DC can learn of an operation that it did not order only from such a record.
-func (l *machine) recordRunning(rsc string) {
-	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
-		op, oneShot := l.ahead[key]
-		if !oneShot || op.Resource != rsc {
-			continue
-		}
-		if r, again := l.repeated[key]; again {
-			op.UserData = r.key
-		}
-		l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
-	}
 }
 
 func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error, int)) {
@@ -131,8 +123,14 @@ func (l *machine) invokeOp(op lrmd.Op) {
 	if op.Interval == 0 {
 		l.asked[op.Resource] = op.UserData
 	}
-	if r := l.history.Resource(op.Resource); op.Action == "stop" && r != nil && r.Started != nil {
-		op.Params = stopParams(op.Params, r.Started)
+	if r := l.history.Resource(op.Resource); r != nil && r.Started != nil {
+		// The configuration may name another agent or other parameters by now.
+		switch op.Action {
+		case "stop":
+			op.Agent, op.Params = r.StartedBy, stopParams(op.Params, r.Started)
+		case "demote", "notify":
+			op.Agent = r.StartedBy
+		}
 	}
 	if l.on != 0 && (op.Action == "start" || op.Action == "promote" || op.Action == "migrate_from") {
 		l.writeAhead(op)

@@ -31,6 +31,7 @@ func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
 	case !l.ready && l.boot == "":
 		kept, lost := l.takeLost(snap)
 		l.history.Restore(kept, l.NodeState(l.uuid))
+		l.adoptRunning(snap)
 		for _, r := range lost {
 			l.LRMResult(r)
 		}
@@ -45,6 +46,16 @@ func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
 		l.hear(r)
 	}
 	l.ready, l.boot = true, snap.Boot
+}
+
+// adoptRunning takes over the operations that an earlier controller left running, so that they
+// are tracked like the ones that this controller has submitted.
+func (l *machine) adoptRunning(snap lrmd.Snapshot) {
+	for _, op := range snap.InFlight {
+		if op.Interval == 0 && op.Action != "notify" {
+			l.accepted[op.UserData], l.ahead[op.UserData] = op, op
+		}
+	}
 }
 
 // catchUp records the results that came while the executor was not watched. The records

@@ -5,6 +5,8 @@ package local
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/beevik/etree"
 
@@ -78,7 +80,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	}
 	res = l.original(res)
 	if res.Status == lrmd.StatusCancelled {
-		l.dropPending(res.Op)
+		l.dropCanceled(res.Op)
 		if waited { // no record will tell the DC that its action is over
 			l.ack(res.Op.UserData, "the operation was canceled", cib.Version{})
 		}
@@ -91,14 +93,25 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	l.record(res)
 }
 
-// dropPending removes the pending record of a canceled operation.
-func (l *machine) dropPending(op lrmd.Op) {
+// dropCanceled removes the traces of a canceled operation that would make it seem to be running:
+// its pending record and, for a recurring operation that this node did not cancel itself, its results.
+func (l *machine) dropCanceled(op lrmd.Op) {
+	a := l.agent(op.Agent)
+	a.held = slices.DeleteFunc(a.held, func(res lrmd.Result) bool {
+		return res.Op.UserData == op.UserData && !history.Failed(res, targetRC(op))
+	})
 	r := l.history.Resource(op.Resource)
 	if r == nil {
 		return
 	}
+	key := history.OpKey(op.Resource, op.Action, op.Interval)
+	recurring, known := r.Recurring[key]
+	unexpected := known && recurring.UserData == op.UserData
+	if unexpected {
+		delete(r.Recurring, key)
+	}
 	for id, rec := range r.Records { // at most one matches
-		if history.IsPending(rec) && document.Get(rec, "transition-key") == op.UserData {
+		if (history.IsPending(rec) || unexpected && id == key) && document.Get(rec, "transition-key") == op.UserData {
 			l.history.ForgetRecord(op.Resource, id)
 			l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, op.Resource, id)}, nil)
 		}
@@ -119,7 +132,9 @@ func (l *machine) record(res lrmd.Result) {
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
 		// The result has replaced the pending record of any operation that is queued behind it.
-		l.recordRunning(res.Op.Resource)
+		for _, op := range l.running(res.Op.Resource) {
+			l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
+		}
 	}
 	if l.afterRecord != nil {
 		l.afterRecord(res)
@@ -132,17 +147,39 @@ func (l *machine) tell(res lrmd.Result) {
 	if res.Status == lrmd.StatusPending {
 		return
 	}
-	key, _ := graph.ParseKey(res.Op.UserData) // 0, success, is expected where it names nothing else
 	text := res.ExitCode.Word()
 	if res.Status != lrmd.StatusDone {
 		text = res.Status.String()
 	}
 	if e, ok := alerts.ResourceEvent(alerts.Operation{
 		Node: l.name, Resource: res.Op.Resource, Task: res.Op.Action, Interval: res.Op.Interval, Took: res.Ran,
-		RC: int(res.ExitCode), TargetRC: key.TargetRC, Status: int(res.Status), Text: text,
+		RC: int(res.ExitCode), TargetRC: targetRC(res.Op), Status: int(res.Status), Text: text,
 	}); ok {
 		l.Tell(e)
 	}
+}
+
+// running returns the one-shot operations of a resource that the executor has accepted and not finished,
+// under the keys that the DC knows.
+func (l *machine) running(rsc string) []lrmd.Op {
+	var ops []lrmd.Op
+	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
+		op, oneShot := l.ahead[key]
+		if !oneShot || op.Resource != rsc {
+			continue
+		}
+		if r, again := l.repeated[key]; again {
+			op.UserData = r.key
+		}
+		ops = append(ops, op)
+	}
+	return ops
+}
+
+// targetRC returns the exit code that the DC expects of an operation. The default is success.
+func targetRC(op lrmd.Op) int {
+	key, _ := graph.ParseKey(op.UserData)
+	return key.TargetRC
 }
 
 // writeResult adds a result to the history, here and in the CIB.
