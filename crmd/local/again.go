@@ -11,29 +11,29 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An operation that ends with the executor, which died or was restarted, has no
-// result: nobody knows what it did. Taken for a failure, a stop would have the node
-// fenced, and a start would ban the resource from it. So the operation runs again: to
-// start what runs and to stop what is stopped does no harm.
+// If the executor dies or restarts while an operation runs, the outcome of the operation is unknown.
+// Treating that as a failure would get the node fenced after a stop, and would ban the resource from the
+// node after a start. The operation is therefore run again. Starting a running resource or stopping a
+// stopped one is harmless.
 
-// maxRepeats is how often in a row that happens to one operation before it counts as
-// failed: it may be what ends the executor.
+// maxRepeats is how many times an operation is repeated before it counts as failed. The limit matters
+// because the operation itself may be what kills the executor.
 const maxRepeats = 2
 
-// A repeat is an operation that runs again. The executor remembers what it was asked
-// and runs nothing twice under one key, so it runs under another one.
+// A repeat is an operation that is being run again. It gets a new transition key, because the executor
+// never runs two operations with the same key.
 type repeat struct {
-	key   string // the operation's own
+	key   string // the original transition key
 	times int
 }
 
-// repeats runs an operation again whose result was lost. It reports whether it does.
+// repeats runs an operation again if its outcome is unknown, and reports whether it did so.
 func (l *machine) repeats(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
 		r.key = op.UserData
 	}
-	// A probe that timed out has found out nothing, so it gets a second try.
+	// A probe that timed out says nothing about the resource, so it gets a second try.
 	unknown := res.Lost || op.Action == "monitor" && res.Status == lrmd.StatusTimeout && r.times == 0
 	if !unknown || op.Interval > 0 || r.times >= maxRepeats || l.leaving || !l.mayRepeat(op, r.key) {
 		return false
@@ -51,9 +51,9 @@ func (l *machine) repeats(res lrmd.Result) bool {
 	return true
 }
 
-// mayRepeat reports whether an operation is still right: nothing else was asked of the
-// resource since. A controller that has just begun does not know what was, nor what
-// the others have started; it may stop things and look.
+// mayRepeat reports whether an operation may be run again, which requires that no other operation was
+// requested for the resource since. A controller that has just started knows neither the earlier requests
+// nor what other nodes have started, so it repeats only stops and probes.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.asked[op.Resource]; {
 	case last == "":
@@ -64,7 +64,7 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
 }
 
-// original gives a result the key that its operation had at first.
+// original restores the original transition key in the result of a repeated operation.
 func (l *machine) original(res lrmd.Result) lrmd.Result {
 	if r, repeated := l.repeated[res.Op.UserData]; repeated {
 		delete(l.repeated, res.Op.UserData)
@@ -73,9 +73,9 @@ func (l *machine) original(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// takeLost parts the operations that the end of the executor cut short from what it
-// knows otherwise. What it was not heard to have taken is asked for again by the shell,
-// and reported then.
+// takeLost splits a snapshot into the results that must be handled as new, such as those of operations
+// that ended with the executor, and the rest. It drops a lost operation that the executor never
+// acknowledged, because the shell submits that operation again.
 func (l *machine) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

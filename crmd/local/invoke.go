@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/lrmd/certificate"
 )
 
-// invoke carries an action of the DC out.
+// invoke executes an action that the DC has ordered.
 func (l *machine) invoke(m *wire.Invoke) {
 	switch a := &m.Action; {
 	case a.Primitive == nil:
@@ -33,7 +33,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	default:
 		op := history.Operation(a, m.Key)
-		// Version 2 brought certificates for starts, and version 3 for promotions and migrations.
+		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and
+		// migrations.
 		version := l.Speakers.Version()
 		if a.StartsExclusive() && version >= 2 || a.NeedsCertificate() && (version >= 3 || op.Params[certificate.Param] != "") {
 			op.Params[certificate.RivalsParam] = certificate.Rivals(l.rivals())
@@ -59,7 +60,7 @@ func (l *machine) rivals() []string {
 	return names
 }
 
-// invokeCancel ends a recurring operation and removes its record.
+// invokeCancel cancels a recurring operation and removes its record.
 func (l *machine) invokeCancel(m *wire.Invoke) {
 	a := &m.Action
 	rsc, op, every := a.Primitive.ID, a.Attr("CRM_meta_operation"), history.Millis(a.Attr("CRM_meta_interval"))
@@ -77,7 +78,7 @@ func (l *machine) invokeCancel(m *wire.Invoke) {
 	})
 }
 
-// ackAfter tells the DC once a write has been applied.
+// ackAfter returns a write callback that acknowledges the action with the given key to the DC.
 func (l *machine) ackAfter(key string) func(cib.Version, error) {
 	return func(v cib.Version, err error) {
 		why := ""
@@ -118,7 +119,7 @@ func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error,
 	l.Emit(step.CancelOp{On: l.on, Token: t, Resource: rsc, Action: op, Interval: every})
 }
 
-// invokeOp runs an operation of an agent.
+// invokeOp runs an operation of a resource agent.
 func (l *machine) invokeOp(op lrmd.Op) {
 	if op.Interval == 0 {
 		l.asked[op.Resource] = op.UserData
@@ -142,10 +143,9 @@ func (l *machine) invokeOp(op lrmd.Op) {
 
 var errNoQuorum = errors.New("the node that holds the connection has lost quorum")
 
-// writeAhead runs an operation on a remote node once the CIB says so. Otherwise:
-//
-//  1. a start goes out; 2. this node dies before its record does; 3. this node is fenced,
-//     which does not stop the remote one; 4. the resource counts as stopped, and starts elsewhere.
+// writeAhead runs an operation on a remote node only after the CIB has its pending record. Otherwise this
+// node could die after sending a start but before recording it. Fencing this node does not stop the remote
+// node, so the resource would count as stopped and would start on a second node.
 func (l *machine) writeAhead(op lrmd.Op) {
 	l.prepare(op)
 	run := l.hand(op)
@@ -168,8 +168,8 @@ func (l *machine) writeAhead(op lrmd.Op) {
 	})
 }
 
-// begin notes that an operation is about to run. A new DC learns of running operations from their
-// pending records, so record-pending=false applies to monitors only.
+// begin records an operation as pending. A new DC learns of running operations from their pending records,
+// so record-pending=false applies to monitors only.
 func (l *machine) begin(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])
@@ -178,7 +178,8 @@ func (l *machine) begin(op lrmd.Op) {
 	}
 }
 
-// prepare ends the monitors that an operation would upset.
+// prepare cancels the recurring monitors that an operation would disturb, and requests the agent's
+// metadata.
 func (l *machine) prepare(op lrmd.Op) {
 	r := l.history.Know(op.Resource, op.Agent)
 	if changesState(op.Action) {
@@ -189,7 +190,7 @@ func (l *machine) prepare(op lrmd.Op) {
 		}
 	}
 	if op.Interval > 0 {
-		// From now on a stop has to end it, even before its first result.
+		// A later stop must cancel this monitor even if the monitor has no result yet.
 		r.Recurring[history.OpKey(op.Resource, op.Action, op.Interval)] = op
 	}
 	l.askMetadata(op)
@@ -198,7 +199,8 @@ func (l *machine) prepare(op lrmd.Op) {
 // execute hands an operation to the executor.
 func (l *machine) execute(op lrmd.Op) { l.Emit(l.hand(op)) }
 
-// hand returns the action that does so, and awaits its answer.
+// hand returns the action that submits an operation to the executor, and registers the handler for the
+// executor's answer.
 func (l *machine) hand(op lrmd.Op) step.Execute {
 	l.handed[op.UserData] = false
 	if op.Interval == 0 && op.Action != "notify" {
@@ -220,9 +222,9 @@ func (l *machine) hand(op lrmd.Op) step.Execute {
 	return step.Execute{On: l.on, Token: t, Op: op}
 }
 
-// recorded lists the resources that have a history here, with whether a failure is
-// part of it. The CIB may know more than this node: the DC records that an operation
-// did not answer in time.
+// recorded returns the resources that have a history on this machine, and for each whether the history
+// contains a failure. It reads the CIB too, because the DC records the operations that had no result in
+// time.
 func (l *machine) recorded() map[string]bool {
 	list := map[string]bool{}
 	for _, r := range l.history.Resources() {
@@ -235,8 +237,8 @@ func (l *machine) recorded() map[string]bool {
 	return list
 }
 
-// stopParams returns the parameters of a stop. As in Pacemaker, they are all the instance
-// parameters that the start had, and only the meta-attributes come from the stop itself.
+// stopParams returns the parameters of a stop. As in Pacemaker, the instance parameters come from the
+// start, and only the meta-attributes come from the stop itself.
 func stopParams(given, started map[string]string) map[string]string {
 	out := maps.Clone(started)
 	for k, v := range given {
@@ -255,7 +257,7 @@ func changesState(action string) bool {
 	return false
 }
 
-// answered takes in the executor's answer to what it was asked.
+// answered handles the executor's answer to a request.
 func (l *machine) answered(t step.Token, callID int, err error) {
 	if f := l.answers[t]; f != nil {
 		delete(l.answers, t)

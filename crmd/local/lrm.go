@@ -17,14 +17,14 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// maxHeld bounds the results that wait for an agent's metadata.
+// maxHeld limits the number of results that wait for an agent's metadata, and of actions that wait for a
+// remote node.
 const maxHeld = 1024
 
-// compareAfter is waited before this node's history is compared with the CIB.
+// compareAfter is the delay before this node's history is compared with the CIB.
 const compareAfter = time.Second
 
-// takeSnapshot takes in what the executor knows: at the start, and whenever the
-// watch of it began again.
+// takeSnapshot handles the executor's snapshot, which arrives whenever a watch of the executor begins.
 func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
 	l.settleUnanswered(snap)
 	switch {
@@ -58,8 +58,9 @@ func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 	}
 }
 
-// catchUp records the results that came while the executor was not watched. The records
-// cannot tell which those are: that of a start has replaced that of the probe before it.
+// catchUp records the results that arrived while the executor was not watched. It cannot find them by
+// comparing with the history, because a newer record replaces an older one: for example, the record of a
+// start replaces that of the probe before it.
 func (l *machine) catchUp(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		if _, waited := l.accepted[res.Op.UserData]; l.hear(res) || waited {
@@ -68,9 +69,8 @@ func (l *machine) catchUp(snap lrmd.Snapshot) {
 	}
 }
 
-// executorRestarted replaces the history by what the new executor knows. What
-// was in flight and is not known any more has failed: whether it took effect, a
-// recovery will find out.
+// executorRestarted replaces the history with the snapshot of a new executor. An operation that was in
+// flight and that the new executor does not know is handled as lost.
 func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 	kept, lost := l.takeLost(snap)
 	known := map[string]bool{}
@@ -89,7 +89,7 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 	for _, key := range slices.Sorted(maps.Keys(l.ahead)) {
 		if op := l.ahead[key]; !known[op.UserData] && l.isHanded(key) {
 			op.UserData = cmp.Or(l.repeated[key].key, key)
-			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil) // it is still on its way
+			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil) // not submitted yet
 		}
 	}
 	l.pushHistory()
@@ -102,13 +102,13 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 	}
 }
 
-// isHanded reports whether an operation is on its way to the executor.
+// isHanded reports whether an operation was sent to the executor and has not been acknowledged.
 func (l *machine) isHanded(key string) bool {
 	_, handed := l.handed[key]
 	return handed
 }
 
-// pushHistory replaces this node's history in the CIB where it differs.
+// pushHistory replaces this node's history in the CIB if it is out of date.
 func (l *machine) pushHistory() {
 	if !l.speaks() {
 		return
@@ -122,12 +122,13 @@ func (l *machine) pushHistory() {
 	l.writeHistory(nil)
 }
 
-// writeHistory replaces this node's history in the CIB. Only the node itself
-// does that: what it writes of later results comes after.
+// writeHistory replaces this node's history in the CIB. The node does this itself so that the write is
+// ordered before its later results.
 func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on != 0 {
-		// In one change: no join keeps the DC from computing between two.
+		// Replace the history in one write. A remote node has no join that would keep the DC from running
+		// the scheduler between a deletion and a second write.
 		document.Add(state, "lrm", "id", l.uuid)
 		l.ownWrite(update(state), nil)
 		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)

@@ -11,53 +11,54 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A machine is an executor with the history of what it ran: that of this node, or that of a
-// remote node whose connection runs here.
+// A machine is an executor together with its operation history. It represents either this node or a remote
+// node whose connection runs on this node.
 type machine struct {
 	*view.Cluster
 	on         step.Machine
-	uuid, name string // in the CIB
+	uuid, name string // the node's ID and name in the CIB
 
-	// What ran here, and what the executor knows.
+	// The operation history and the state of the executor.
 	history *history.Node
-	ready   bool   // the executor has told what it knows
-	boot    string // of the executor
-	calls   int    // greatest call id seen
-	// accepted are the operations that the executor took and that have no result;
-	// handed those that it has not answered for, with whether the result is there.
+	ready   bool   // the executor has sent its first snapshot
+	boot    string // identifies the executor's current run
+	calls   int    // the highest call ID seen
+	// accepted holds the operations that the executor has acknowledged and that have no result yet. handed
+	// holds those that it has not acknowledged, and says whether their result has arrived.
 	accepted map[string]lrmd.Op // by transition key
 	handed   map[string]bool
-	asked    map[string]string             // by resource: the key of the last operation that does not recur
-	repeated map[string]repeat             // by the key under which an operation runs again
-	ahead    map[string]lrmd.Op            // by transition key: one-shot operations without a result, also those not sent yet
+	asked    map[string]string             // the transition key of the last one-shot operation, by resource
+	repeated map[string]repeat             // repeated operations, by their new transition key
+	ahead    map[string]lrmd.Op            // one-shot operations without a result, sent or not, by transition key
 	heard    map[string]map[string]verdict // the last results, by resource and operation
-	// unanswered are the keys of the accepted operations that may never have reached the executor.
+	// unanswered holds the keys of the accepted operations that may never have reached the executor.
 	unanswered map[string]bool
-	// refusals say, by key, why operations did not run. They count as accepted until they are withdrawn.
+	// refusals holds, by transition key, the reasons why operations did not run. These operations count as
+	// accepted until they are withdrawn.
 	refusals map[string]error
-	// answers are for what the executor was asked, writes for changes of the CIB.
+	// answers holds the callbacks of requests to the executor, and writes holds those of CIB writes.
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
 
 	leaving bool
-	// givenUp: somebody else writes this history now. What is left open is only reported to
-	// the DC as not done.
+	// givenUp is set when another node has taken over writing this history. Unfinished operations are then
+	// only reported to the DC as not done.
 	givenUp bool
 
-	// speaks reports whether the CIB is to have this history now.
+	// speaks reports whether this history may be written to the CIB now.
 	speaks func() bool
-	// holdsBack reports whether it keeps a result, to record it later. It and afterRecord
-	// may be nil.
+	// holdsBack reports whether it has kept a result to record it later. afterRecord is called after a
+	// result was recorded. Both may be nil.
 	holdsBack   func(lrmd.Result) bool
 	afterRecord func(lrmd.Result)
 }
 
-// An agent is what is known of a resource agent's metadata.
+// An agent holds the cached metadata of a resource agent.
 type agent struct {
-	asked bool              // the metadata is asked for
-	meta  *history.Metadata // nil until an answer came
-	held  []lrmd.Result     // they wait for it
+	asked bool              // the metadata has been requested
+	meta  *history.Metadata // nil until the executor has answered
+	held  []lrmd.Result     // results that wait for the metadata
 }
 
 func newMachine(c *view.Cluster, uuid, name string) *machine {
@@ -76,7 +77,8 @@ type verdict struct {
 	status lrmd.OpStatus
 }
 
-// hear notes a result of the executor, and reports whether it is news.
+// hear remembers a result of the executor, and reports whether it differs from the previous result of that
+// operation.
 func (l *machine) hear(res lrmd.Result) bool {
 	rsc := res.Op.Resource
 	if res.CallID <= 0 || res.Status == lrmd.StatusCancelled {

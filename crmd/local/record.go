@@ -21,8 +21,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// askMetadata asks for the agent's metadata before the first result that needs
-// it.
+// askMetadata requests the metadata of an operation's agent, unless it has been requested already.
 func (l *machine) askMetadata(op lrmd.Op) {
 	if op.Agent.Class != "ocf" || l.agent(op.Agent).asked {
 		return
@@ -31,7 +30,7 @@ func (l *machine) askMetadata(op lrmd.Op) {
 	l.Emit(step.Metadata{On: l.on, Agent: op.Agent})
 }
 
-// GotMetadata takes in an agent's metadata, XML text.
+// GotMetadata handles an agent's metadata, which is XML text.
 func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
 	a := l.agent(name)
 	var meta history.Metadata
@@ -41,7 +40,7 @@ func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
 	if err != nil {
 		l.Log(step.Info, "agent metadata unavailable", "agent", name.Type, "error", err.Error())
 		meta = history.Metadata{}
-		a.asked = false // asked again before its next operation
+		a.asked = false // request it again before the agent's next operation
 	}
 	a.meta = &meta
 	held := a.held
@@ -60,7 +59,7 @@ func (l *machine) agent(name lrmd.Agent) *agent {
 	return a
 }
 
-// LRMResult takes in a result of the executor.
+// LRMResult handles a result from the executor.
 func (l *machine) LRMResult(res lrmd.Result) {
 	if l.givenUp {
 		l.ack(l.original(res).Op.UserData, res.ExitReason, cib.Version{})
@@ -81,7 +80,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	res = l.original(res)
 	if res.Status == lrmd.StatusCancelled {
 		l.dropCanceled(res.Op)
-		if waited { // no record will tell the DC that its action is over
+		if waited { // a canceled operation leaves no record, so the DC needs an acknowledgment
 			l.ack(res.Op.UserData, "the operation was canceled", cib.Version{})
 		}
 		return
@@ -118,7 +117,7 @@ func (l *machine) dropCanceled(op lrmd.Op) {
 	}
 }
 
-// record writes a result into the CIB, where the DC sees it.
+// record writes a result to the CIB, where the DC reads it.
 func (l *machine) record(res lrmd.Result) {
 	if l.holdsBack != nil && l.holdsBack(res) {
 		return
@@ -142,7 +141,7 @@ func (l *machine) record(res lrmd.Result) {
 	l.tell(res)
 }
 
-// tell has alert agents know of a result.
+// tell notifies the alert agents of a result.
 func (l *machine) tell(res lrmd.Result) {
 	if res.Status == lrmd.StatusPending {
 		return
@@ -182,7 +181,7 @@ func targetRC(op lrmd.Op) int {
 	return key.TargetRC
 }
 
-// writeResult adds a result to the history, here and in the CIB.
+// writeResult adds a result to the local history and to the CIB.
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	records := l.history.Add(res, history.OriginUpdate, meta)
