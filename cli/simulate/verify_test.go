@@ -19,7 +19,7 @@ func TestVerifyWarnsAboutAnUnusableFenceDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	errors, warnings := Verify(root)
-	if len(errors) != 0 || !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "node1.example.com, which is no node") }) {
+	if len(errors) != 0 || !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "node1.example.com, which is not a node") }) {
 		t.Errorf("errors %q, warnings %q", errors, warnings)
 	}
 }

@@ -249,7 +249,7 @@ func TestDCShutdownDuringAFencingDoesNotRepeatIt(t *testing.T) {
 // Mistakes in the configuration of a fence device are logged once, before the device is needed.
 func TestFaultsOfFenceDevicesAreLoggedOnce(t *testing.T) {
 	c := formed(t, 602, strings.Replace(fencing3(), "node4", "node7.example.com", 1))
-	const complaint = "fence: pcmk_host_list names node7.example.com, which is no node"
+	const complaint = "fence: pcmk_host_list names node7.example.com, which is not a node"
 	if got := c.logged(complaint); got != 1 {
 		c.fatalf("%d warnings", got)
 	}

@@ -58,7 +58,7 @@ func unknown(c *status.Cluster, where, name string) []string {
 	if len(c.Nodes) == 0 || c.FindNode(name) != nil || strings.ContainsAny(name, `"'`) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s names %s, which is no node: %s", where, name, whoIsThere(c))}
+	return []string{fmt.Sprintf("%s names %s, which is not a node: %s", where, name, whoIsThere(c))}
 }
 
 func whoIsThere(c *status.Cluster) string {

@@ -34,7 +34,7 @@ func TestProblems(t *testing.T) {
 		},
 		{
 			name: "full host name", params: `<nvpair id="a" name="pcmk_host_list" value="node1.example.com,node2"/>`,
-			want: "pdu: pcmk_host_list names node1.example.com, which is no node: the nodes are node1, node2, rem1",
+			want: "pdu: pcmk_host_list names node1.example.com, which is not a node: the nodes are node1, node2, rem1",
 		},
 		{
 			name: "values", params: `<nvpair id="a" name="pcmk_delay_max" value="soon"/><nvpair id="b" name="pcmk_host_map" value="node1"/>`,
@@ -42,7 +42,7 @@ func TestProblems(t *testing.T) {
 		},
 		{
 			name: "topology", topology: `<fencing-topology><fencing-level id="l1" index="1" target="node3" devices="pdu, ipmi"/></fencing-topology>`,
-			want: "fencing level l1 names node3, which is no node: the nodes are node1, node2, rem1\n" +
+			want: "fencing level l1 names node3, which is not a node: the nodes are node1, node2, rem1\n" +
 				"fencing level l1 is never used: there is no fence device ipmi, or it is stopped",
 		},
 	} {

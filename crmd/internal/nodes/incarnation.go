@@ -44,7 +44,7 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	rebooted := comparable && id.boot != in.Boot
 	switch {
 	case rebooted:
-		id.bootedAt = now
+		id.bootedAt, id.upSince = now, Mark{}
 	case comparable:
 	case id.run == "" && in.Run != "" && in.Uptime > 0:
 		id.bootedAt = max(now-in.Uptime, id.bootedAt) // The node is new to this observer.
