@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A failed stop says so where nothing ever showed the resource active: its probe
-// could not find out, and nothing was started.
+// The record of a failed stop is marked if the resource was never seen active, which is
+// the case if its probe was inconclusive and no start was attempted.
 func TestAFailedStopSaysWhetherTheResourceWasEverActive(t *testing.T) {
 	probe, start, stop := op("monitor", 0, "1:1:7:"+uuid), op("start", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	monitor := op("monitor", 10*time.Second, "4:1:0:"+uuid)
@@ -45,8 +45,8 @@ func TestAFailedStopSaysWhetherTheResourceWasEverActive(t *testing.T) {
 	}
 }
 
-// 'Could not be run' never means 'not running'.
-func TestAResourceMayRunWhereItsProbeFailed(t *testing.T) {
+// A probe that could not run does not show that the resource is stopped.
+func TestResourceMayBeRunningAfterAFailedProbe(t *testing.T) {
 	probe, stop := op("monitor", 0, "1:1:7:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	for name, tc := range map[string]struct {
 		results []lrmd.Result

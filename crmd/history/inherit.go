@@ -23,8 +23,8 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	}
 }
 
-// annotate adds to new records what the scheduler needs to know about the records that they
-// follow or replace. It must be called before the new records are stored.
+// annotate adds the sequence number and other facts that the scheduler needs to new
+// records. It must be called before they replace the old records.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -51,8 +51,8 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	}
 }
 
-// inheritDigests keeps in the record of a promotion or demotion the digests of the parameters
-// that the instance runs with. Without them a pending change of a parameter would be lost.
+// inheritDigests copies the digests of the instance's start into the record of a promotion
+// or demotion. Without them, the scheduler would miss a parameter change.
 func inheritDigests(e, previous *etree.Element) {
 	var started *etree.Element
 	switch document.Get(previous, "operation") {

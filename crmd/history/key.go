@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// FeatureSet is the CRM feature set that records carry: Pacemaker 2.1.5's.
+// FeatureSet is the CRM feature set written into records. It is that of Pacemaker 2.1.5.
 const FeatureSet = "3.16.1"
 
-// OpKey names an operation of a resource: RSC_OPERATION_MILLISECONDS.
+// OpKey returns the key of an operation, in the form RSC_OPERATION_MILLISECONDS.
 func OpKey(rsc, op string, interval time.Duration) string {
 	return graph.OpKey(rsc, op, uint(interval.Milliseconds()))
 }

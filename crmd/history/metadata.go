@@ -9,24 +9,24 @@ import (
 	"github.com/quorate/quorate/agents/metadata"
 )
 
-// Metadata is what a record needs to know of an agent.
+// Metadata is the part of an agent's metadata that is needed to build records.
 type Metadata struct {
-	// Reloads tells that the agent takes some changes of parameters without a
-	// restart; Restart names the parameters whose change needs one.
+	// Reloads is true if the agent can apply some parameter changes without a restart.
+	// Restart lists the parameters that do need a restart.
 	Reloads bool
 	Restart []string
 	// Private names the parameters whose values are secret.
 	Private []string
 }
 
-// ParseMetadata draws from an agent's metadata what records need.
+// ParseMetadata extracts a [Metadata] from an agent's metadata XML.
 func ParseMetadata(text string) (Metadata, error) {
 	a, err := metadata.Parse([]byte(text))
 	if err != nil {
 		return Metadata{}, fmt.Errorf("read agent metadata: %w", err)
 	}
-	// Before OCF 1.1 the action was reload, and unique parameters those that it
-	// could not take over.
+	// Before OCF 1.1, the action was called reload, and the parameters that needed a
+	// restart were marked as unique.
 	agent, legacy := a.Supports("reload-agent"), a.Supports("reload") && !a.Modern()
 	m := Metadata{Reloads: agent || legacy}
 	for _, p := range a.Parameters {

@@ -19,25 +19,27 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A Resource is what a node knows of one resource.
+// A Resource is the history of one resource on one node.
 type Resource struct {
 	ID    string
 	Agent lrmd.Agent
-	// Records are the lrm_rsc_op elements by id.
+	// Records holds the lrm_rsc_op elements by ID.
 	Records map[string]*etree.Element
-	// Started are the instance attributes of the last start, with which it must
-	// be stopped; nil where it was never started here.
+	// Started holds the instance attributes of the last start, which the stop must use
+	// too. It is nil if the resource is not known to be running on this node.
 	Started map[string]string
-	// StartedBy is the agent that goes with Started. Only that agent can stop the instance.
+	// StartedBy is the agent that started the resource. Only that agent can stop it.
 	StartedBy lrmd.Agent
-	// Given are the parameters of the last operation.
+	// Given holds the parameters of the last operation.
 	Given map[string]string
-	// lock is when it was locked to this node, which shut down; "0" once that is over.
+	// lock is the time of the resource's shutdown lock on this node, or "0" after the lock
+	// has ended.
 	lock string
-	// Recurring are the operations that the executor repeats, by key.
+	// Recurring holds the recurring operations that the executor is running, by operation
+	// key.
 	Recurring map[string]lrmd.Op
-	// unproven: the last probe could not find out whether it is active, and since
-	// then nothing was tried here but to stop it.
+	// unproven is true if the last probe was inconclusive and only stops have been
+	// attempted since.
 	unproven bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
@@ -45,11 +47,11 @@ type Resource struct {
 	replaced map[string][]*etree.Element
 }
 
-// Active tells whether the last operation that does not recur left the resource
-// running, as far as is known.
+// Active reports whether the resource may be running, according to its last one-shot
+// operation.
 func (r *Resource) Active() bool { return Runs(r.Last()) }
 
-// Last returns the record of the last operation that does not recur, or nil.
+// Last returns the record of the last one-shot operation, or nil.
 func (r *Resource) Last() *etree.Element {
 	return newest(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
 }
@@ -67,7 +69,8 @@ func Last(rsc *etree.Element) *etree.Element {
 	return last
 }
 
-// newest orders records by their calls; one that is under way has none yet.
+// newest returns the record with the highest call ID. A pending record has no call ID and
+// is the newest.
 func newest(records ...*etree.Element) (last *etree.Element) {
 	latest := 0
 	for _, e := range records {
@@ -82,9 +85,8 @@ func newest(records ...*etree.Element) (last *etree.Element) {
 	return last
 }
 
-// Runs tells whether an operation, the last one that does not recur, left its resource
-// running, as far as is known. Without a record it does not run. A probe that could
-// not find out says nothing: the resource may run.
+// Runs reports whether a resource may be running, given the record of its last one-shot
+// operation. It returns false if there is no record, and true after an inconclusive probe.
 func Runs(last *etree.Element) bool {
 	if last == nil {
 		return false
@@ -103,9 +105,8 @@ func Runs(last *etree.Element) bool {
 	return true
 }
 
-// absent reports whether the record of a probe says that the resource does not run: the
-// agent said so, or there is none on this node. One that has not ended says nothing yet,
-// and nothing was found before it.
+// absent reports whether a probe's record shows no running resource. That is the case if
+// the agent said so, if the agent is not installed, or if the probe is still pending.
 func absent(probe *etree.Element) bool {
 	opStatus, _ := strconv.Atoi(document.Get(probe, "op-status"))
 	rc, _ := strconv.Atoi(document.Get(probe, "rc-code"))
@@ -126,15 +127,15 @@ type Node struct {
 	unconfirmed map[string]*Resource
 }
 
-// NewNode makes an empty history.
+// NewNode creates an empty history.
 func NewNode(uuid, name string) *Node {
 	return &Node{uuid: uuid, name: name, resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}}
 }
 
-// Resource finds a resource, nil where it is not known.
+// Resource returns the history of a resource, or nil if there is none.
 func (n *Node) Resource(id string) *Resource { return n.resources[id] }
 
-// Resources lists the resources by name.
+// Resources returns all resources, sorted by ID.
 func (n *Node) Resources() []*Resource {
 	list := make([]*Resource, 0, len(n.resources))
 	for _, id := range slices.Sorted(maps.Keys(n.resources)) {
@@ -143,7 +144,7 @@ func (n *Node) Resources() []*Resource {
 	return list
 }
 
-// Forget drops a resource.
+// Forget deletes the history of a resource.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() && document.Get(r.Last(), "operation") != "stop" {
 		n.unconfirmed[id] = r
@@ -151,8 +152,8 @@ func (n *Node) Forget(id string) {
 	delete(n.resources, id)
 }
 
-// Unconfirmed lists, as they were last known, the resources that were active when their history
-// was dropped and that have had no result since. They probably still run.
+// Unconfirmed returns the resources that were active when their history was deleted and
+// that have had no result since. They are probably still running.
 func (n *Node) Unconfirmed() []*Resource {
 	var list []*Resource
 	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {
@@ -161,14 +162,14 @@ func (n *Node) Unconfirmed() []*Resource {
 	return list
 }
 
-// ForgetRecord drops one record of a resource.
+// ForgetRecord deletes one record of a resource.
 func (n *Node) ForgetRecord(rsc, id string) {
 	if r := n.resources[rsc]; r != nil {
 		delete(r.Records, id)
 	}
 }
 
-// Know makes sure that the resource is known.
+// Know returns the history of a resource, creating it if necessary, and sets its agent.
 func (n *Node) Know(id string, a lrmd.Agent) *Resource {
 	r := n.resources[id]
 	if r == nil {
@@ -179,7 +180,7 @@ func (n *Node) Know(id string, a lrmd.Agent) *Resource {
 	return r
 }
 
-// Add takes a result in and gives the records that the CIB is to have of it.
+// Add adds a result to the history and returns the records to write to the CIB.
 func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Element {
 	op := res.Op
 	r := n.Know(op.Resource, op.Agent)
@@ -222,16 +223,16 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 func findsActive(res lrmd.Result) bool {
 	switch res.Op.Action {
 	case "monitor":
-		return res.Status == lrmd.StatusDone && res.ExitCode != outcome.NotRunning && slices.Contains(tells, res.ExitCode)
+		return res.Status == lrmd.StatusDone && res.ExitCode != outcome.NotRunning && slices.Contains(conclusive, res.ExitCode)
 	case "start", "migrate_from":
 		return res.ExitCode == outcome.GenericError
 	}
 	return false
 }
 
-// prove keeps what a result says of whether the resource was ever active here, and
-// marks the records of a failed stop where nothing says so (known-active=false). The
-// policy engine then fences nobody for it.
+// prove tracks whether the resource was ever seen active on this node. If it was not,
+// prove marks the records of a failed stop with known-active=false, and the scheduler does
+// not fence the node.
 func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 	ok := res.Status == lrmd.StatusDone
 	switch pending := res.Status == lrmd.StatusPending; {
@@ -241,7 +242,7 @@ func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 		}
 	case res.Op.Action != "stop":
 		r.unproven = false
-	case res.Status == lrmd.StatusTimeout: // a stop that hangs has found something to stop
+	case res.Status == lrmd.StatusTimeout: // a stop that hangs suggests that something is running
 	case r.unproven && !pending && (!ok || res.ExitCode != 0):
 		for _, e := range records {
 			document.Set(e, "known-active", "false")
@@ -249,23 +250,23 @@ func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 	}
 }
 
-// cannotRun reports whether the result of a probe suggests that the agent cannot work on this
-// node. A probe that timed out or was lost suggests nothing: the resource may be hung.
+// cannotRun reports whether a probe's result suggests that the agent cannot work on this
+// node. A probe that timed out or was lost does not, because the resource may be hung.
 func cannotRun(probe lrmd.Result) bool {
 	switch probe.Status {
 	case lrmd.StatusDone:
-		return !slices.Contains(tells, probe.ExitCode)
+		return !slices.Contains(conclusive, probe.ExitCode)
 	case lrmd.StatusError:
 		return probe.ExitCode != outcome.GenericError
 	}
 	return probe.Status != lrmd.StatusTimeout && probe.Status != lrmd.StatusNotConnected
 }
 
-// IsPending reports whether a record is of an operation that has no result yet.
+// IsPending reports whether a record describes an operation that has no result yet.
 func IsPending(record *etree.Element) bool { return document.Get(record, "op-status") == "-1" }
 
-// MayBePromoted reports whether the last operation that does not recur may have left its
-// resource promoted.
+// MayBePromoted reports whether a resource may be promoted, given the record of its last
+// one-shot operation.
 func MayBePromoted(last *etree.Element) bool {
 	if status.Annotation(last, status.RoleAttr) == status.RolePromoted.String() {
 		return true // a reload keeps the role
@@ -282,12 +283,12 @@ func MayBePromoted(last *etree.Element) bool {
 	return false
 }
 
-// tells are the answers to a probe that say whether a resource is active.
-var tells = []lrmd.ExitCode{
+// conclusive lists the exit codes of a probe that show whether the resource is active.
+var conclusive = []lrmd.ExitCode{
 	outcome.OK, outcome.NotRunning, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted,
 }
 
-// InstanceParams gives the parameters that are not the cluster's own.
+// InstanceParams returns params without the meta-attributes that the cluster adds.
 func InstanceParams(params map[string]string) map[string]string {
 	out := map[string]string{}
 	for k, v := range params {
@@ -298,10 +299,10 @@ func InstanceParams(params map[string]string) map[string]string {
 	return out
 }
 
-// Restore fills the history from what the executor knows. Where the CIB has a
-// record of the very same run (transition key and call id), that record is
-// kept as it is, with the digests that only the agent's metadata could give.
-// Operations under way become pending records.
+// Restore rebuilds the history from a snapshot of the executor. If the CIB has a record
+// with the same transition key and call ID, that record is kept, because it has digests
+// that need the agent's metadata. Operations that are still running become pending
+// records.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
 	for id := range n.resources {
@@ -309,8 +310,8 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	results := slices.Clone(snap.Results)
 	slices.SortStableFunc(results, func(a, b lrmd.Result) int { return a.CallID - b.CallID })
-	// What is under way comes last: where it has no result, the cluster must not
-	// believe that the resource is as the operation before it left it.
+	// Add running operations last, so that their pending records replace the previous
+	// results, which may no longer be true.
 	for _, op := range snap.InFlight {
 		if op.Interval == 0 && op.Action != "notify" {
 			results = append(results, Pending(op, time.Time{}))
@@ -339,7 +340,7 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	n.KeepLocks(state)
 }
 
-// KeepLocks takes over from a node's state which resources have waited for its return.
+// KeepLocks copies the shutdown locks from a node_state element into the history.
 func (n *Node) KeepLocks(state *etree.Element) {
 	for e := range document.All(state, "lrm_resource") {
 		if Locked(e) && n.resources[document.ID(e)] == nil {
@@ -348,7 +349,7 @@ func (n *Node) KeepLocks(state *etree.Element) {
 	}
 }
 
-// Locked reports whether the resource of an <lrm_resource> element waits for its node.
+// Locked reports whether an <lrm_resource> element has a shutdown lock.
 func Locked(rsc *etree.Element) bool {
 	return strings.TrimLeft(document.Get(rsc, "shutdown-lock"), "0") != ""
 }
@@ -358,7 +359,7 @@ func AgentOf(rsc *etree.Element) lrmd.Agent {
 	return lrmd.Agent{Class: document.Get(rsc, "class"), Provider: document.Get(rsc, "provider"), Type: document.Get(rsc, "type")}
 }
 
-// Container returns the resource that this one is inside of, or "".
+// Container returns the ID of the resource's container, or "" if it has none.
 func (r *Resource) Container() string { return r.Given["CRM_meta_container"] }
 
 // dropStaleMonitors forgets the records of recurring operations that the executor
@@ -416,8 +417,7 @@ func (r *Resource) Element() *etree.Element {
 	return e
 }
 
-// Update builds the node_state fragment that brings records of one resource
-// into the CIB.
+// Update builds the node_state fragment that writes records of one resource to the CIB.
 func (n *Node) Update(rsc string, records []*etree.Element, origin Origin) *etree.Element {
 	r := n.resources[rsc]
 	state := document.New("node_state", "id", n.uuid, "uname", n.name, "crm-debug-origin", string(origin))
@@ -439,8 +439,8 @@ func agentAttrs(r *Resource) []string {
 	return attrs
 }
 
-// MadeUpFailure is the result that `crm_resource --fail` reports: a failed
-// monitor that no transition asked for.
+// MadeUpFailure returns the result that `crm_resource --fail` injects: a failed monitor
+// that belongs to no transition.
 func MadeUpFailure(rsc string, a lrmd.Agent, params map[string]string, call int, now time.Time, uuid string) lrmd.Result {
 	return lrmd.Result{
 		Op: lrmd.Op{

@@ -17,11 +17,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Cancel is the operation of an action that ends a recurring one.
+// Cancel is the operation name of an action that cancels a recurring operation.
 const Cancel = "cancel"
 
-// Operation builds the executor's operation for an action of a graph; key is its
-// transition key.
+// Operation converts a graph action with the given transition key to an operation for the
+// executor.
 func Operation(a *graph.Action, key string) lrmd.Op {
 	op := lrmd.Op{
 		Action: a.Operation, UserData: key, Params: map[string]string{},
@@ -41,10 +41,12 @@ func Operation(a *graph.Action, key string) lrmd.Op {
 	return op
 }
 
-// lockParam carries a shutdown lock from an action to its record, past the death of a controller.
+// lockParam passes a shutdown lock from an action to its record, even across a restart of
+// the controller.
 const lockParam = "CRM_meta_shutdown_lock"
 
-// Millis reads a time that a graph gives in milliseconds; what is no number is 0.
+// Millis parses a duration in milliseconds from a graph. It returns 0 if v is not a
+// number.
 func Millis(v string) time.Duration {
 	n, err := strconv.ParseInt(v, 10, 40)
 	if err != nil || n < 0 {
@@ -53,12 +55,12 @@ func Millis(v string) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
-// Same reports whether two <lrm> elements tell of the same runs: what was asked
-// for, and what came of it. The sequence numbers must agree too: a restarted controller
-// may number its records differently, and its next result must not look older than those in the CIB.
+// Same reports whether two <lrm> elements record the same operations and results. The
+// sequence numbers must match too: a restarted controller may number its records
+// differently, and its next result must not look older than those in the CIB.
 func Same(a, b *etree.Element) bool { return slices.Equal(Lines(a), Lines(b)) }
 
-// Lines lists the runs that an <lrm> element tells of, a line each.
+// Lines returns one line of text for each operation in an <lrm> element.
 func Lines(lrm *etree.Element) []string {
 	var list []string
 	for r := range document.All(lrm, "lrm_resource") {

@@ -23,20 +23,20 @@ const Unknown = outcome.NoExitCode
 // Origin is the crm-debug-origin of a record.
 type Origin string
 
-// The origins, in Pacemaker's words: the DC treats failures that a join or a
-// refresh repeats as known.
+// These origins have Pacemaker's names. The DC does not count a failure again if a join or
+// a refresh merely rewrites its record.
 const (
 	OriginUpdate  Origin = "do_update_resource"
 	OriginRefresh Origin = "build_active_RAs"
 	OriginTimeout Origin = "cib_action_update"
 )
 
-// Pending makes the result of an operation that is about to run.
+// Pending returns a placeholder result for an operation that is about to run.
 func Pending(op lrmd.Op, now time.Time) lrmd.Result {
 	return lrmd.Result{Op: op, CallID: -1, ExitCode: Unknown, Status: lrmd.StatusPending, Started: now}
 }
 
-// Failed tells whether a result is a failure to an action that expected
+// Failed reports whether a result is a failure for an action that expected the exit code
 // targetRC.
 func Failed(res lrmd.Result, targetRC int) bool {
 	switch res.Status {
@@ -48,8 +48,8 @@ func Failed(res lrmd.Result, targetRC int) bool {
 	return true
 }
 
-// IsFailure reports whether a record is what a cleanup is for: the last failure of its
-// resource, or a migration that failed, which has no such twin.
+// IsFailure reports whether a cleanup should remove a record. That is true of a resource's
+// last_failure record, and of a failed migration, which has no last_failure record.
 func IsFailure(record *etree.Element) bool {
 	if strings.HasPrefix(document.Get(record, "operation"), "migrate_") {
 		return document.Get(record, "rc-code") != "0" && document.Get(record, "op-status") != "-1"
@@ -57,8 +57,8 @@ func IsFailure(record *etree.Element) bool {
 	return strings.HasSuffix(document.ID(record), "_last_failure_0")
 }
 
-// Records builds the lrm_rsc_op elements of one result: one, or two for the
-// failure of an operation that does not recur.
+// Records builds the lrm_rsc_op elements for a result. A failed one-shot operation has
+// two, and any other result has one.
 func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etree.Element {
 	op := res.Op
 	targetRC := 0
@@ -67,7 +67,7 @@ func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etr
 	}
 	task := recordedTask(op.Action, res.Status)
 	if task == "notify" && res.Status != lrmd.StatusPending {
-		// What a notification returns never matters.
+		// The result of a notification is always recorded as success.
 		res.ExitCode, res.Status, res.ExitReason = lrmd.ExitCode(0), lrmd.StatusDone, ""
 	}
 	opKey := OpKey(op.Resource, task, op.Interval)
@@ -97,8 +97,8 @@ func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etr
 	return list
 }
 
-// recordedTask maps a reload to what it means to the policy engine: a start
-// with new parameters, or a failed monitor.
+// recordedTask returns the operation name to record. A reload is recorded as a start with
+// new parameters, or as a monitor if it did not complete.
 func recordedTask(action string, st lrmd.OpStatus) string {
 	if action != "reload" && action != "reload-agent" {
 		return action
@@ -139,7 +139,7 @@ func record(id, key, task, reason, node string, origin Origin, res lrmd.Result, 
 	return e
 }
 
-// Magic gives the transition-magic of a result: STATUS:RC;KEY.
+// Magic returns the transition-magic attribute of a result, in the form STATUS:RC;KEY.
 func Magic(res lrmd.Result) string {
 	return strconv.Itoa(int(res.Status)) + ":" + strconv.Itoa(int(res.ExitCode)) + ";" + res.Op.UserData
 }
@@ -159,7 +159,7 @@ func digests(e *etree.Element, op lrmd.Op, meta *Metadata) {
 	}
 }
 
-// words lists names so that each has a blank on both sides.
+// words joins names so that each has a space on both sides.
 func words(names []string) string {
 	if len(names) == 0 {
 		return ""
