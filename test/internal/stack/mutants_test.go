@@ -13,7 +13,7 @@ var (
 	ignoreTerms     = edit{"cib/replica/sync.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
 	trustQuorumFlag = edit{
 		"cib/replica/sync.go", "c.claimsQuorum(sameGroup)",
-		`$0 || MUTANT && c.lineage != "" && !c.cut && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
+		`$0 || MUTANT && c.lineage != "" && !c.minority && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
 	}
 	inheritNothing = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}
 	ignoreQueueing = edit{
@@ -38,6 +38,7 @@ var mutants = map[string][]edit{
 	"former-majority-meets-a-node": {ignoreTerms, trustQuorumFlag},
 	"own-stop-after-a-refresh": {
 		{"crmd/local/selfstop.go", "id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
+		{"crmd/history/node.go", "func findsActive(res lrmd.Result) bool {", "$0\nif MUTANT { return false }"},
 	},
 	"watchdog-behind-a-one-way-link": {
 		{"crmd/local/watchdog.go", "unproven := !l.heard()", "$0 && !MUTANT"},
