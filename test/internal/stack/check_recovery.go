@@ -130,11 +130,13 @@ func (w *world) blocked(able []*machine) bool {
 	for _, m := range w.machines {
 		troubled := m.standing.guilt != "" || !m.healthy() && (m.configured || m.remote != nil)
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
+		// A node that shuts down with unmanaged services disarms its watchdog, and the services keep running.
+		detached := m.on && !m.enabled && len(m.services) > 0
 		switch {
 		case !troubled:
 		case w.cfg.fencing == "none" && m.standing.guilt == "" && gone:
 			// Without fencing, the cluster takes a node that is gone for stopped.
-		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil):
+		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil || detached):
 			w.recovery.settled = false
 			return true
 		}
