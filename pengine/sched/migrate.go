@@ -46,7 +46,8 @@ func (r *rsc) migrate(current *node) {
 	}
 	orderTasks(r, taskMonitor, r, last, relOrdered)
 	if to != nil {
-		orderTasks(r, taskMigrateTo, r, taskMigrateFrom, relOrdered|relUnmigratableThenBlocks)
+		// If migrate_to cannot run, migrate_from must not run either. The resource is then stopped and started.
+		orderTasks(r, taskMigrateTo, r, taskMigrateFrom, relOrdered|relUnmigratableThenBlocks|relUnrunnableFirstBlocks)
 	}
 	orderTasks(r, taskMigrateFrom, r, taskStop, relOrdered|relUnmigratableThenBlocks)
 	orderTasks(r, taskMigrateFrom, r, taskStart, relOrdered|relUnmigratableThenBlocks|relFirstElseThen)
