@@ -137,10 +137,7 @@ func (l *simLRM) connect(op lrmd.Op) int {
 	case op.Action == "stop":
 		if delete(l.active, r.name); holds {
 			r.far.holder, r.far.session = "", nil
-			for _, rsc := range all {
-				r.lrm.forget(rsc)
-			}
-			r.lrm.forget("vm")
+			r.lrm.forgetAll()
 			if r.far.leaves {
 				r.c.crashRemote(r)
 			}
