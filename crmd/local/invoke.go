@@ -31,6 +31,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.invokeCancel(m)
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
+	case activates(a.Operation) && l.frozenUnderWatchdog():
+		l.ack(m.Key, "with watchdog fencing, a node without quorum starts and promotes nothing", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and
@@ -133,7 +135,7 @@ func (l *machine) invokeOp(op lrmd.Op) {
 			op.Agent = r.StartedBy
 		}
 	}
-	if l.on != 0 && (op.Action == "start" || op.Action == "promote" || op.Action == "migrate_from") {
+	if l.on != 0 && activates(op.Action) {
 		l.writeAhead(op)
 		return
 	}
@@ -247,6 +249,11 @@ func stopParams(given, started map[string]string) map[string]string {
 		}
 	}
 	return out
+}
+
+// activates reports whether an action makes a resource active or promoted on its node.
+func activates(action string) bool {
+	return action == "start" || action == "promote" || action == "migrate_from"
 }
 
 func changesState(action string) bool {

@@ -10,8 +10,10 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file has read-only queries about the node's state.
@@ -32,9 +34,17 @@ func (l *Node) coldStart() bool {
 	return !l.Settled && l.joined > 0 && l.DC != (messaging.MemberID{})
 }
 
-// lacksQuorum reports whether quorum is missing and no-quorum-policy forbids starting resources.
+// lacksQuorum reports whether quorum is missing and resources therefore must not be started.
 func (l *machine) lacksQuorum() bool {
-	return !l.Quorum.Quorate && slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
+	stops := slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
+	return !l.Quorum.Quorate && stops || l.frozenUnderWatchdog()
+}
+
+// frozenUnderWatchdog reports whether no-quorum-policy=freeze is in effect while the other nodes rely
+// on watchdogs. An idle node feeds its watchdog without quorum. If it took over a resource now, the
+// resource would outlive the time for which the other nodes wait.
+func (l *machine) frozenUnderWatchdog() bool {
+	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && fencing.WatchdogWait(l.Options) > 0
 }
 
 // hasStrays reports whether a resource that a former executor left running has not been probed yet.
@@ -43,7 +53,19 @@ func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray
 // isStray reports whether a resource that a former executor left running is configured and has no result yet.
 func (l *Node) isStray(id string) bool {
 	r := l.history.Resource(id)
-	return l.primitive(id) != nil && (r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active())
+	unprobed := r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active()
+	return unprobed && (l.primitive(id) != nil || l.inBundle(id))
+}
+
+// inBundle reports whether id names one of the resources that a bundle creates, such as a container.
+func (l *Node) inBundle(id string) bool {
+	for bundle := range document.Children(document.Section(l.Root, "resources"), "bundle") {
+		if strings.HasPrefix(id, document.ID(bundle)+"-") {
+			c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+			return err != nil || c.FindResource(id, status.MatchBasename) != nil
+		}
+	}
+	return false
 }
 
 // primitive returns the configuration of a resource, or nil if the resource is not configured.

@@ -42,6 +42,9 @@ type watchdog struct {
 	// absent holds the start of each wait that timed out, for as long as its target stays away.
 	// The next attempt continues it, since a target may need more time than one attempt has.
 	absent map[string]time.Duration
+	// known holds the last watchdog state that each node recorded, by node UUID. It outlasts the
+	// loss of the status section.
+	known map[string]watchdogState
 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
@@ -82,6 +85,7 @@ func (l *Node) watchdogTick() {
 	if timeout > 0 || w.armed > 0 {
 		l.feedWatchdog(timeout)
 	}
+	l.rememberWatchdogs()
 	shown := l.showWatchdog()
 	l.AwaitWatchdogs()
 	if w.ticks = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown; w.ticks {
@@ -155,6 +159,7 @@ func (l *Node) Fed(ev step.Fed) {
 // its watchdog ends.
 func (l *Node) showWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
+	l.storeUnarmed()
 	var lease time.Duration
 	if w.armed > 0 {
 		lease = leaseLength(l.Timeouts).Truncate(time.Millisecond)
@@ -179,7 +184,7 @@ func (l *Node) releaseWatchdog() bool {
 		return false
 	}
 	if w.armed > 0 && l.anyActive() && (!l.Quorum.Quorate || !l.heard()) {
-		l.Log(step.Error, "leaving with active resources and without quorum; the watchdog stays armed", "resets_within", w.armed)
+		l.Log(step.Error, "this node is leaving with active resources and without quorum; its watchdog stays armed", "resets_within", w.armed)
 		return false
 	}
 	w.armed = 0
@@ -191,14 +196,14 @@ func (l *Node) releaseWatchdog() bool {
 // byWatchdog handles an order to fence a node by its watchdog. The target stops feeding, and the node that runs
 // the device starts to wait.
 func (l *Node) byWatchdog(f *wire.FenceRun) {
+	l.rememberWatchdogs()
 	n, why, lasts := l.Peers.ByName(f.Target), l.unsafeWatchdog(), fencing.WatchdogWait(l.Options)
 	switch {
 	case n == nil || f.Action == "on" || lasts == 0:
 		why = "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
 	case !l.fencedByWatchdog(f.Target):
 		why = f.Target + " is not in the host list of " + f.Device
-	case why == "" && fencing.Armed(l.NodeState(n.UUID())) == 0 && document.Child(l.NodeState(n.UUID()), "lrm") != nil:
-		// A node that has not joined since the cluster started has no history, and is assumed to have a watchdog.
+	case why == "" && l.lacksWatchdog(n.UUID()):
 		why = f.Target + " has no watchdog that is armed"
 	}
 	if why == "" && n.ID == l.Cfg.Self {
@@ -211,10 +216,10 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
 		// While the timeouts are being changed, the target's may differ from this node's.
-		state := l.NodeState(n.UUID())
-		timeout := max(lasts/2, fencing.Armed(state))
-		lasts = max(2*timeout, max(leaseLength(l.Timeouts), fencing.Lease(state))+feedDelay+timeout)
-		l.Log(step.Warn, "waiting for the watchdog of a node", "target", f.Target, "wait", lasts)
+		state := l.watchdog.known[n.UUID()]
+		timeout := max(lasts/2, state.armed)
+		lasts = max(2*timeout, max(leaseLength(l.Timeouts), state.lease)+feedDelay+timeout)
+		l.Log(step.Warn, "waiting for the watchdog of a node to reset it", "target", f.Target, "wait", lasts)
 		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{
 			run: *f, told: n.Member, lasts: lasts, away: l.watchdog.absent[f.Target], until: l.Now.Mono + f.Timeout,
 		})

@@ -1,0 +1,97 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// A lost node is known to have no watchdog. Then the status section is replaced.
+func TestNodeWithoutWatchdogDoesNotCountAsFencedAfterStatusLoss(t *testing.T) {
+	c := newCluster(t, 11, 3, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
+	for i, n := range c.nodes {
+		n.noWatchdog = i == 2
+		c.boot(i)
+	}
+	c.runFor(5 * time.Second)
+	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
+	c.runFor(5 * time.Second)
+	c.split(map[int]int{2: 1})
+	c.runFor(30 * time.Second)
+	if on := c.runningOn("r0"); on != "node3" {
+		c.fatalf("setup: r0 on %q", on)
+	}
+	c.nodes[0].write(0, func(o *simNode) (cib.Version, error) {
+		return o.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")})
+	})
+	c.runFor(3 * time.Minute)
+}
+
+// Two nodes without quorum could hand a failing resource back and forth, and each would feed its
+// watchdog while the other one ran the resource.
+func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
+	config := withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze")
+	config = strings.Replace(config, `<operations><op id="r0m"`, `<meta_attributes id="m"><nvpair id="m1" name="migration-threshold" value="1"/>
+<nvpair id="m2" name="failure-timeout" value="15s"/></meta_attributes><operations><op id="r0m"`, 1)
+	config = strings.Replace(config, "<constraints/>", `<constraints><rsc_location id="a" rsc="r0" node="node4" score="100"/>
+<rsc_location id="b" rsc="r1" node="node1" score="100"/><rsc_location id="c" rsc="r2" node="node2" score="100"/></constraints>`, 1)
+	c := newCluster(t, 21, 5, config).bootAndRest()
+	c.runFor(5 * time.Second)
+	c.split(map[int]int{3: 1, 4: 1})
+	c.runFor(22 * time.Second)
+	c.dies("r0") // Its monitor notices, and it moves to node5. It returns when the failure has expired.
+	c.runFor(2 * time.Minute)
+}
+
+// The stacks are stopped in maintenance mode, which disarms the watchdogs. One of them is not started again.
+func TestDisarmedNodeDoesNotCountAsFencedAfterAColdStart(t *testing.T) {
+	c := armedCluster(t, byWatchdogs())
+	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
+	c.runFor(5 * time.Second)
+	c.dc().changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	c.leaves(2)
+	c.runFor(3 * time.Second)
+	c.leaves(1)
+	c.leaves(0)
+	c.runFor(20 * time.Second)
+	c.split(map[int]int{2: 1})
+	c.runFor(2 * time.Second)
+	c.nodes[0].write(0, func(o *simNode) (cib.Version, error) { // The status section is not stored.
+		return o.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")})
+	})
+	c.runFor(time.Second)
+	c.stackRestarts(0)
+	c.stackRestarts(1)
+	c.runFor(time.Minute)
+	if on := c.runningOn("r0"); on != "node3" || c.dc() == nil {
+		c.fatalf("setup: r0 on %q", on)
+	}
+	c.dc().changeOption("maintenance-mode", "false")
+	c.runFor(time.Minute)
+}
+
+// A container that kept running through a restart of the stack counts as a resource of the node.
+func TestWatchdogIsNotFedForABundleThatOutlivedItsStack(t *testing.T) {
+	config := strings.Replace(byWatchdogs(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
+	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`
+	for _, r := range all {
+		constraints += fmt.Sprintf(`<rsc_location id="not-%s" rsc="%[1]s" node="node3" score="-INFINITY"/>`, r)
+	}
+	c := formed(t, 988, strings.Replace(config, "<constraints/>", "<constraints>"+constraints+"</constraints>", 1))
+	c.runFor(2 * time.Second)
+	if on := c.runningOn("b-podman-0"); on != "node3" {
+		c.fatalf("setup: the container runs on %q", on)
+	}
+	c.split(map[int]int{2: 1})
+	c.killCRM(2, time.Hour)
+	c.runFor(2 * time.Second)
+	c.stackRestarts(2)
+	c.runFor(20 * time.Second)
+}
