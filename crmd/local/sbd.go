@@ -39,6 +39,9 @@ type mailbox struct {
 	accused  time.Duration // until when a device may be fencing this node
 	apart    time.Duration // when this node could last have missed an order to fence it
 	longest  time.Duration // the longest time that an SBD device may take to execute such an order
+	// watchers holds the last MailboxWatcher attribute of each node, by node UUID. It outlasts the loss of
+	// the status section.
+	watchers map[string]string
 }
 
 func (l *Node) mailboxConfigured() {
@@ -84,6 +87,7 @@ func (l *Node) vouchTick() {
 	}
 	if m.wanted {
 		l.requestEcho()
+		l.rememberWatchers()
 	}
 	l.Emit(step.Vouch{Sound: l.sound()})
 	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedEvery})
@@ -142,8 +146,23 @@ func (l *Node) CheckedInVain() error {
 	return l.unwatched(l.prover.round[0].Device, l.prover.round[0].Target)
 }
 
+// rememberWatchers copies from the CIB which program watches the SBD disks on each node.
+func (l *Node) rememberWatchers() {
+	if l.mailbox.watchers == nil {
+		l.mailbox.watchers = map[string]string{}
+	}
+	for state := range document.Children(document.Section(l.Root, "status"), "node_state") {
+		if watcher, recorded := document.Lookup(state, fencing.MailboxWatcher); recorded {
+			l.mailbox.watchers[document.ID(state)] = watcher
+		}
+	}
+}
+
+// unwatched returns an error if d sends poison pills and the target is known not to read them.
 func (l *Node) unwatched(d fencing.Device, target string) error {
-	if n := l.Peers.ByName(target); n != nil && fencing.SendsPills(d.Agent) && document.Get(l.NodeState(n.UUID()), fencing.MailboxWatcher) == fencing.NoWatcher {
+	l.rememberWatchers()
+	n := l.Peers.ByName(target)
+	if n != nil && fencing.SendsPills(d.Agent) && l.mailbox.watchers[n.UUID()] == fencing.NoWatcher {
 		return fmt.Errorf("%s does not watch the SBD disks: set SBD_DEVICE there and restart its stack", target)
 	}
 	return nil

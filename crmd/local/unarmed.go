@@ -41,10 +41,11 @@ func (l *Node) rememberWatchdogs() {
 // lacksWatchdog reports whether a node is known to have no armed watchdog. A node about which
 // nothing is known is assumed to have one, or it could never be fenced at the start of the cluster.
 func (l *Node) lacksWatchdog(uuid string) bool {
-	if state, known := l.watchdog.known[uuid]; known {
-		return state.armed == 0
+	if fencing.Armed(l.NodeState(uuid)) > 0 {
+		return false
 	}
-	return l.unarmedSet(uuid) != nil
+	state, known := l.watchdog.known[uuid]
+	return known && state.armed == 0 || l.unarmedSet(uuid) != nil
 }
 
 func unarmedSetID(uuid string) string { return "nodes-" + uuid + "-" + unarmedAttr }

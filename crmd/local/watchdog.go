@@ -183,7 +183,7 @@ func (l *Node) releaseWatchdog() bool {
 	if !w.ticks || w.doomed {
 		return false
 	}
-	if w.armed > 0 && l.anyActive() && (!l.Quorum.Quorate || !l.heard()) {
+	if w.armed > 0 && l.anyActive() && (!l.connected() || !l.Quorum.Quorate || !l.heard()) {
 		l.Log(step.Error, "this node is leaving with active resources and without quorum; its watchdog stays armed", "resets_within", w.armed)
 		return false
 	}
