@@ -186,6 +186,10 @@ func (c *Core) checkDaemons() {
 		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
 		c.node.ShutDownWithoutDC()
 	}
+	// A node that has asked to be fenced is about to drop out anyway.
+	if d.dropOutAt == 0 && d.unusable(v.Now.Mono, withdrawAfter, step.ExecutorDaemon) != "" {
+		c.node.GiveUpShutdown()
+	}
 	c.armDaemons()
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/step"
 )
 
@@ -84,5 +85,26 @@ func TestSchedulerThatFailsSlowlyMovesTheDCRole(t *testing.T) {
 	}
 	if c.dc() == old {
 		c.fatalf("%s is still the DC", old.name)
+	}
+}
+
+func TestShutdownWithoutAnExecutorIsGivenUp(t *testing.T) {
+	for _, config := range []string{plain(), fencing3()} {
+		c := formed(t, 8, config)
+		n := c.nodes[c.runningOn("r0")[4]-'1']
+		n.lrm.intercept = func(step.Execute) bool { return true }
+		for _, other := range c.nodes {
+			if other != n {
+				c.crash(other.i)
+			}
+		}
+		n.do(step.LRMLost{})
+		n.do(step.CIBLost{})
+		c.killMessaging(n.i, time.Hour)
+		n.shutDown()
+		c.waitFor("the end of the controller", 25*time.Second, func() bool { return !n.crm })
+		if !errors.Is(n.exited, crmd.ErrNotDrained) || c.logged("resources may still be active") != 1 {
+			c.fatalf("the controller ended with %v", n.exited)
+		}
 	}
 }

@@ -101,6 +101,11 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		f.Log(step.Info, "the node has just been fenced; waiting for it to leave the ring", "target", target)
 		return // the outcome of that fencing confirms the action
 	}
+	if action == "on" && !f.MayUnfence() {
+		f.Log(step.Info, "postponing unfencing until this partition has quorum", "target", target)
+		f.transitions.skip(a)
+		return
+	}
 	if n := f.Peers.ByName(target); action == "on" && n != nil && f.joins.phase(n.Member) != join.Confirmed {
 		// Resources may still run on the node. They must stop before it regains access to the disks.
 		f.Log(step.Info, "postponing unfencing until the node has joined", "target", target)

@@ -145,6 +145,11 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	c.begun++
 	o := newOp(c.begun, req, levels, m.runners)
 	o.began, o.aimedAt = m.now, m.now
+	for _, other := range c.ops {
+		if req.Action != "on" && other.req.Action == "on" && strings.EqualFold(other.req.Target, req.Target) {
+			other.superseded = true
+		}
+	}
 	c.ops[req.ID] = o
 	return o
 }

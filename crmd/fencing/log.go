@@ -139,6 +139,18 @@ func (l *Log) Outdate(target string) {
 	}
 }
 
+// NeedsQuorum reports whether an "on" action of a device needs quorum, because it is part of an unfencing that the
+// cluster requested itself. A DC of an older release orders the run before it announces the operation, in which
+// case every unfencing device needs quorum.
+func (l *Log) NeedsQuorum(op string, device Device) bool {
+	for _, e := range l.open() {
+		if e.ID == op {
+			return e.Action == "on" && Request{Client: e.Client}.own()
+		}
+	}
+	return device.Unfences
+}
+
 // OrderedAt returns the time at which a device was first ordered to take the target of an unfinished operation
 // down. It reports false if this node has not seen such an order.
 func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {

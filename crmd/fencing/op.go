@@ -40,16 +40,18 @@ type op struct {
 	runCondition condition
 	// abandoned is set if the operation only waits for the current run, and starts no other.
 	abandoned bool
-	req       Request
-	joined    []Request // later requests that share the result
-	levels    []*level  // the remaining levels, starting with the current one
-	runID     string    // the ID of the current run, or ""
-	device    string    // the device of the current run
-	node      string    // the node of the current or the last run
-	waits     bool      // the operation is waiting for a busy device
-	deadline  time.Duration
-	lastWhy   string
-	cause     Cause // the cause of the failure that lastWhy describes
+	// superseded is set for an unfencing whose remaining steps would undo a later fencing of its target.
+	superseded bool
+	req        Request
+	joined     []Request // later requests that share the result
+	levels     []*level  // the remaining levels, starting with the current one
+	runID      string    // the ID of the current run, or ""
+	device     string    // the device of the current run
+	node       string    // the node of the current or the last run
+	waits      bool      // the operation is waiting for a busy device
+	deadline   time.Duration
+	lastWhy    string
+	cause      Cause // the cause of the failure that lastWhy describes
 }
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {

@@ -108,6 +108,9 @@ func topologyProblems(c *status.Cluster, devices []Device) []string {
 		if target := document.Get(l, "target"); target != "" {
 			list = append(list, unknown(c, where, target)...)
 		}
+		if _, err := patternOf(l); err != nil {
+			list = append(list, fmt.Sprintf("%s has an invalid target-pattern; correct it: %v", where, err))
+		}
 		for id := range strings.SplitSeq(document.Get(l, "devices"), ",") {
 			if id = strings.TrimSpace(id); !slices.ContainsFunc(devices, func(d Device) bool { return d.ID == id }) {
 				list = append(list, fmt.Sprintf("%s is never used: there is no fence device %s, or it is stopped", where, id))

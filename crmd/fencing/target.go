@@ -134,6 +134,8 @@ func (c *Coordinator) obsolete(m moment, o *op) string {
 	switch {
 	case o.abandoned:
 		return abandonedWhy
+	case o.superseded:
+		return o.req.Target + " is being fenced"
 	case l.present().lenient:
 		return "" // The step only restores power.
 	case c.rebooted(m, o) && !o.keepsOff():

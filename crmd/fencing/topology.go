@@ -25,9 +25,20 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topology(root, devices, target); found {
 		return levels
 	}
+	// A level whose pattern cannot be compiled may be meant for the target, so its devices are only used together.
 	var sure, maybe [][]Device
+	grouped := map[string]bool{}
+	for _, ids := range levelsWithInvalidPatterns(root) {
+		if level, complete := lookUp(devices, ids); complete {
+			maybe = append(maybe, level)
+		}
+		for _, id := range ids {
+			grouped[id] = true
+		}
+	}
 	for _, d := range devices {
 		switch can, known := d.Targets(target); {
+		case grouped[d.ID]:
 		case can && known:
 			sure = append(sure, []Device{d})
 		case can:
@@ -58,17 +69,45 @@ func topology(root *etree.Element, devices []Device, target string) ([][]Device,
 	ids := levelsFor(root, target)
 	var out [][]Device
 	for _, index := range slices.Sorted(maps.Keys(ids)) {
-		var level []Device
-		for _, id := range ids[index] {
-			if at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id }); at >= 0 {
-				level = append(level, devices[at])
-			}
-		}
-		if len(level) == len(ids[index]) {
+		if level, complete := lookUp(devices, ids[index]); complete {
 			out = append(out, level)
 		}
 	}
 	return out, len(ids) > 0
+}
+
+// lookUp returns the devices with the given IDs, and reports whether all of them exist.
+func lookUp(devices []Device, ids []string) (level []Device, complete bool) {
+	for _, id := range ids {
+		if at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id }); at >= 0 {
+			level = append(level, devices[at])
+		}
+	}
+	return level, len(level) == len(ids)
+}
+
+// patternOf compiles the target-pattern of a level. A missing pattern is not an error.
+func patternOf(l *etree.Element) (*regexp.Regexp, error) {
+	return regexp.Compile("(?i)" + document.Get(l, "target-pattern"))
+}
+
+// levelsWithInvalidPatterns returns the device IDs of each level whose target-pattern cannot be compiled.
+func levelsWithInvalidPatterns(root *etree.Element) [][]string {
+	found := map[string][]string{}
+	for l := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
+		if _, err := patternOf(l); err == nil {
+			continue
+		}
+		key := document.Get(l, "index") + " " + document.Get(l, "target-pattern")
+		for id := range strings.SplitSeq(document.Get(l, "devices"), ",") {
+			found[key] = append(found[key], strings.TrimSpace(id))
+		}
+	}
+	var levels [][]string
+	for _, key := range slices.Sorted(maps.Keys(found)) {
+		levels = append(levels, found[key])
+	}
+	return levels
 }
 
 // levelsFor returns the device IDs of each level for a target, keyed by the level's index. Levels that name the
@@ -114,8 +153,8 @@ func levelMatches(root, l *etree.Element, target string) bool {
 	if t := document.Get(l, "target"); t != "" {
 		return strings.EqualFold(t, target)
 	}
-	if p := document.Get(l, "target-pattern"); p != "" {
-		re, err := regexp.Compile("(?i)" + p)
+	if document.Get(l, "target-pattern") != "" {
+		re, err := patternOf(l)
 		return err == nil && re.MatchString(target)
 	}
 	name := document.Get(l, "target-attribute")

@@ -59,7 +59,7 @@ func (l *Node) runDelayed() {
 	var waiting []delayedRun
 	for _, d := range l.delayed {
 		run := &d.action.Run
-		switch why := l.obsolete(run); {
+		switch why := l.obsolete(run, d.action.Device); {
 		case why != "":
 			l.Log(step.Warn, "fencing withdrawn", "target", run.Target, "device", run.Device, "why", why)
 			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
@@ -81,9 +81,11 @@ func (l *Node) runDelayed() {
 }
 
 // obsolete returns why a device must not be run any more, or "".
-func (l *Node) obsolete(run *wire.FenceRun) string {
+func (l *Node) obsolete(run *wire.FenceRun, device fencing.Device) string {
 	n := l.Peers.ByName(run.Target)
 	switch {
+	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
+		return "this partition has no quorum, so it must not unfence " + run.Target
 	case n == nil:
 	case l.Record(n).Working() && l.Record(n).Outlived(run.BootID):
 		return run.Target + " has rebooted since the request"

@@ -73,6 +73,14 @@ func (l *Node) ShutDownWithoutDC() {
 	}
 }
 
+// GiveUpShutdown ends the controller if the node is shutting down, because its executor is unusable. The service
+// manager does not restart the executor during a shutdown, so the resources could never be stopped.
+func (l *Node) GiveUpShutdown() {
+	if l.draining() && !l.leaving {
+		l.giveUpDrain("the executor is unusable")
+	}
+}
+
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool {
 	return !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 || l.anyActive()

@@ -44,6 +44,12 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	return ""
 }
 
+// MayUnfence reports whether this partition may unfence nodes on its own initiative. Without quorum it may not,
+// because that could undo a fencing by the partition that has quorum.
+func (c *Cluster) MayUnfence() bool {
+	return c.HaveQuorum && c.Quorum.Quorate || c.Options.Text("no-quorum-policy") == "ignore"
+}
+
 // AwaitingUnfencing lists the cluster nodes that a device has cut off and that have not been unfenced since.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
