@@ -40,6 +40,9 @@ type Introduction struct {
 // Identify records what the node's controller reports about itself.
 func (r *Record) Identify(in Introduction, now time.Duration) {
 	id := &r.identity
+	if id.boot == "" && r.Is(Unconfirmed) {
+		id.boot = r.report.Event.BootID // This observer never heard from the boot that was fenced.
+	}
 	comparable := id.boot != "" && in.Boot != ""
 	rebooted := comparable && id.boot != in.Boot
 	switch {
