@@ -37,7 +37,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"a lost write is not compared", "crmd/local/node.go", "if ours && err != nil && !view.NoSuch(err) {", "if ours && false {"},
 	{"a node without messaging keeps its resources", "crmd/local/alone.go", "l.Now.Mono + cutOffAfter}", "l.Now.Mono + time.Hour}"},
 	{"a watchdog is fed without quorum", "crmd/local/watchdog.go", "IfQuorate: runs", "IfQuorate: runs && false"},
-	{"a start on a remote node is not recorded first", "crmd/local/invoke.go", "if l.on != 0 && (op.Action == \"start\"", "if false && (op.Action == \"start\""},
+	{"a start on a remote node is not recorded first", "crmd/local/invoke.go", "if l.on != 0 && activates(op.Action)", "if false && activates(op.Action)"},
 	{"a failed stop counts as stopped", "crmd/history/node.go", "case r.unproven && !pending", "case !pending"},
 	{"a new controller ignores running operations", "crmd/history/node.go", "if op.Interval == 0 && op.Action != \"notify\" {", "if false {"},
 	{"operations of a resource overlap", "lrmd/queue/queue.go", "\tr.busy = e\n", "\n"},
