@@ -245,6 +245,7 @@ func (s *scheduler) fenceGuest(n *node) {
 			order(stop, f, relOrdered)
 		}
 	}
+	s.awaitContainer(conn.launcher, f)
 	s.orderVsFencing(f)
 }
 
@@ -283,7 +284,8 @@ func (r *rsc) startsVsFencing(f *action) {
 		case status.RequiresFencing:
 			order(f, a, relOrdered)
 		case status.RequiresQuorum:
-			if a.task == taskStart && r.allowed.get(f.node) != nil && !r.knownOn(f.node) {
+			if a.task == taskStart && r.allowed.get(f.node) != nil && !r.knownOn(f.node) &&
+				!r.unrelatedToGuest(f.node) {
 				order(f, a, relOrdered|relUnrunnableFirstBlocks)
 			}
 		}

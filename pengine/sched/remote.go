@@ -117,6 +117,27 @@ func (s *scheduler) orderRemoteConnections() {
 	}
 }
 
+// connectBeforeUnfencing makes the unfencing of a remote node wait for its connection, which fails
+// if resources have survived the node's fencing.
+//
+// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
+func (s *scheduler) connectBeforeUnfencing() {
+	for _, n := range s.nodes {
+		if !n.IsRemote() || n.Connection == nil || len(n.Connection.ActiveOn) > 0 {
+			continue
+		}
+		on := s.singletons["stonith-"+n.Name+"-on"]
+		if on == nil || !s.ownHistory() {
+			continue
+		}
+		if start := s.of[n.Connection].latest("", taskStart, nil); start != nil {
+			order(start, on, relOrdered|relUnrunnableFirstBlocks)
+		} else {
+			on.clear(runnable)
+		}
+	}
+}
+
 // releaseStops breaks cycles between stops and the starts of connections. A resource that moves
 // to a remote node stops only after the connection has started, so that it keeps running if the
 // connection fails. That order is only a precaution, and it is dropped if the connection cannot

@@ -66,6 +66,8 @@ func Schedule(in Input) (*Result, error) {
 		s.scheduleActions,
 		s.orderRemoteConnections,
 		s.fenceAndShutDown,
+		s.awaitUnknownGuests,
+		s.connectBeforeUnfencing,
 		s.applyOrderings,
 		s.awaitRelatedProbes,
 		s.makeGraph,

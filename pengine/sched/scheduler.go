@@ -21,6 +21,8 @@ const infinity = status.Infinity
 
 // scheduler holds the state of one scheduler run.
 type scheduler struct {
+	hasOwnHistory *bool // caches the result of ownHistory
+
 	in         Input
 	c          *status.Cluster
 	nodes      []*node // sorted by name

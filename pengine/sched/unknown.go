@@ -84,7 +84,15 @@ func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
 
 // ownHistory reports whether any history entry was written by this program.
 func (s *scheduler) ownHistory() bool {
-	for op := range document.All(document.Child(s.c.Root, "status"), "lrm_rsc_op") {
+	if s.hasOwnHistory == nil {
+		found := hasSequence(s.c)
+		s.hasOwnHistory = &found
+	}
+	return *s.hasOwnHistory
+}
+
+func hasSequence(c *status.Cluster) bool {
+	for op := range document.All(document.Child(c.Root, "status"), "lrm_rsc_op") {
 		if document.Get(op, status.SequenceAttr) != "" {
 			return true
 		}

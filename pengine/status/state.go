@@ -256,6 +256,10 @@ func (c *Cluster) remoteOnline(n *Node) {
 	}
 	if r.Role == RoleStarted {
 		n.Online = !r.Is(StartPending) || !n.awaitsConnection(r) || n.hasActiveHistory(c)
+		if n.RemoteAbsent && n.RemoteFenced && !n.hasActiveHistory(c) {
+			// The connection's record predates the fencing. The node must not be unfenced yet.
+			n.Online = false
+		}
 		if r.NextRole == RoleStopped {
 			n.Shutdown = true
 		}
