@@ -159,6 +159,14 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	l.Emit(step.StopTimer{Name: timerRemote + r.name})
 	first := !r.ready
+	if first {
+		if names := l.survivors(r, snap); len(names) > 0 {
+			why := fmt.Sprintf("%s was fenced but may still run %s; reboot it, and then clean up the resource %s",
+				r.name, strings.Join(names, ", "), r.name)
+			l.lose(r, why, false)
+			return
+		}
+	}
 	r.live = true
 	r.takeSnapshot(snap)
 	if first {

@@ -118,11 +118,12 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 }
 
 // forget deletes the operation history, so that the next holder probes all resources.
-// They may be changed manually while the node is outside the cluster.
+// They may be changed manually while the node is outside the cluster. The executor still
+// remembers which of them may be running, so that a fenced node is not unfenced too early.
 func (m *machine) forget(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
-	if err := m.executor.Forget(ctx, ""); err != nil {
+	if err := m.executor.Release(ctx); err != nil {
 		m.env.Log.Warn("cannot clear the operation history", "error", err)
 	}
 }

@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// survivors returns the resources that may still run on a remote node although a fence device has cut
+// that node off. Such a node must not be connected, because it would then be unfenced.
+func (l *Node) survivors(r *remote, snap lrmd.Snapshot) []string {
+	state := l.NodeState(r.name)
+	if r.guest || document.Get(state, "in_ccm") == "true" {
+		return nil
+	}
+	names := mayBeRunning(r.name, snap)
+	if len(names) == 0 {
+		return nil
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil || !c.EnableUnfencing {
+		return nil
+	}
+	n := c.FindNode(r.name)
+	if n == nil || n.RemoteFenced {
+		return names
+	}
+	// The record of the fencing may have been lost with the status section. A resource that has been
+	// recovered on another node is then the only evidence.
+	return slices.DeleteFunc(names, func(id string) bool {
+		rsc := c.FindResource(id, status.MatchExact)
+		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)
+	})
+}
+
+// mayBeRunning returns the sorted names of the resources that may be running according to the snapshot of a
+// node's executor.
+func mayBeRunning(node string, snap lrmd.Snapshot) []string {
+	known := history.NewNode(node, node)
+	known.Restore(snap, nil)
+	names := slices.Clone(snap.Strays)
+	for _, rsc := range known.Resources() {
+		if rsc.Active() {
+			names = append(names, rsc.ID)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,16 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package runner
+
+import "context"
+
+// Release deletes the whole operation history, like Forget. Later snapshots list the resources that
+// may still be running as strays, until they have a new result or the machine reboots.
+func (e *Executor) Release(ctx context.Context) error {
+	return e.do(ctx, func() {
+		out := e.core.Release(e.cfg.Clock.Now())
+		e.rewrite()
+		e.apply(out)
+	})
+}
