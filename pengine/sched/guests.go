@@ -137,3 +137,21 @@ func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*acti
 	}
 	return starts
 }
+
+// reconnectsGuests reports whether the graph connects every reconnecting guest, and leaves its
+// container running.
+func (s *scheduler) reconnectsGuests() bool {
+	for _, n := range s.nodes {
+		if !n.Reconnecting {
+			continue
+		}
+		conn := s.of[n.Connection]
+		if start := conn.latest("", taskStart, nil); start == nil || !start.is(inGraph) {
+			return false
+		}
+		if stop := conn.launcher.latest("", taskStop, nil); stop != nil && !stop.is(optional) {
+			return false
+		}
+	}
+	return true
+}

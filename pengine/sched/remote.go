@@ -240,7 +240,9 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 		afterStart(l, a, relFirstImpliesThen)
 		afterStart(conn, a, 0)
 	case taskStop, taskDemote:
-		if !l.Is(status.Failed) {
+		if a.node.Reconnecting {
+			afterStart(conn, a, 0)
+		} else if !l.Is(status.Failed) {
 			beforeStop(a, conn, 0)
 		}
 	default:

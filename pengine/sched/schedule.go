@@ -48,7 +48,21 @@ type Result struct {
 
 // Schedule computes the transition that brings the cluster to its configured state.
 func Schedule(in Input) (*Result, error) {
-	c, err := status.Unpack(in.CIB, status.Settings{Now: in.Now, Sanitized: in.Sanitized})
+	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
+	s, err := runStages(in, set)
+	if err == nil && !s.reconnectsGuests() {
+		// The resources in a guest that stays disconnected can be stopped only with its container.
+		set.NoReconnect = true
+		s, err = runStages(in, set)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.result(), nil
+}
+
+func runStages(in Input, set status.Settings) (*scheduler, error) {
+	c, err := status.Unpack(in.CIB, set)
 	if err != nil {
 		return nil, err
 	}
@@ -79,5 +93,5 @@ func Schedule(in Input) (*Result, error) {
 		}
 		stage()
 	}
-	return s.result(), nil
+	return s, nil
 }

@@ -32,6 +32,7 @@ type Cluster struct {
 	HaveRemoteNodes bool
 	EnableUnfencing bool
 	Sanitized       bool // private parameters were removed, so compare secure digests
+	noReconnect     bool // see Settings.NoReconnect
 	Options         Options
 	DC              *Node
 	Nodes           []*Node     // sorted by name
@@ -131,6 +132,8 @@ type Settings struct {
 	// LocationOnly skips the status section, for callers that need only the configuration.
 	LocationOnly bool
 	Sanitized    bool
+	// NoReconnect treats a disconnected guest as lost even if it could be connected again.
+	NoReconnect bool
 }
 
 // Unpack parses a CIB without modifying it. The caller must not modify the status section while the
@@ -140,6 +143,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 		return nil, ErrNotCIB
 	}
 	c := &Cluster{Root: normalize(privateCopy(schema.Current(root))), Now: set.Now, Sanitized: set.Sanitized}
+	c.noReconnect = set.NoReconnect
 	c.Quorate = value.True(document.Get(c.Root, "have-quorum"))
 	config := document.Child(c.Root, "configuration")
 	c.opDefaults = document.Child(config, "op_defaults")

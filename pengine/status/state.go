@@ -265,6 +265,8 @@ func (c *Cluster) remoteOnline(n *Node) {
 		}
 	}
 	switch {
+	case c.canReconnect(n):
+		n.Online, n.Reconnecting = true, true
 	case l != nil && l.Is(Failed):
 		n.Online, n.RemoteReset = false, true
 	case r.Is(Failed):
