@@ -127,6 +127,10 @@ func (c *Core) unfitReason() string {
 	switch {
 	case c.node.Fenced():
 		return "it was fenced"
+	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
+		// The remaining reasons can wait. A node that has just joined does not know the operation, and would
+		// fence the target again.
+		return ""
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the cib"
 	case c.daemons.reported != "":

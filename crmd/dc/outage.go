@@ -22,3 +22,6 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 func (d *Controller) EndsSchedulerRun(timer string) bool {
 	return timer == timerCompute && d.transitions.computing != 0
 }
+
+// IsFencing reports whether this DC is waiting for a fence device.
+func (d *Controller) IsFencing() bool { return d.fencer.coordinator.Running() }

@@ -370,6 +370,11 @@ func (c *Coordinator) Busy(target string) bool {
 	return false
 }
 
+// Running reports whether any device is running.
+func (c *Coordinator) Running() bool {
+	return slices.ContainsFunc(c.sorted(), func(o *op) bool { return o.runID != "" })
+}
+
 // TakesDown reports whether a target is being switched off or rebooted. That includes an operation whose result
 // the group has not delivered yet.
 func (c *Coordinator) TakesDown(target string) bool {
